@@ -3,7 +3,7 @@
   vars:
     all_secrets: "{{ secrets | default({}) | combine(certificates | default({})) }}"
     given: "{{ secret_names | default([]) | select('in', all_secrets) | list }}"
-    # YAML reads 0123 as the number 83, and `no` as false.
+    # YAML reads 0123 as the number 83, and `no` as false. Since ansible-core 2.19, a loop that prints nothing gives null, not a text.
     unusable: >-
       {% for name in given if all_secrets[name] is number or not all_secrets[name] or all_secrets[name] | string is search('[\r\n]') %}{{ name }} {% endfor %}
     # systemd and shells read double quotes in the same way.
@@ -22,7 +22,7 @@
     - name: Check the secrets
       ansible.builtin.fail:
         msg: "In `secrets`, write one line of text in quotes for: {{ unusable }}"
-      when: unusable | length > 0
+      when: unusable | default('', true) | length > 0
 
     - name: Copy the files
       ansible.builtin.shell:
@@ -33,7 +33,7 @@
           rm -rf {{ update_folder }}
           mkdir -p {{ update_folder }}
           base64 -d | tar -C {{ update_folder }} --no-same-owner -xzf -
-        stdin: "{{ lines | b64encode }}\n{{ lookup('pipe', archive) }}"
+        stdin: "{{ lines | default('', true) | b64encode }}\n{{ lookup('pipe', archive) }}"
       register: copied
       no_log: true
       check_mode: false
