@@ -62,7 +62,7 @@ impl Site {
             aws: None,
         };
         let aws = site.folder.path().join("aws");
-        fs::write(&aws, cli(&format!("chroot {} /usr/bin/aws", installed("machine/root").display())))
+        fs::write(&aws, cli(&format!("chroot {} /usr/bin/aws", installed("debian-12/root").display())))
             .unwrap();
         fs::set_permissions(&aws, fs::Permissions::from_mode(0o755)).unwrap();
         site.render();

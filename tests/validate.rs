@@ -185,7 +185,7 @@ fn json_output_matches_its_schema() {
 
 #[test]
 fn sarif_output_matches_its_schema() {
-    let schema = fs::read_to_string(installed("sarif-schema-2.1.0.json")).unwrap();
+    let schema = fs::read_to_string(installed("schemas/sarif-schema-2.1.0.json")).unwrap();
     let schema: Value = serde_json::from_str(&schema).unwrap();
     let all = printed("sarif");
     assert_eq!(mistakes(&schema, &all), "");

@@ -45,7 +45,7 @@ fn ssh(folder: &Path) {
                   UserKnownHostsFile /dev/null\nLogLevel ERROR\n";
     fs::write(folder.join("config"), config).unwrap();
     let program = folder.join("ssh");
-    let key = installed("machine/key");
+    let key = installed("debian-12/key");
     let (config, key) = (folder.join("config"), key.display());
     let text = format!("#!/bin/sh\nexec /usr/bin/ssh -F {} -i {key} \"$@\"\n", config.display());
     fs::write(&program, text).unwrap();

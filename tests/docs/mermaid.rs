@@ -7,7 +7,7 @@ use super::support::tools;
 /// Returns the visible labels of each diagram, or Mermaid's error.
 pub(crate) fn labels(diagrams: &[&str]) -> Vec<Result<Vec<String>, String>> {
     let folder = tempfile::tempdir().unwrap();
-    let library = tools::installed("node_modules/mermaid/dist/mermaid.min.js");
+    let library = tools::installed("mermaid/mermaid.min.js");
     let sources = serde_json::to_string(diagrams).unwrap().replace('<', "\\u003c");
     let page = format!(
         r#"<!doctype html><meta charset="utf-8"><div id="picture"></div><pre id="answer"></pre>

@@ -53,7 +53,7 @@ impl Cluster {
     /// Boots machines with these names and addresses.
     pub fn new(people: &People, machines: &[(&str, &str)]) -> Self {
         // Beside the image, because the machines share its files by hard links.
-        let folder = tempfile::tempdir_in(installed("machine")).unwrap();
+        let folder = tempfile::tempdir_in(installed("debian-12")).unwrap();
         let [wire, operator, stranger] = ["wire", "operator", "stranger"].map(Namespace::new);
         wire.ip("link add br0 type bridge");
         wire.ip("link set br0 up");
@@ -187,7 +187,7 @@ impl Cluster {
     }
 
     fn playbook(&self, rendered: &Path, words: &[&str]) -> Command {
-        let mut command = self.operator.command(installed("python/bin/ansible-playbook").to_str().unwrap());
+        let mut command = self.operator.command(installed("newest/bin/ansible-playbook").to_str().unwrap());
         command
             .current_dir(rendered.join("ansible"))
             .arg("site.yaml")
@@ -199,7 +199,7 @@ impl Cluster {
             ])
             .args(words)
             .env("HOME", self.folder.path())
-            .env("ANSIBLE_PRIVATE_KEY_FILE", installed("machine/key"))
+            .env("ANSIBLE_PRIVATE_KEY_FILE", installed("debian-12/key"))
             // A connection that outlives the playbook could lead to a machine that is off by now.
             .env("ANSIBLE_SSH_CONTROL_PATH_DIR", tempfile::tempdir_in(&self.sockets).unwrap().keep())
             .env("ANSIBLE_REMOTE_USER", "root");
@@ -227,7 +227,7 @@ impl Machine {
     fn on(&mut self) {
         self.network.ip("link set eth0 up");
         let child = Command::new(top().join("tests/support/cluster/boot"))
-            .arg(installed("machine"))
+            .arg(installed("debian-12"))
             .arg(&self.folder)
             .args([&self.network.name, &self.name])
             .stdin(Stdio::null())

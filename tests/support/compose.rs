@@ -34,11 +34,11 @@ pub struct Service {
 
 pub type Services = BTreeMap<String, Service>;
 
-/// Parses each text with PyYAML, and validates it against `schema` from `.tools` if given.
+/// Parses each text with PyYAML, and validates it against `schema` from `.tools/schemas` if given.
 #[track_caller]
 pub fn yaml(texts: &[&str], schema: Option<&str>) -> Vec<Value> {
     let mut command = python();
-    command.arg(top().join("tests/support/read_yaml.py")).args(schema.map(installed));
+    command.arg(top().join("tests/support/read_yaml.py")).args(schema.map(|name| installed("schemas").join(name)));
     serde_json::from_str(&feed(&mut command, &serde_json::to_string(texts).unwrap())).unwrap()
 }
 

@@ -115,7 +115,7 @@ fn the_playbook_and_printed_commands_go_through_the_bastion() {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("new"), text).unwrap();
         assert_eq!(rancher_gen(folder.path(), &["render", "new", "--out", "out"]).code, Some(0));
-        let host = run(std::process::Command::new(installed("python/bin/ansible-inventory"))
+        let host = run(std::process::Command::new(installed("newest/bin/ansible-inventory"))
             .args(["--host", "web-1"])
             .env("LC_ALL", "C.UTF-8")
             .current_dir(folder.path().join("out/ansible")));
