@@ -2,9 +2,12 @@
 //!
 //! The program runs itself under strace, which kills it at each system call in turn. Without a test harness, all calls
 //! come from the main thread and are counted.
-#![allow(clippy::unwrap_used, clippy::print_stdout)]
+#![allow(clippy::unwrap_used, clippy::print_stdout, clippy::case_sensitive_file_extension_comparisons)]
 
-mod support;
+#[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
+mod support {
+    pub mod tree;
+}
 
 use std::fs;
 use std::path::Path;

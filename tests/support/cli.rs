@@ -36,3 +36,9 @@ pub fn rancher_gen_fed(folder: &Path, arguments: &[&str], input: &str) -> Ran {
         err: String::from_utf8(output.stderr).unwrap(),
     }
 }
+
+/// Asserts that a program printed some words, wherever it broke its lines.
+#[track_caller]
+pub fn assert_says(printed: &str, words: &str) {
+    assert!(printed.split_whitespace().collect::<Vec<_>>().join(" ").contains(words), "{words}\n{printed}");
+}

@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
 
+use super::cli::assert_says;
+use super::examples::top;
 use super::netns::Namespace;
-use super::tools::{feed, installed, program, run, top};
+use super::tools::{feed, installed, program, run};
+use super::wait::eventually;
 
 /// Who else is in the network of the machines. Addresses have a prefix length: `10.50.1.70/24`.
 pub struct People {
@@ -31,22 +33,6 @@ pub struct Machine {
     folder: PathBuf,
     network: Namespace,
     process: Option<Child>,
-}
-
-/// Waits until a condition holds. The limit only ends a test that has failed, so it is far above what a busy machine needs.
-#[track_caller]
-pub fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_secs(600);
-    while !holds() {
-        assert!(Instant::now() < end, "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(200));
-    }
-}
-
-/// Asserts that a program printed some words, wherever it broke its lines.
-#[track_caller]
-pub fn assert_says(printed: &str, words: &str) {
-    assert!(printed.split_whitespace().collect::<Vec<_>>().join(" ").contains(words), "{words}\n{printed}");
 }
 
 impl Cluster {

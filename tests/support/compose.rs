@@ -6,7 +6,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::tools::{feed, installed, program, python, top};
+use super::examples::top;
+use super::tools::{feed, installed, program, python};
 
 /// A service of a compose file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -38,7 +39,9 @@ pub type Services = BTreeMap<String, Service>;
 #[track_caller]
 pub fn yaml(texts: &[&str], schema: Option<&str>) -> Vec<Value> {
     let mut command = python();
-    command.arg(top().join("tests/support/read_yaml.py")).args(schema.map(|name| installed("schemas").join(name)));
+    command
+        .arg(top().join("tests/support/read_yaml.py"))
+        .args(schema.map(|name| installed("schemas").join(name)));
     serde_json::from_str(&feed(&mut command, &serde_json::to_string(texts).unwrap())).unwrap()
 }
 

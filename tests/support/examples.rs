@@ -1,6 +1,6 @@
 //! The example topologies, and helpers that load and render them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rancher_gen::output::{Rendered, Selection, render_report};
 use rancher_gen::template::Templates;
@@ -51,4 +51,9 @@ pub fn printed(rules: &str) -> String {
 #[track_caller]
 pub fn onto(tree: &Tree, out: &Path) {
     super::tree::put(tree, out).unwrap();
+}
+
+/// Returns the root of the repository.
+pub fn top() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }

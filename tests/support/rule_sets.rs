@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use fastrand::Rng;
 
-use super::kernel::{Family, Packet, Protocol};
+use super::packets::{Family, Packet, Protocol};
 
 /// The interfaces of the node, as [`Interface::numbered`](super::kernel::Interface::numbered) numbers them.
 pub const INTERFACES: [&str; 5] = ["eth0", "eth1", "eth2", "br-lan", "ppp0"];

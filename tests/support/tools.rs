@@ -2,13 +2,10 @@
 
 use std::ffi::OsStr;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
-/// Returns the root of the repository.
-pub fn top() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
-}
+use super::examples::top;
 
 /// Returns the path of a file that `tests/install` put into `.tools`.
 pub fn installed(name: &str) -> PathBuf {

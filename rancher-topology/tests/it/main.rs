@@ -1,0 +1,40 @@
+//! Tests of the model through its public API. They need no tool, no root and no network.
+
+#![allow(clippy::unwrap_used, clippy::expect_used)]
+
+#[path = "../../../tests/support/arbitrary/topology.rs"]
+#[allow(unreachable_pub, reason = "the tests of the program use it as well")]
+mod arbitrary;
+mod asked;
+mod support;
+
+mod admission;
+mod allowed;
+mod as_written;
+mod aws;
+mod change;
+mod compose_forms;
+mod failure;
+mod failure_brute;
+mod failure_flows;
+mod files;
+mod fixes;
+mod flows;
+mod laws;
+mod lints;
+mod matrix;
+mod mistakes;
+mod mutations;
+mod neighbours;
+mod nine;
+mod packets;
+mod ports;
+mod reach;
+mod refused;
+mod rollout;
+mod seed;
+mod tighten;
+mod tighten_random;
+
+/// Text for the titles and commands of random topologies.
+const TROUBLE: [&str; 3] = ["a b", "c", "\"d\""];

@@ -1,0 +1,185 @@
+//! The order in which nodes are updated.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::time::{Duration, Instant};
+
+use proptest::prelude::*;
+use rancher_topology::document::Quorum;
+use rancher_topology::failure::Thing;
+use rancher_topology::load;
+use rancher_topology::rollout::{Action, ChangedFiles, Plan, Reason, order};
+use rancher_topology::topology::{NodeId, Topology};
+
+use crate::arbitrary;
+
+const NODES: &str = "
+name: lab
+network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.0.0/16}}}
+nodes:
+  n: {count: 5, first-address: {a: 10.0.1.1}, os: debian-13, engine: docker-29}
+services:
+";
+
+fn cluster(services: &[&str]) -> Topology {
+    load(&format!("{NODES}  {}\n", services.join("\n  "))).unwrap()
+}
+
+fn order_of(services: &[&str]) -> String {
+    let topology = cluster(services);
+    let names: Vec<&str> = order(&topology).into_iter().map(|id| topology[id].name.as_str()).collect();
+    names.join(" ")
+}
+
+#[test]
+fn servers_come_before_their_clients() {
+    let shop = [
+        "web: {image: w:1, placement: n-1, publish: [80:80], traffic-to: app}",
+        "app: {image: a:1, placement: [n-2, n-4], publish: [81:81], traffic-to: db}",
+        "db: {image: d:1, placement: n-5, publish: [82:82]}",
+    ];
+    assert_eq!(order_of(&shop), "n-3 n-5 n-2 n-4 n-1");
+    // `requires` is enough. Traffic that stays on a node says nothing about other nodes.
+    let requires = [
+        "app: {image: a:1, placement: n-1, requires: db}",
+        "db: {image: d:1, placement: n-2, requires: disk}",
+        "disk: {image: d:1, placement: n-3}",
+        "web: {image: w:1, placement: [n-4, n-5], requires: php, traffic-to: {to: 'php:90', scope: own-node}}",
+        "php: {image: p:1, placement: [n-4, n-5], listen: [90]}",
+    ];
+    assert_eq!(order_of(&requires), "n-3 n-4 n-5 n-2 n-1");
+}
+
+#[test]
+fn as_few_clients_as_possible_come_before_their_servers_in_a_cycle() {
+    // n-1 has the database that three nodes need, and the proxy that needs two of them.
+    let cycle = [
+        "web: {image: w:1, placement: n-1, publish: [80:80], traffic-to: app}",
+        "app: {image: a:1, placement: [n-2, n-3], publish: [81:81], traffic-to: db}",
+        "mail: {image: m:1, placement: n-4, traffic-to: db}",
+        "db: {image: d:1, placement: n-1, publish: [82:82]}",
+        "probe: {image: p:1, placement: n-5, traffic-to: web}",
+    ];
+    assert_eq!(order_of(&cycle), "n-1 n-2 n-3 n-4 n-5");
+}
+
+#[test]
+fn passive_members_come_before_the_active_one() {
+    let pair = "entry: {image: e:1, placement: [n-2, n-3], active-passive: true, publish: [80:80]}";
+    assert_eq!(order_of(&[pair]), "n-1 n-3 n-4 n-5 n-2");
+    // Also where a client of the service runs on the node of the passive member.
+    let client = "web: {image: w:1, placement: n-3, traffic-to: entry}";
+    assert_eq!(order_of(&[pair, client]), "n-1 n-4 n-5 n-3 n-2");
+}
+
+#[test]
+fn clients_of_a_load_balancer_depend_on_its_services() {
+    let text = format!(
+        "{NODES}  agent: {{image: a:1, placement: n-1, traffic-to: 'lb:443'}}
+  server: {{image: s:1, placement: n-4, publish: [81:81]}}
+  other: {{image: o:1, placement: n-5, publish: [82:82], traffic-to: agent}}
+load-balancers:
+  lb: {{targets: n, listeners: [{{listen: 443/tcp, forward: 81/tcp}}, {{listen: 80/tcp, forward: 82/tcp}}], health-check: 'TCP:81'}}
+"
+    );
+    let topology = load(&text).unwrap();
+    let names: Vec<&str> = order(&topology).into_iter().map(|id| topology[id].name.as_str()).collect();
+    assert_eq!(names, ["n-2", "n-3", "n-4", "n-1", "n-5"]);
+}
+
+#[test]
+fn a_thousand_nodes_in_one_cycle_are_ordered_quickly() {
+    let mut services = String::new();
+    for number in 1..=1000 {
+        let server = number % 1000 + 1;
+        writeln!(
+            services,
+            "  s{number}: {{image: s:1, placement: n-{number}, publish: [80:80], traffic-to: s{server}}}"
+        )
+        .unwrap();
+    }
+    let topology = load(&format!("{}{services}", NODES.replace("count: 5", "count: 1000"))).unwrap();
+    let start = Instant::now();
+    let order = order(&topology);
+    assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
+    // Each node needs the next one: only one of them can come before its server.
+    assert_eq!(order.iter().map(|id| id.position()).take(3).collect::<Vec<_>>(), [0, 999, 998]);
+}
+
+/// A cluster of five nodes: for each service the nodes that it is on, whether its members vote, and a server that it needs.
+fn services() -> impl Strategy<Value = String> {
+    let service = (1u8..32, any::<bool>(), any::<proptest::sample::Index>());
+    proptest::collection::vec(service, 1..7).prop_map(|services| {
+        let count = services.len();
+        let mut text = NODES.to_owned();
+        for (number, (on, votes, server)) in services.into_iter().enumerate() {
+            let nodes: Vec<String> =
+                (0..5).filter(|bit| on >> bit & 1 == 1).map(|bit| format!("n-{}", bit + 1)).collect();
+            let quorum = if votes { "majority" } else { "one" };
+            let server = server.index(count);
+            writeln!(
+                text,
+                "  s{number}: {{image: s:1, placement: [{}], quorum: {quorum}, publish: [{}:80], traffic-to: s{server}}}",
+                nodes.join(", "),
+                8000 + number
+            )
+            .unwrap();
+        }
+        text
+    })
+}
+
+/// All containers of all nodes are created again.
+fn everything(topology: &Topology) -> BTreeMap<NodeId, ChangedFiles> {
+    let changed = |node| {
+        let mut changed = ChangedFiles::default();
+        let instances = topology.instances_on(node).iter();
+        changed.recreated = instances.map(|one| topology.container_name(*one).to_string()).collect();
+        (node, changed)
+    };
+    topology.node_ids().map(changed).collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn each_node_comes_once_and_always_at_the_same_place(text in arbitrary::document()) {
+        let Ok(topology) = load(&text) else { return Ok(()) };
+        let found = order(&topology);
+        let mut sorted = found.clone();
+        sorted.sort_unstable();
+        prop_assert_eq!(sorted, topology.node_ids().collect::<Vec<_>>());
+        prop_assert_eq!(found, order(&load(&text).unwrap()));
+    }
+
+    #[test]
+    fn a_plan_from_a_topology_to_itself_is_empty(text in arbitrary::document()) {
+        let Ok(topology) = load(&text) else { return Ok(()) };
+        let plan = Plan::between(&topology, &topology, &BTreeMap::new());
+        prop_assert!(plan.is_empty(), "{plan:?}");
+        prop_assert!(plan.interruptions.is_empty(), "{plan:?}");
+    }
+
+    #[test]
+    fn no_step_takes_more_members_than_a_service_can_lose(text in services()) {
+        let topology = load(&text).unwrap();
+        let plan = Plan::between(&topology, &topology, &everything(&topology));
+        let mut nodes: Vec<NodeId> = Vec::new();
+        for step in &plan.steps {
+            let Action::Update(node) = step.action else { panic!("{step:?}") };
+            prop_assert_eq!(step.containers.recreated.len(), topology.instances_on(node).len());
+            nodes.push(node);
+        }
+        prop_assert_eq!(nodes, order(&topology));
+        for id in topology.service_ids() {
+            // Each node has one member of a service here, and a step is about one node.
+            let members = topology[id].placement.len();
+            let needed = if *topology[id].quorum == Quorum::Majority { members / 2 + 1 } else { 1 };
+            let of_service = plan.interruptions.iter().filter(|one| one.thing == Thing::Service(id));
+            let is_interrupted =
+                of_service.into_iter().any(|one| matches!(one.reason, Reason::TooFew { .. }));
+            prop_assert_eq!(is_interrupted, members - 1 < needed, "{}", topology[id].name);
+        }
+    }
+}

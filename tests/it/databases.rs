@@ -1,0 +1,137 @@
+//! Mistakes, defaults and edits of the topology file.
+
+use rancher_topology::scalar::WeeklyWindow;
+
+use crate::support::fixtures::databases::{SHOP, edited};
+
+/// Runs the program with [`SHOP`] as old.yaml and `text` as new.yaml. Returns its output in one line.
+fn output(command: &str, text: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("old.yaml"), SHOP).unwrap();
+    std::fs::write(folder.path().join("new.yaml"), text).unwrap();
+    let ran = crate::support::cli::rancher_gen(folder.path(), &command.split(' ').collect::<Vec<_>>());
+    (ran.out + &ran.err).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Each row has a text of the topology, its replacement, and a part of the output.
+fn check(command: &str, rows: &[(&str, &str, &str)]) {
+    let wrong = rows.iter().filter_map(|(from, to, expected)| {
+        let printed = output(command, &edited(from, to));
+        (!printed.contains(expected)).then(|| format!("{to}: no `{expected}` in {printed}"))
+    });
+    assert_eq!(wrong.collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn mistakes_have_a_remedy() {
+    check(
+        "validate new.yaml",
+        &[
+            ("postgres-17", "postgres-9.6", "set `engine` to an available version: postgres-11,"),
+            ("postgres-17", "PostgreSQL 13.4", "write `postgres-18`"),
+            ("postgres-17", "postgres-13", "`rancher-gen plan` shows"),
+            ("valkey-8.2", "redis-7.4", "continues with Valkey"),
+            ("valkey-8.2", "valkey-8.2, port: 1149", "use port 1150 or higher"),
+            ("valkey-8.2", "valkey-8.2, port: 8005", "except 8005"),
+            ("valkey-8.2", "valkey-8", "needs two numbers"),
+            ("valkey-8.2", "valkey-8.2, storage: 5", "`storage` has no effect"),
+            ("valkey-8.2", "valkey-8.2, subnets: a", "the standby needs a second zone"),
+            ("valkey-8.2", "valkey-8.2, instance-type: db.t3.small", "cache.t4g.small"),
+            ("valkey-8.2", "valkey-8.2, users: {a: {password: {secret: A}}}", "a cache has no users"),
+            ("valkey-8.2, tls: true", "valkey-8.2", "write `tls: true`"),
+            ("backup-days: 14", "backup-days: 36", "from 1 to 35"),
+            ("backup-days: 14", "character-set: utf8", "only MySQL and MariaDB"),
+            ("backup-days: 14", "create-as: mysql-8.4", "cannot use mysql-8.4"),
+            ("backup-days: 14", "max-connections: 500", "has memory for 455"),
+            ("Mon:01:30", "mon:00:40", "lasts 10 minutes"),
+            ("Mon:01:30", "mon:24:00", "as in `sun:03:00-sun:04:00`"),
+            ("Shop-1", "Postgres", "reserved for the server"),
+            ("users: {", "users: {order: {password: {secret: DB_PASSWORD}}, ", "two users would own"),
+            ("{secret: DB_PASSWORD}", "hunter2", "write `{secret: …}`"),
+            ("[store, blog]", "blog", "give a service `traffic-to: store`"),
+            ("name: shop", "name: shop\ndeploy: ansible", "create the user yourself"),
+            ("  provider: aws\n", "", "`tls` has no effect"),
+            ("{host-of: sessions}", "'rediss://sessions.vpc.internal:6379'", "aws-database-certificate"),
+            ("{host-of: sessions}", "'rediss://sessions:6379'", "set a variable to `{host-of: sessions}`"),
+        ],
+    );
+}
+
+#[test]
+fn findings_for_mysql_spare_other_engines() {
+    for text in [
+        SHOP.to_owned(),
+        edited("backup-days: 14", "instance-type: db.t4g.micro"),
+        edited("8.2, tls: true, standby: true", "8.2, tls: false, subnets: a"),
+    ] {
+        let report = rancher_topology::validate(&text);
+        assert!(report.topology.is_some());
+        assert!(
+            report.findings.iter().all(|one| !one.id.starts_with("aws-database")),
+            "{:?}",
+            report.findings
+        );
+    }
+}
+
+#[test]
+fn host_of_is_the_endpoint_only_with_tls() {
+    check(
+        "show new.yaml",
+        &[
+            ("valkey-8.2, tls: true", "redis-7.1", "HOST_OF_SESSIONS"),
+            ("valkey-8.2, tls: true", "redis-7.1, tls: false", "CACHE: sessions.vpc.internal"),
+            ("postgres-17\n    tls: true", "mariadb-11.8", "PGHOST: store.vpc.internal"),
+        ],
+    );
+}
+
+#[test]
+fn diff_announces_the_effects_of_an_apply() {
+    check(
+        "diff old.yaml new.yaml",
+        &[
+            ("postgres-17", "postgres-18", "a major upgrade cannot be undone"),
+            ("database: order", "database: sales", "a new database is empty"),
+            ("my_blog", "news", "changes from my_blog to news"),
+            ("postgres-17", "postgres-16", "cannot downgrade"),
+            ("postgres-17", "mysql-8.4", "this database is replaced"),
+            ("backup-days: 14", "backup-days: 3", "will lose its older backups"),
+            ("postgres-17", "postgres-17\n    max-connections: 99", "only at the next reboot"),
+            ("valkey-8.2", "valkey-9.0", "this cache is changed only in the next maintenance window"),
+            ("valkey-8.2", "redis-7.1", "this cache is replaced"),
+            ("valkey-8.2", "valkey-8.2, port: 6380", "this cache is replaced"),
+            ("valkey-8.2", "postgres-17", "this cache is deleted"),
+            ("8.2, tls: true", "8.2, tls: false", "cannot switch TLS"),
+        ],
+    );
+    assert!(
+        output("diff old.yaml new.yaml", &SHOP.replace("DB_PASSWORD", "KEY"))
+            .contains("copy the present one")
+    );
+    check("diff new.yaml old.yaml", &[("tls: true", "tls: false", "refuse clients without TLS")]);
+    assert!(
+        !output("diff old.yaml new.yaml", &edited("postgres-17", "postgres-17.4")).contains("this database")
+    );
+}
+
+#[test]
+fn every_window_reads_back_and_follows_its_backup() {
+    let time = |minute: usize| {
+        let day = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"][minute / 1440 % 7];
+        format!("{day}:{:02}:{:02}", minute / 60 % 24, minute % 60)
+    };
+    for start in 90..90 + 7 * 1440 {
+        let text = format!("{}-{}", time(start), time(start + 90));
+        let window: WeeklyWindow = text.to_uppercase().parse().unwrap();
+        assert_eq!((window.to_string(), window.minutes()), (text, 90));
+        assert_eq!(window.hour_before(), format!("{}-{}", &time(start - 90)[4..], &time(start - 30)[4..]));
+    }
+}
+
+#[test]
+fn the_documentation_marks_the_secrets_that_nodes_supply() {
+    let rendered = crate::support::examples::rendered(SHOP);
+    let page = crate::support::examples::file(&rendered.tree, "docs/README.md");
+    assert!(page.contains("STORE (the nodes supply it) |"), "{page}");
+}

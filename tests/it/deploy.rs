@@ -1,0 +1,55 @@
+//! The key `deploy`, and the files with which nodes on AWS install themselves. `first_boot.rs` runs these files.
+
+use std::fs;
+
+use crate::support::cli::rancher_gen;
+use crate::support::examples::rendered;
+use crate::support::fixtures::deploy::SITE;
+
+#[test]
+fn systems_manager_is_refused_outside_aws() {
+    let plain = SITE.replace("provider: aws", "provider: plain") + "deploy: systems-manager\n";
+    let errors = rancher_topology::load(&plain).unwrap_err();
+    assert_eq!(errors[0].message, "Systems Manager needs nodes on AWS");
+}
+
+#[test]
+fn nodes_that_cannot_install_themselves_are_named() {
+    let notes = |from, to| rendered(&SITE.replace(from, to)).notes.join("\n");
+    assert!(!notes("", "").contains("themselves"));
+    assert!(notes("interfaces: eth0", "public-address: false").contains("the nodes of `n` need HTTPS"));
+    assert!(notes("docker-20.10.24", "docker-1.12.6").contains("cannot install Docker 1.12.6"));
+}
+
+#[test]
+fn a_plan_uploads_the_files_and_then_runs_the_chosen_tool() {
+    let folder = tempfile::tempdir().unwrap();
+    let plan = |key: &str, from, to| {
+        fs::write(folder.path().join("old.yaml"), format!("{SITE}{key}")).unwrap();
+        fs::write(folder.path().join("new.yaml"), SITE.replace(from, to) + key).unwrap();
+        rancher_gen(folder.path(), &["plan", "old.yaml", "new.yaml"]).out
+    };
+    let changed = plan("", "hello", "welcome");
+    assert!(changed.ends_with("terraform apply\nrendered/terraform/update.py\n"), "{changed}");
+    let moved = plan("", "placement: n-1", "placement: n-2");
+    assert!(moved.ends_with("update.py --move=db\n"), "{moved}");
+    let ansible = plan("deploy: ansible\n", "hello", "welcome");
+    assert!(ansible.contains("ansible-playbook") && !ansible.contains("terraform"), "{ansible}");
+}
+
+#[test]
+fn edits_that_need_prepared_nodes_are_announced() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("old.yaml"), SITE).unwrap();
+    for (from, to, expected) in [
+        ("name: site", "name: shop", "set the variable secrets_path"),
+        ("name: site", "name: site\ndeploy: ansible", "is deleted, with the bucket and the role"),
+        ("8080/index.html", "8080/ready", "can stop working after the apply: front"),
+        ("forward: 8080", "forward: 9090", "`forward` changes from 8080/http to 9090/http"),
+        ("docker-20.10.24", "docker-29", "upgrade Docker with the package manager"),
+    ] {
+        fs::write(folder.path().join("new.yaml"), SITE.replace(from, to)).unwrap();
+        let printed = rancher_gen(folder.path(), &["plan", "old.yaml", "new.yaml"]).out;
+        assert!(printed.split_whitespace().collect::<Vec<_>>().join(" ").contains(expected), "{printed}");
+    }
+}

@@ -1,0 +1,64 @@
+//! Tests that need no tool, no root and no network. `cargo test` runs them.
+
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::case_sensitive_file_extension_comparisons)]
+
+#[path = "../support"]
+#[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
+mod support {
+    pub mod arbitrary;
+    pub mod changes;
+    pub mod cli;
+    pub mod examples;
+    pub mod fixtures;
+    pub mod packets;
+    pub mod rule_sets;
+    pub mod terraform_state;
+    pub mod tree;
+}
+
+mod arbitrary;
+mod audit;
+mod audit_terraform;
+mod aws_load_balancers;
+mod certificates;
+mod changes;
+mod changes_by_chain;
+mod changes_random;
+mod changes_sent;
+mod cli;
+mod compose;
+mod containers;
+mod databases;
+mod deploy;
+mod diff;
+mod docs;
+mod endpoints;
+mod files;
+mod firewall;
+mod golden;
+mod haproxy;
+mod health;
+mod iptables_options;
+mod open_ports;
+mod outputs;
+mod plan;
+mod probe;
+mod processes;
+mod products;
+mod quoting;
+mod rancher;
+mod reach;
+mod readers;
+mod readme;
+mod reference;
+mod released;
+mod routed;
+mod rule_sets;
+mod simulate;
+mod systemd;
+mod terraform;
+mod terraform_edits;
+mod tighten;
+mod tree;
+mod validate;
+mod vpc;

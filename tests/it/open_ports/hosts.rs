@@ -1,0 +1,168 @@
+//! The rows for ordinary hosts and for single rules.
+
+use super::{ADDRESSES, SSH, input, prerouting};
+use crate::support::fixtures::open_ports::{host, json, open, plain, rows};
+
+const OPEN_SSH: &str = "22/tcp everyone > host";
+
+const PUBLISHED: &str = "8080/tcp everyone > 172.17.0.2:80";
+
+const NODE_PORT: &str = "30080/tcp everyone > 10.42.0.5:8080 10.42.1.7:8080";
+
+#[test]
+fn docker_is_certain_from_the_rules_alone() {
+    for name in ["docker-20.10", "docker-26.1", "docker-28.5"] {
+        let mut expected = [
+            OPEN_SSH,
+            PUBLISHED,
+            "8443/tcp everyone at 192.0.2.10 > 172.18.0.2:443",
+            "9000-9002/tcp everyone > 172.17.0.2:9000-9002",
+            "5353/udp everyone > 172.17.0.2:53",
+        ];
+        assert_eq!(rows(&plain(name), &[]), expected, "{name}");
+        (expected[0], expected[2]) = ("22/tcp everyone > busybox", "8443/tcp everyone > 172.18.0.2:443");
+        assert_eq!(rows(&host(name), &["--family", "v4"]), expected, "{name}");
+        assert_eq!(rows(&host(name), &["--port", "8080"]), [PUBLISHED, "8080/tcp6 everyone > docker-proxy"]);
+    }
+    for name in ["docker-1.10", "docker-28.0", "docker-29"] {
+        assert_eq!(rows(&host(name), &[]), [OPEN_SSH, PUBLISHED], "{name}");
+    }
+    assert_eq!(rows(&host("rancher-1"), &[]), [OPEN_SSH, "80/tcp everyone > 10.42.0.5:8080", PUBLISHED]);
+}
+
+#[test]
+fn kubernetes_shows_node_ports_and_no_cluster_ips() {
+    assert_eq!(
+        rows(&host("kube-proxy"), &[]),
+        [
+            "1-30079/tcp everyone > host",
+            NODE_PORT,
+            "30082-65535/tcp everyone > host",
+            "1-65535/udp everyone > host"
+        ]
+    );
+    assert_eq!(rows(&host("k3s-flannel"), &[]), [OPEN_SSH, "80/tcp everyone > 10.42.0.6:80", NODE_PORT]);
+    let balanced = host("kube-proxy").replace(
+        "10.43.0.80/32 -p tcp -m comment --comment \"shop/web cluster IP\" -m tcp --dport 80 -j KUBE-SVC",
+        "192.0.2.200/32 -p tcp --dport 80 -j KUBE-EXT",
+    );
+    assert_eq!(
+        rows(&format!("{balanced}{ADDRESSES}Netid State Recv-Q\n"), &[]),
+        ["80/tcp everyone at 192.0.2.200 > 10.42.0.5:8080 10.42.1.7:8080", NODE_PORT]
+    );
+}
+
+#[test]
+fn calico_names_the_input_that_settles_a_row() {
+    let calico = host("calico");
+    assert_eq!(rows(&calico, &[]), [OPEN_SSH, NODE_PORT, "4789/udp everyone > host ?ipset"]);
+    let sets = "create cali40all-vxlan-net hash:net family inet\nadd cali40all-vxlan-net 192.0.2.11";
+    assert_eq!(rows(&(calico.clone() + sets), &[])[2], "4789/udp 192.0.2.11 > host");
+    let isolated = calico.replace(
+        "-A cali-to-wl-dispatch -o",
+        "-A cali-to-wl-dispatch -o cali2 -j DROP\n-A cali-to-wl-dispatch -o",
+    );
+    assert_eq!(rows(&isolated, &[])[1], format!("{NODE_PORT} ?routes ?routes"));
+    let routes =
+        "default via 192.0.2.1 dev eth0\nblackhole 10.42.0.0/26 proto 80\n10.42.0.5 dev cali1 scope link\n";
+    assert_eq!(rows(&(isolated + routes), &[])[1], NODE_PORT);
+}
+
+#[test]
+fn ufw_and_fail2ban_are_certain() {
+    let web = ["80/tcp everyone > host", "443/tcp everyone > host"];
+    assert_eq!(
+        rows(&plain("ufw-0.36"), &[]),
+        [OPEN_SSH, web[0], web[1], "5432/tcp 10.0.0.0/8 > host", "68/udp everyone from port 67 > host"]
+    );
+    assert_eq!(
+        rows(&host("ufw-0.36"), &[]),
+        ["22/tcp everyone > busybox", "5432/tcp 10.0.0.0/8 > busybox", "22/tcp6 everyone > busybox"]
+    );
+    let ports = &json(&host("ufw-0.36"), &[])["ports"];
+    assert_eq!([&ports[0]["rate-limited"], &ports[1]["rate-limited"]], [true, false]);
+    assert_eq!(
+        rows(&host("fail2ban-1.0"), &[])[0],
+        "22/tcp everyone except 203.0.113.66, 203.0.113.99 > busybox"
+    );
+}
+
+#[test]
+fn a_row_describes_its_clients() {
+    for (matches, facts, from) in [
+        ("-i wg0", "", "everyone on wg0 > host"),
+        ("-i br-+", "", "everyone on br-+ > host"),
+        ("-i veth1", "", "everyone on veth1 > host"),
+        ("! -i eth0", "", "everyone, not on eth0 > host"),
+        ("-i eth0", ADDRESSES, "everyone > host"),
+        ("-s 192.0.2.0/24", ADDRESSES, "local networks (192.0.2.0/24) > host"),
+        ("-i veth0", &ADDRESSES.replace("eth0", "veth0"), "everyone on veth0 > host"),
+        ("-s 172.16.0.0/12", ADDRESSES, "172.16.0.0/12 > host"),
+        ("-m hashlimit --hashlimit-upto 5/sec --hashlimit-name a", "", "everyone > host"),
+        ("-m connlimit ! --connlimit-above 5", "", "everyone > host"),
+        ("-m recent --rcheck --name knocked", "", "everyone > host ?match"),
+        ("-m recent --rcheck --hitcount 2 --name knocked", "", "everyone > host ?match"),
+        ("-m mac --mac-source 02:00:00:00:00:01", "", "everyone > host ?match"),
+        ("-s x.x.x.x/32", "", "everyone > host ?unreadable"),
+    ] {
+        assert_eq!(
+            rows(&(input(&[&format!("{matches} {SSH}")]) + facts), &[]),
+            [format!("22/tcp {from}")],
+            "{matches}"
+        );
+    }
+}
+
+#[test]
+fn a_translation_leads_where_the_addresses_say() {
+    for (target, facts, expected) in [
+        ("REDIRECT --to-ports 22", "", "22"),
+        ("DNAT --to 192.0.2.10:22", ADDRESSES, "22"),
+        ("DNAT --to 192.0.2.11:80", ADDRESSES, "192.0.2.11:80"),
+        ("DNAT --to 192.0.2.11:80", "", "192.0.2.11:80 ?addresses"),
+        ("DNAT --to 127.0.0.1:22", "", "22 ?route-localnet"),
+        ("DNAT --to x.x.x.x:22", "", "unknown ?unreadable"),
+    ] {
+        let text = prerouting("nat", &format!("-p tcp --dport 2222 -j {target}")) + &input(&[SSH]) + facts;
+        assert_eq!(rows(&text, &["--port", "2222"]), [format!("2222/tcp everyone > {expected}")]);
+    }
+}
+
+#[test]
+fn the_exit_code_answers_a_narrow_question() {
+    let ufw = host("ufw-0.36");
+    for (from, code) in [
+        ("10.1.2.3", 0),
+        ("10.1.0.0/16", 0),
+        ("203.0.113.7", 1),
+        ("2001:db8::7", 1),
+        ("192.0.2.10", 2),
+        ("web", 2),
+    ] {
+        assert_eq!(open(&ufw, &["--port", "5432", "--from", from]).code, Some(code), "{from}");
+    }
+    assert_eq!(open(&host("calico"), &[]).code, Some(5));
+    let for_containers = input(&[&format!("-i docker0 {SSH}")]) + ADDRESSES;
+    assert!(rows(&for_containers, &[]).is_empty());
+    assert_eq!(rows(&for_containers, &["--from", "172.17.0.2"]), ["22/tcp 172.17.0.2 > host"]);
+}
+
+#[test]
+fn a_service_without_endpoints_hides_no_address() {
+    let service = ":KUBE-SERVICES - [0:0]\n-A KUBE-SERVICES -d 192.0.2.10 -p tcp --dport 443 \
+                   -m comment --comment \"shop/idle has no endpoints\" -j REJECT\n-A INPUT";
+    let text = input(&[&format!("-d 192.0.2.10 {SSH}")]).replace("-A INPUT", service);
+    assert_eq!(rows(&text, &[]), ["22/tcp everyone at 192.0.2.10 > host"]);
+}
+
+#[test]
+fn a_stateful_match_is_followed_into_chains() {
+    for (rules, verdict) in [
+        (["-p tcp --dport 22 -m recent --rcheck --name door -j A", "-j DROP"], "ACCEPT"),
+        (["-p tcp --dport 22 -m limit --limit 2/min -j A", SSH], "DROP"),
+    ] {
+        let chains = format!("[0:0]\n:A - [0:0]\n:B - [0:0]\n-A A -j B\n-A B -j {verdict}");
+        let text = input(&rules).replace("[0:0]", &chains);
+        assert_eq!(rows(&text, &[]), ["22/tcp everyone > host ?match"], "{text}");
+    }
+}

@@ -1,0 +1,6 @@
+//! Known products and operating systems.
+
+mod facts;
+mod model;
+mod swarm;
+mod systems;

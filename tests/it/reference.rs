@@ -1,0 +1,166 @@
+//! The generated pages of the docs are current: the topology file, the commands and the findings.
+//!
+//! `UPDATE=1 cargo test -p rancher-gen --test reference` writes them.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use rancher_gen::exit::Exit;
+use serde_json::Value;
+
+use crate::support::cli::rancher_gen;
+use crate::support::examples::top;
+
+#[test]
+fn the_reference_is_current() {
+    current("docs/topology-file.md", &topology_file());
+    current("docs/commands.md", &commands());
+}
+
+#[test]
+fn no_list_of_values_has_an_empty_item() {
+    assert!(topology_file().lines().all(|line| line.trim() != "-"));
+}
+
+#[test]
+fn the_page_of_lints_is_current() {
+    current("docs/lints.md", &rancher_gen::explain::page());
+    let pages = rancher_gen::explain::family_pages();
+    for (path, text) in &pages {
+        current(&format!("docs/{path}"), text);
+    }
+    assert_eq!(
+        top().join("docs/lints").read_dir().unwrap().count(),
+        pages.len(),
+        "docs/lints has a page too many"
+    );
+}
+
+#[track_caller]
+fn current(page: &str, expected: &str) {
+    let path = top().join(page);
+    if std::env::var_os("UPDATE").is_some() {
+        std::fs::write(&path, expected).unwrap();
+    }
+    let found = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(
+        found == expected,
+        "{page} is not current; regenerate it with: UPDATE=1 cargo test -p rancher-gen --test reference"
+    );
+}
+
+fn topology_file() -> String {
+    let mut out = String::from(
+        "# The topology file\n\nThe file is YAML 1.2 or JSON. Unknown keys are errors. This page is generated from the schema that \
+         `rancher-gen schema` prints for editors.\n",
+    );
+    let schema = serde_json::to_value(rancher_topology::document::schema()).unwrap();
+    let mut waiting = vec![String::new()];
+    let mut done = BTreeSet::new();
+    while let Some(name) = waiting.pop() {
+        if !done.insert(name.clone()) {
+            continue;
+        }
+        let definition = if name.is_empty() { &schema } else { &schema["$defs"][&name] };
+        let title = if name.is_empty() { "Top level" } else { &name };
+        let _ = write!(out, "\n## {title}\n\n{}\n", text(definition));
+        let mut mentioned = Vec::new();
+        describe(definition, &mut out, &mut mentioned);
+        waiting.extend(mentioned.into_iter().rev());
+    }
+    out
+}
+
+/// Appends the help of a command, and of each of its subcommands.
+fn help(command: &[&str], out: &mut String) {
+    let text = rancher_gen(&top(), &[&command[1..], &["--help"]].concat()).out;
+    let _ = write!(out, "\n## {}\n\n```text\n{text}```\n", command.join(" "));
+    let listed =
+        text.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    // The description of a command can continue in the next line.
+    let names =
+        listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
+    for name in names.filter(|name| *name != "help") {
+        help(&[command, &[name]].concat(), out);
+    }
+}
+
+fn commands() -> String {
+    let mut out = String::from("# Commands\n\nThis page is generated from `--help`.\n");
+    help(&["rancher-gen"], &mut out);
+    out.push_str("\n## Exit codes\n\n| code | meaning |\n| ---: | --- |\n");
+    for exit in Exit::ALL {
+        let _ = writeln!(out, "| {} | {} |", exit.code(), exit.meaning());
+    }
+    out
+}
+
+/// Appends the keys of a mapping, or the allowed words.
+fn describe(definition: &Value, out: &mut String, mentioned: &mut Vec<String>) {
+    // The choices after a list of words only accept other spellings of those words.
+    let first = &definition["anyOf"][0];
+    let definition = if first["oneOf"].is_array() { first } else { definition };
+    if let Some(properties) = definition["properties"].as_object() {
+        let required: Vec<&str> =
+            definition["required"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        out.push_str("\n| key | meaning | value |\n| --- | --- | --- |\n");
+        for (key, value) in properties {
+            let needed = if required.contains(&key.as_str()) { " (required)" } else { "" };
+            let _ = writeln!(out, "| `{key}`{needed} | {} | {} |", text(value), kind(value, mentioned));
+        }
+    }
+    for (list, lead) in [("oneOf", "One of:"), ("anyOf", "Any of:")] {
+        let Some(choices) = definition[list].as_array() else { continue };
+        let _ = write!(out, "\n{lead}\n\n");
+        for choice in choices {
+            let words = match choice["properties"].as_object() {
+                Some(keys) => keys
+                    .iter()
+                    .map(|(key, value)| format!("`{key}:` {}", kind(value, mentioned)))
+                    .collect::<Vec<_>>()
+                    .join(", "),
+                None => kind(choice, mentioned),
+            };
+            let about = text(choice);
+            let _ = writeln!(out, "- {words}{}", if about.is_empty() { about } else { format!(": {about}") });
+        }
+    }
+}
+
+fn text(definition: &Value) -> String {
+    definition["description"].as_str().unwrap_or_default().replace('\n', " ").replace('|', "\\|")
+}
+
+/// Describes the type of a value, with a link if the type has a section.
+fn kind(value: &Value, mentioned: &mut Vec<String>) -> String {
+    if let Some(name) = value["$ref"].as_str().and_then(|path| path.strip_prefix("#/$defs/")) {
+        mentioned.push(name.to_owned());
+        return format!("[{name}](#{})", name.to_lowercase());
+    }
+    if let Some(word) = value["const"].as_str() {
+        return format!("`{word}`");
+    }
+    if let Some(choices) = value["anyOf"].as_array() {
+        let choices = choices.iter().filter(|choice| choice["type"] != "null");
+        return choices.map(|choice| kind(choice, mentioned)).collect::<Vec<_>>().join(" or ");
+    }
+    if let Some(things) = value["patternProperties"].as_object().and_then(|all| all.values().next()) {
+        return format!("a map from names to {}", kind(things, mentioned));
+    }
+    if let Some(things) = value.get("additionalProperties").filter(|more| more.is_object()) {
+        return format!("a map from names to {}", kind(things, mentioned));
+    }
+    let types: Vec<&str> = match &value["type"] {
+        Value::String(one) => vec![one],
+        Value::Array(many) => many.iter().filter_map(Value::as_str).filter(|one| *one != "null").collect(),
+        _ => Vec::new(),
+    };
+    let words = types.into_iter().map(|one| match one {
+        "array" => format!("a list of {}", kind(&value["items"], mentioned)),
+        "string" => "text".to_owned(),
+        "integer" | "number" => "a number".to_owned(),
+        "boolean" => "true or false".to_owned(),
+        other => other.to_owned(),
+    });
+    words.collect::<Vec<_>>().join(" or ")
+}

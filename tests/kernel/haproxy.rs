@@ -1,0 +1,199 @@
+//! The real `haproxy` and `keepalived` run the rendered files, behind the rendered firewalls.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread::{sleep, spawn};
+use std::time::{Duration, Instant};
+
+use rancher_gen::quote;
+
+use crate::support::fixtures::haproxy::{CLUSTER, Project, has};
+use crate::support::netns::{Namespace, exchange};
+use crate::support::tools::{feed, program, run};
+
+const HAPROXY: &str = "exec haproxy -W -db -f /etc/haproxy/haproxy.cfg";
+
+const KEEPALIVED: &str = "exec keepalived --dont-fork --vrrp --log-console --no-syslog";
+
+/// A node with its own network, `/run` and configuration folders.
+struct Node {
+    net: Namespace,
+    folder: PathBuf,
+}
+
+impl Node {
+    fn new(project: &Project, switch: &Namespace, name: &str, number: u8) -> Self {
+        let net = Namespace::new(name);
+        net.cable("lan7", switch, name);
+        switch.ip(&format!("link set {name} master lan"));
+        net.address("lan7", &format!("10.99.0.{number}/23"));
+        feed(&mut net.command("iptables-restore"), &project.of_node(&format!("{name}/iptables/rules.v4")));
+        run(net.command("iptables").args(["-t", "mangle", "-A", "PREROUTING", "-j", "RANCHER-GEN"]));
+        Self { net, folder: project.0.path().join("r/nodes").join(name) }
+    }
+
+    fn shell(&self, script: &str) -> Command {
+        let mounts = "mkdir -p run; mount -n --bind run /run
+            for one in haproxy keepalived; do mount -n --bind processes/$one/files/etc/$one /etc/$one; done";
+        let mut command = self.net.command("unshare");
+        command.current_dir(&self.folder).args(["--mount", "sh", "-ec", &format!("{mounts}\n{script}")]);
+        command
+    }
+
+    /// Does the work of the administrator and of systemd, and lets both programs check their files.
+    fn prepare(&self) {
+        let drop_in = self
+            .folder
+            .join("processes/keepalived/files/etc/systemd/system/keepalived.service.d/interface.conf");
+        let drop_in = fs::read_to_string(drop_in).unwrap().replace("$$", "$");
+        run(&mut self.shell(drop_in.split_once("ExecStartPre=").unwrap().1));
+        run(&mut self.shell(
+            "mkdir /etc/haproxy/certs
+            openssl req -x509 -newkey ed25519 -nodes -subj /CN=site -keyout key -out chain
+            cat chain key >/etc/haproxy/certs/site.pem
+            haproxy -c -f /etc/haproxy/haproxy.cfg
+            keepalived -t",
+        ));
+    }
+
+    fn start(&self, script: &str) -> Running {
+        Running(self.shell(script).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+    }
+
+    fn addresses(&self) -> usize {
+        self.net.ip("-o address show to 10.99.0.100/31").lines().count()
+    }
+
+    /// Answers each HTTP request on a port. `reply` gets the head of the request, and returns the status and the body.
+    fn serve_http(&self, port: u16, reply: impl Fn(String) -> (u16, String) + Send + 'static) {
+        let listener = self.net.inside(move || TcpListener::bind(("0.0.0.0", port)).unwrap());
+        spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+                let (status, body) = reply(lines.take_while(|line| !line.is_empty()).collect());
+                let _ = stream.write_all(format!("HTTP/1.0 {status} X\r\n\r\n{body}").as_bytes());
+            }
+        });
+    }
+}
+
+struct Running(Child);
+
+impl Running {
+    fn signal(&self, signal: &str) {
+        run(program("kill").args([signal, &self.0.id().to_string()]));
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.signal("-TERM");
+        self.0.wait().unwrap();
+    }
+}
+
+#[track_caller]
+fn until(what: &str, mut condition: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !condition() {
+        assert!(start.elapsed().as_secs() < 120, "timed out: {what}");
+        sleep(Duration::from_millis(100));
+    }
+}
+
+#[test]
+fn clients_reach_only_the_leader_through_reloads_and_failures() {
+    let project = Project::new(CLUSTER).render();
+    let switch = Namespace::new("switch");
+    switch.ip("link add lan up type bridge");
+    let [one, two, db_1, db_2, client] =
+        [("lb-1", 21), ("lb-2", 22), ("db-1", 11), ("db-2", 12), ("client-1", 31)]
+            .map(|(name, number)| Node::new(&project, &switch, name, number));
+    let leader = Arc::new(AtomicUsize::new(2));
+    for (node, name, number) in [(&db_1, "db-1", 1), (&db_2, "db-2", 2)] {
+        let leader = Arc::clone(&leader);
+        node.net.serve_tcp("0.0.0.0:5432", name);
+        node.serve_http(8008, move |head| {
+            // A slow check leaves time for clients to arrive before its result.
+            sleep(Duration::from_millis(200));
+            let passes = leader.load(Ordering::Relaxed) == number && head.starts_with("GET /primary ");
+            (if passes { 200 } else { 503 }, String::new())
+        });
+        node.serve_http(8080, |head| {
+            (if head.starts_with("PROXY ") && head.contains("/a'$b") { 200 } else { 400 }, head)
+        });
+    }
+    let ask =
+        |seconds| client.net.ask_tcp("10.99.0.100:5432", Duration::from_secs(seconds)).unwrap_or_default();
+    one.prepare();
+    two.prepare();
+    let (haproxy, keepalived) = (one.start(HAPROXY), one.start(KEEPALIVED));
+    until("the first start", || one.addresses() == 2);
+    let _standby = (two.start(HAPROXY), two.start(KEEPALIVED));
+
+    haproxy.signal("-USR2");
+    keepalived.signal("-HUP");
+    let start = Instant::now();
+    while start.elapsed().as_secs() < 3 {
+        assert_eq!(ask(5), "db-2 saw 10.99.0.21\n");
+        sleep(Duration::from_millis(20));
+    }
+    let head =
+        run(client.net.command("curl").args(["-fsSkm5", "--noproxy", "*", "https://10.99.0.101/a'$b"]));
+    has(&head, "PROXY TCP4 10.99.0.31 10.99.0.101 ");
+    has(&head, "x-forwarded-proto: https");
+    // A rule for the node does not open the virtual address.
+    one.net.serve_tcp("0.0.0.0:22", "ssh");
+    assert!(client.net.ask_tcp("10.99.0.21:22", Duration::from_secs(5)).is_some());
+    assert_eq!(client.net.ask_tcp("10.99.0.100:22", Duration::from_millis(300)), None);
+    assert_eq!(db_1.net.ask_tcp("10.99.0.100:5432", Duration::from_millis(300)), None);
+    // VRRP also seems to work without a rule, as soon as both nodes have sent a packet.
+    let rules = run(two.net.command("iptables-save").arg("-c"));
+    assert!(rules.lines().any(|rule| rule.contains("keepalived") && !rule.starts_with("[0:")), "{rules}");
+    for (port, verdict) in [("--dport 5432", "matches the topology"), ("--dport 5433", "to 10.99.0.100")] {
+        project.write("saved", &rules.replace("--dport 5432", port));
+        has(&project.run("audit t.yaml saved --node lb-2"), verdict);
+    }
+
+    let mut session = client.net.inside(|| TcpStream::connect("10.99.0.100:5432").unwrap());
+    has(&exchange(&mut session).unwrap(), "db-2");
+    leader.store(1, Ordering::Relaxed);
+    until("the old leader's session ends", || exchange(&mut session).is_none());
+    assert_eq!(ask(5), "db-1 saw 10.99.0.21\n");
+
+    drop(haproxy);
+    until("the address leaves a node without HAProxy", || ask(1) == "db-1 saw 10.99.0.22\n");
+    let _again = one.start(HAPROXY);
+    sleep(Duration::from_secs(6));
+    assert_eq!((one.addresses(), two.addresses()), (0, 2));
+    switch.ip("link set lb-2 nomaster");
+    until("the address leaves a lost node", || ask(1) == "db-1 saw 10.99.0.21\n");
+}
+
+#[test]
+fn the_programs_read_quoted_words_back() {
+    let (project, net) = (Project::new(""), Namespace::new("check"));
+    let signs: Vec<char> = "ab '\"\\$#!{}%@~*é".chars().collect();
+    let mut random = fastrand::Rng::with_seed(9);
+    // Both programs print a keyword that they do not know.
+    let printed = |name: &str, check: &str, text: String| {
+        project.write("words", &text);
+        let output =
+            net.command(name).args([check, "-f"]).arg(project.0.path().join("words")).output().unwrap();
+        String::from_utf8(output.stderr).unwrap()
+    };
+    for _ in 0..60 {
+        let word: String =
+            std::iter::once('x').chain((0..4).map(|_| *random.choice(&signs).unwrap())).collect();
+        let expected = format!("keyword '{word}'");
+        has(&printed("haproxy", "-c", format!("global\n {}\n", quote::haproxy(&word).unwrap())), &expected);
+        if let Ok(quoted) = quote::keepalived(&word) {
+            has(&printed("keepalived", "-t", format!("{quoted}\n")), &expected);
+        }
+    }
+}

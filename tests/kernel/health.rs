@@ -1,0 +1,298 @@
+//! Runs `health.sh` and Docker's health check command against real servers, and with a real Docker engine.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::process::{Command, Output};
+use std::sync::mpsc::{Receiver, channel};
+use std::time::{Duration, Instant};
+
+use crate::support::compose::yaml;
+use crate::support::engine::Engine;
+use crate::support::examples::{AS_WRITTEN, file, onto, rendered};
+use crate::support::fixtures::health::containers;
+use crate::support::tools::run;
+
+/// A server on a free port that answers every request with a fixed text, or never answers.
+struct Server {
+    port: u16,
+    requests: Receiver<String>,
+}
+
+fn server(answer: Option<&'static str>) -> Server {
+    let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
+    let port = listener.local_addr().unwrap().port();
+    let (sender, requests) = channel();
+    std::thread::spawn(move || {
+        let mut kept = Vec::new();
+        for connection in listener.incoming() {
+            let mut connection = connection.unwrap();
+            let mut request = String::new();
+            let _ = BufReader::new(&connection).read_line(&mut request);
+            let _ = sender.send(request);
+            match answer {
+                Some(answer) => connection.write_all(answer.as_bytes()).unwrap_or_default(),
+                None => kept.push(connection),
+            }
+        }
+    });
+    Server { port, requests }
+}
+
+/// Returns a port without a listener.
+fn closed() -> u16 {
+    TcpListener::bind(("127.0.0.1", 0)).unwrap().local_addr().unwrap().port()
+}
+
+fn topology(engine: &str, services: &[(&str, String)]) -> String {
+    let rows: Vec<String> = services
+        .iter()
+        .map(|(name, probe)| {
+            let interval = if probe.contains("interval") { "" } else { ", interval: 1s" };
+            let health = format!("{probe}{interval}, timeout: 2s, unhealthy: 2");
+            format!("  {name}: {{image: 'postgres:17', placement: box, health: {{{health}}}}}")
+        })
+        .collect();
+    format!(
+        "name: x
+network: {{name: lab, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
+nodes: {{box: {{first-address: {{a: 10.0.1.10}}, os: debian-12, engine: {engine}}}}}
+services:
+{}",
+        rows.join("\n")
+    )
+}
+
+fn http(port: u16) -> String {
+    format!("probe: {{http: {{port: {port}, path: \"/ping?a='$b'&c=%s\"}}}}")
+}
+
+fn tcp(port: u16) -> String {
+    format!("probe: {{tcp: {port}}}")
+}
+
+/// A stub for `docker`. Its containers `web` and `db` share this test's network and started at `$STARTED`.
+const DOCKER: &str = "#!/bin/bash
+case $1 in
+ps) exit \"${ENGINE:-0}\" ;;
+inspect)
+    case $4 in web | db) pid=$PID running=true ;; idle) pid=0 running=false ;; *) exit 1 ;; esac
+    case $3 in *Pid*) echo \"$pid\" ;; *) echo \"$running ${RESTARTS:-0} ${STARTED:-2026-01-02T03:04:05.678901234Z}\" ;; esac
+    ;;
+esac
+";
+
+/// A node whose engine runs no health checks.
+struct Node(tempfile::TempDir);
+
+impl Node {
+    fn new(services: &[(&str, String)]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        onto(&rendered(&topology("docker-1.10.3", services)).tree, folder.path());
+        crate::support::lab::script(folder.path(), "docker", DOCKER);
+        Self(folder)
+    }
+
+    /// Runs `health.sh`. `variables` configure the `docker` stub.
+    fn run(&self, arguments: &[&str], variables: &[(&str, &str)]) -> Output {
+        Command::new(self.0.path().join("nodes/box/health.sh"))
+            .args(arguments)
+            .env("PATH", format!("{}:/usr/bin:/bin", self.0.path().display()))
+            .env("RANCHER_GEN_STATE", self.0.path().join("state"))
+            .env("PID", std::process::id().to_string())
+            .envs(variables.iter().copied())
+            .output()
+            .unwrap()
+    }
+
+    /// The exit code and the lines of the timer's run.
+    fn watch(&self, variables: &[(&str, &str)]) -> (Option<i32>, String) {
+        let output = self.run(&[], variables);
+        let text = [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap()).concat();
+        (output.status.code(), text.trim().to_owned())
+    }
+}
+
+/// Checks all containers at once. Returns the exit code and the unhealthy containers.
+fn check_all(services: &[(&str, String)]) -> (Option<i32>, Vec<String>) {
+    let names: Vec<&str> = services.iter().map(|(name, _)| *name).collect();
+    let output = Node::new(services).run(&names, &[]);
+    let text = String::from_utf8(output.stderr).unwrap();
+    let lines = text.lines().map(|line| line.strip_prefix("unhealthy: ").unwrap_or(line).to_owned());
+    (output.status.code(), lines.collect())
+}
+
+#[test]
+fn the_script_accepts_good_answers() {
+    let (ok, created) =
+        (server(Some("HTTP/1.0 200 OK\r\n\r\npong")), server(Some("HTTP/1.1 204 No Content\r\n\r\n")));
+    assert_eq!(check_all(&[("web", http(ok.port)), ("db", tcp(created.port))]), (Some(0), vec![]));
+    assert_eq!(ok.requests.recv().unwrap(), "GET /ping?a='$b'&c=%s HTTP/1.0\r\n");
+    assert_eq!(check_all(&[("web", http(created.port))]), (Some(0), vec![]));
+}
+
+#[test]
+fn the_script_names_unhealthy_containers_and_the_reason() {
+    let (one, two) = (closed(), closed());
+    let refuses = |name: &str, port: u16| format!("{name} (port {port} refuses connections)");
+    let unhealthy = vec![refuses("web", one), refuses("db", two)];
+    assert_eq!(check_all(&[("web", http(one)), ("db", tcp(two))]), (Some(1), unhealthy));
+    let answers = [
+        ("HTTP/1.0 500 Oops\r\n\r\n", "500"),
+        ("HTTP/1.1 502 Bad Gateway\r\n\r\n", "502"),
+        ("HTTP/1.0 503 back in 200 seconds\r\n\r\n", "503"),
+        ("220 mail ready\r\n", "mail"),
+        ("", "nothing"),
+    ];
+    for (answer, status) in answers {
+        let bad = server(Some(answer));
+        let reason = format!("web (port {} answers GET /ping?a='$b'&c=%s with {status})", bad.port);
+        assert_eq!(check_all(&[("web", http(bad.port)), ("db", tcp(bad.port))]), (Some(1), vec![reason]));
+    }
+}
+
+#[test]
+fn a_silent_server_times_out_and_leaves_no_process_behind() {
+    let silent = server(None);
+    let began = Instant::now();
+    let services = [("web", http(silent.port))];
+    let reason = format!("web (port {} does not answer within 2 s)", silent.port);
+    assert_eq!(check_all(&services), (Some(1), vec![reason]));
+    assert!(began.elapsed() > Duration::from_millis(1_900), "it waits for an answer");
+    // The check must time out inside the container, because killing the Docker client would leave it running.
+    let tree = rendered(&topology("docker-27.3.1", &services)).tree;
+    assert!(!run_check(&tree, "web").status.success());
+}
+
+#[test]
+fn stopped_containers_are_unhealthy_only_if_they_are_named() {
+    let node = Node::new(&[("idle", tcp(closed())), ("absent", tcp(closed()))]);
+    assert_eq!(node.watch(&[]), (Some(0), String::new()));
+    let output = node.run(&["idle"], &[]);
+    assert_eq!(output.status.code(), Some(1));
+    assert_eq!(String::from_utf8(output.stderr).unwrap(), "unhealthy: idle (it is not running)\n");
+    assert_eq!(node.run(&["other"], &[]).status.code(), Some(2), "the topology has no such container");
+    assert_eq!(node.watch(&[("ENGINE", "1")]), (Some(1), "health.sh: Docker does not answer".into()));
+}
+
+/// With `unhealthy: 2, healthy: 2, interval: 1s`.
+#[test]
+fn health_changes_after_the_configured_number_of_consecutive_results() {
+    let port = closed();
+    let node = Node::new(&[("web", format!("{}, healthy: 2", tcp(port)))]);
+    let once = (Some(0), format!("failed 1 of 2 times: web (port {port} refuses connections)"));
+    let unhealthy = (Some(1), format!("unhealthy: web (port {port} refuses connections)"));
+    assert_eq!(node.watch(&[]), once);
+    assert_eq!(node.watch(&[]), unhealthy);
+    let listener = TcpListener::bind(("127.0.0.1", port)).unwrap();
+    assert_eq!(node.watch(&[]), unhealthy, "one success of two");
+    assert_eq!(node.watch(&[]), (Some(0), String::new()));
+    drop(listener);
+    assert_eq!(node.watch(&[]), once);
+}
+
+#[test]
+fn a_check_is_due_when_its_interval_is_over() {
+    let port = closed();
+    let node = Node::new(&[("web", format!("{}, interval: 1m", tcp(port)))]);
+    let failed = (Some(0), format!("failed 1 of 2 times: web (port {port} refuses connections)"));
+    assert_eq!(node.watch(&[]), failed);
+    assert_eq!(node.watch(&[]), failed, "there is no second check yet");
+    let started = run(Command::new("date").args(["-uIns", "-d", "10 seconds"])).trim().replace(',', ".");
+    assert_eq!(node.watch(&[("STARTED", &started), ("RESTARTS", "3")]), failed, "it keeps crashing");
+    assert_eq!(node.watch(&[("STARTED", &started)]), (Some(0), String::new()), "it has just started");
+}
+
+/// Runs the `healthcheck` command of a compose file.
+fn run_check(tree: &rancher_gen::tree::Tree, service: &str) -> Output {
+    let document = &yaml(&[file(tree, "nodes/box/compose.yaml")], None)[0];
+    // Undo Compose's escaping of `$`.
+    let words: Vec<String> = document["services"][service]["healthcheck"]["test"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|word| word.as_str().unwrap().replace("$$", "$"))
+        .collect();
+    assert_eq!(words[0], "CMD");
+    Command::new("timeout").arg("4").args(&words[1..]).output().unwrap()
+}
+
+#[test]
+fn the_compose_health_check_tests_the_http_status() {
+    let (good, bad) = (server(Some("HTTP/1.0 200 OK\r\n\r\n")), server(Some("HTTP/1.0 500 Oops\r\n\r\n")));
+    let tree = rendered(&topology("docker-27.3.1", &[("web", http(good.port)), ("db", http(bad.port))])).tree;
+    assert!(run_check(&tree, "web").status.success());
+    assert!(!run_check(&tree, "db").status.success());
+    assert!(tree.get("nodes/box/health.sh").is_none());
+}
+
+#[test]
+fn only_containers_that_a_file_can_start_are_checked() {
+    let tree = rendered(AS_WRITTEN).tree;
+    let script = file(&tree, "nodes/mgmt-host-1/health.sh");
+    let checked: Vec<&str> =
+        script.lines().filter_map(|line| line.trim().strip_prefix("watch ")?.split(' ').next()).collect();
+    assert_eq!(checked, ["rancher-ha-cattle"]);
+    shellcheck(&tree, &["nodes/mgmt-host-1/health.sh"]);
+}
+
+fn shellcheck(tree: &rancher_gen::tree::Tree, scripts: &[&str]) {
+    let folder = tempfile::tempdir().unwrap();
+    onto(tree, folder.path());
+    let scripts = scripts.iter().map(|script| folder.path().join(script));
+    run(crate::support::tools::program("shellcheck").args(scripts));
+}
+
+fn engine() -> Engine {
+    let engine = Engine::new();
+    engine.image("postgres:17", true);
+    engine.image("registry.example.com/shop:1", false);
+    engine
+}
+
+/// `app` waits for both kinds of checks, and `worker` for `app`. `other` waits for nothing.
+#[test]
+fn a_container_starts_when_the_health_checks_before_it_succeed() {
+    let engine = engine();
+    let idle = "command: [/busybox, sleep, '600']";
+    let tree = rendered(&containers(&format!(
+        "  worker: {{SHOP, {idle}, after: app}}
+  app: {{SHOP, {idle}, after: [db, cache]}}
+  db: {{image: 'postgres:17', placement: box, {idle}, health: {{probe: {{tcp: 5432}}, HEALTH}}}}
+  cache: {{SHOP, {idle}, health: {{probe: {{tcp: 6379}}, HEALTH}}}}
+  other: {{SHOP, {idle}}}
+"
+    )))
+    .tree;
+    shellcheck(&tree, &["nodes/box/health.sh", "nodes/box/start.person.sh"]);
+    let etc = engine.install(&tree, "box");
+    engine.create_network(&tree, "box");
+    // As the unit does before the script runs.
+    let compose = etc.join("compose.yaml");
+    engine.docker(&["compose", "-f", compose.to_str().unwrap(), "up", "-d", "db", "cache", "other"]);
+    let mut script = engine.start(&etc.join("start.person.sh"));
+    let names = || {
+        let all = engine.docker(&["ps", "--format", "{{.Names}}"]);
+        let mut names: Vec<String> = all.lines().map(str::to_owned).collect();
+        names.sort();
+        names.join(" ")
+    };
+    let mut output = BufReader::new(script.stdout.take().unwrap()).lines();
+    let waits = output.next().unwrap().unwrap();
+    assert_eq!(waits, "waiting for the health checks of db cache before starting: worker app");
+    assert_eq!(names(), "cache db other");
+
+    let listen = |container: &str, port: &str| {
+        engine.docker(&["exec", "-d", container, "/busybox", "httpd", "-f", "-p", port]);
+    };
+    listen("db", "5432");
+    std::thread::sleep(Duration::from_secs(3));
+    assert_eq!(names(), "cache db other", "one of two checks is not enough");
+    listen("cache", "6379");
+    assert!(script.wait().unwrap().success());
+    assert_eq!(names(), "app cache db other worker");
+    // A second run recreates nothing.
+    let started = || engine.docker(&["inspect", "-f", "{{.State.StartedAt}}", "app", "cache", "db"]);
+    let before = started();
+    assert!(engine.command("bash").arg(etc.join("start.person.sh")).status().unwrap().success());
+    assert_eq!(started(), before);
+}

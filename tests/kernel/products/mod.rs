@@ -1,0 +1,4 @@
+//! Known products and operating systems.
+
+mod swarm;
+mod systems;

@@ -1,0 +1,164 @@
+//! The systemd units are valid, suit the node's systemd version, start in order, and give each container one
+//! supervisor.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use crate::support::examples::{AS_WRITTEN, HARDENED, onto, rendered};
+use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
+use crate::support::lab::{Lab, script};
+use crate::support::netns::BACK_ENDS;
+use crate::support::tools::{program, run};
+
+#[test]
+fn systemd_accepts_every_unit_as_it_is_installed() {
+    for (text, nodes) in [(AS_WRITTEN, 3), (HARDENED, 3), (&modern(), 3), (&two_owners(), 1)] {
+        let folder = tempfile::tempdir().unwrap();
+        let out = folder.path().join("out");
+        onto(&rendered(text).tree, &out);
+        for number in 1..=nodes {
+            let root = folder.path().join(format!("root-{number}"));
+            for programs in ["usr/bin/docker", "usr/local/bin/docker-compose", "bin/bash"] {
+                let path = root.join(programs);
+                script(path.parent().unwrap(), path.file_name().unwrap().to_str().unwrap(), "#!/bin/sh\n");
+            }
+            run(program("bash")
+                .arg(out.join(format!("nodes/mgmt-host-{number}/install.sh")))
+                .arg("--root")
+                .arg(&root));
+            // Add systemd's standard units and a stub for Docker.
+            fs::create_dir_all(root.join("usr/lib/systemd")).unwrap();
+            run(program("cp").args(["-a", "/usr/lib/systemd/system"]).arg(root.join("usr/lib/systemd")));
+            fs::write(
+                root.join("usr/lib/systemd/system/docker.service"),
+                "[Service]\nExecStart=/usr/bin/docker\n",
+            )
+            .unwrap();
+            let mut units: Vec<_> = fs::read_dir(root.join("etc/systemd/system"))
+                .unwrap()
+                .map(|entry| entry.unwrap().file_name())
+                .filter(|name| name.to_str().unwrap().starts_with("rancher-gen-"))
+                .collect();
+            assert!(units.len() >= 4);
+            units.push("docker.service".into());
+            let output = program("systemd-analyze")
+                .args(["verify", "--man=no", "--root"])
+                .arg(&root)
+                .args(&units)
+                .output()
+                .unwrap();
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            // systemd only warns about unknown settings.
+            assert!(output.status.success() && stderr.is_empty(), "{stderr}");
+        }
+    }
+}
+
+#[test]
+fn only_containers_that_docker_would_start_at_boot_get_another_restart_policy() {
+    let tree = rendered(HARDENED).tree;
+    let all = settings(unit(&tree, "rancher-gen-rancher-ha.service"));
+    let command =
+        all.iter().filter(|(_, name, _)| name == "ExecStartPre").nth(1).unwrap().2.replace("$$", "$");
+    let folder = tempfile::tempdir().unwrap();
+    for (policy, updated) in
+        [("always", true), ("unless-stopped", false), ("on-failure", false), ("no", false)]
+    {
+        let log = folder.path().join(policy);
+        let docker =
+            format!("#!/bin/bash\necho \"$*\" >>{}\n[ $1 != inspect ] || echo {policy}\n", log.display());
+        script(folder.path(), "docker", &docker);
+        let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
+        run(program("bash").args(["-c", command.trim_start_matches('-')]).env("PATH", path));
+        let log = fs::read_to_string(log).unwrap();
+        assert!(log.starts_with("stop rancher-ha\n"), "{log}");
+        assert_eq!(log.contains("update --restart=unless-stopped rancher-ha\n"), updated, "{policy}: {log}");
+    }
+}
+
+#[test]
+fn the_unit_exits_when_any_network_owner_exits() {
+    let tree = rendered(&two_owners()).tree;
+    let unit = unit(&tree, "rancher-gen-rancher-ha.service");
+    let (_, _, command) = settings(unit).into_iter().find(|(_, name, _)| name == "ExecStart").unwrap();
+    assert!(command.ends_with(" rancher-ha-parent second-parent"), "{command}");
+    let folder = tempfile::tempdir().unwrap();
+    // The second owner exits while the first keeps running.
+    script(
+        folder.path(),
+        "docker",
+        "#!/bin/bash\n[ \"$*\" = 'wait second-parent' ] || exec sleep 30\nsleep 0.2\n",
+    );
+    let begin = Instant::now();
+    // Unescape `$$` as systemd does. The quotes mean the same in the shell.
+    let line = command.replace("$$", "$");
+    let mut child = Command::new("setsid")
+        .args(["--wait", "bash", "-c", &format!("exec {line}")])
+        .env("PATH", format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap()))
+        .spawn()
+        .unwrap();
+    let status = loop {
+        if let Some(status) = child.try_wait().unwrap() {
+            break status;
+        }
+        assert!(begin.elapsed() < Duration::from_secs(20), "it waits for the other one too");
+        std::thread::sleep(Duration::from_millis(20));
+    };
+    assert!(begin.elapsed() > Duration::from_millis(150), "{status}");
+    // Kill the remaining processes, as systemd would.
+    for line in run(program("ps").args(["-eo", "pid,args"])).lines() {
+        if line.contains("sleep 30") {
+            let pid = line.split_whitespace().next().unwrap();
+            let own = fs::read_to_string(format!("/proc/{pid}/environ")).unwrap_or_default();
+            if own.contains(folder.path().to_str().unwrap()) {
+                let _ = program("kill").arg(pid).status();
+            }
+        }
+    }
+}
+
+#[test]
+fn the_loader_works_within_the_sandbox_of_its_unit() {
+    for back_end in BACK_ENDS {
+        let lab = Lab::new(back_end);
+        let tree = rendered(HARDENED).tree;
+        let unit = unit(&tree, "rancher-gen-firewall.service");
+        let families = values(unit, "RestrictAddressFamilies");
+        let trace = lab.folder().join("trace");
+        let status = lab
+            .on_node("strace")
+            .args([
+                "-f",
+                "-qq",
+                "-e",
+                "trace=socket,openat,open,creat,mkdir,rename,renameat,renameat2,unlink,unlinkat",
+                "-o",
+            ])
+            .arg(&trace)
+            .arg("bash")
+            .arg(lab.rendered("firewall.sh"))
+            .arg("start")
+            .status()
+            .unwrap();
+        assert!(status.success());
+        let text = fs::read_to_string(&trace).unwrap();
+        let mut sockets = 0;
+        for line in text.lines() {
+            if let Some((_, rest)) = line.split_once(" socket(") {
+                sockets += 1;
+                let family = rest.split(',').next().unwrap().replace("AF_LOCAL", "AF_UNIX");
+                assert!(families.contains(&family), "{line}");
+            }
+            // ProtectSystem=full and ProtectHome make these paths read-only.
+            let writes = ["O_WRONLY", "O_RDWR", "O_CREAT", "mkdir(", "rename", "unlink", "creat("];
+            if writes.iter().any(|word| line.contains(word)) && !line.contains("= -1") {
+                for shut in ["\"/usr", "\"/boot", "\"/etc", "\"/home", "\"/root", "\"/efi"] {
+                    assert!(!line.contains(shut), "{line}");
+                }
+            }
+        }
+        assert!(sockets > 0 && Path::new(&lab.state()).exists());
+    }
+}

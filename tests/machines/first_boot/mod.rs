@@ -1,0 +1,249 @@
+//! Nodes on AWS install themselves, and update.py changes them: with real Terraform, cloud-init, AWS CLI, systemd and Docker, and a
+//! stand-in for AWS.
+//!
+//! `tests/run` runs this after the other tests, and `tests/run --quick` does not.
+
+mod web;
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::{Child, Command};
+use std::time::{Duration, Instant};
+
+use rancher_gen::tree::Tree;
+use serde_json::Value;
+
+use crate::support::cluster::{Cluster, People};
+use crate::support::examples::{file, onto, rendered, top};
+use crate::support::terraform::Folder;
+use crate::support::terraform_state::resources;
+use crate::support::tools::{feed, installed, program, run};
+use crate::support::visitor::{Visitor, get};
+
+const AWS: &str = "10.50.1.70";
+
+const LOAD_BALANCER: &str = "10.50.1.70:80";
+
+const PASSWORD: &str = r#"a $ecret "with" `all` \ it's #1"#;
+
+struct Site {
+    cluster: Cluster,
+    folder: Folder,
+    topology: String,
+    state: Value,
+    aws: Option<Child>,
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        if let Some(aws) = &mut self.aws {
+            let _ = aws.kill().and_then(|()| aws.wait());
+        }
+    }
+}
+
+/// A script that runs the AWS CLI against the stand-in.
+fn cli(program: &str) -> String {
+    format!(
+        "#!/bin/sh\nexport AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_EC2_METADATA_DISABLED=true no_proxy='*'\n\
+         unset AWS_CA_BUNDLE AWS_PROFILE\nexec {program} --endpoint-url http://{AWS}:4566 \"$@\"\n"
+    )
+}
+
+impl Site {
+    fn new(topology: &str) -> Self {
+        let people = People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" };
+        let mut site = Self {
+            cluster: Cluster::new(&people, &[]),
+            folder: Folder::new(&Tree::default()),
+            topology: topology.to_owned(),
+            state: Value::Null,
+            aws: None,
+        };
+        let aws = site.folder.path().join("aws");
+        fs::write(&aws, cli(&format!("chroot {} /usr/bin/aws", installed("debian-12/root").display())))
+            .unwrap();
+        fs::set_permissions(&aws, fs::Permissions::from_mode(0o755)).unwrap();
+        site.render();
+        site.apply();
+        let mut server = site.cluster.operator.command("python3");
+        server.arg(top().join("tests/data/first_boot/aws.py")).arg(AWS).arg(site.folder.path());
+        site.aws = Some(server.spawn().unwrap());
+        site
+    }
+
+    fn render(&self) {
+        onto(&rendered(&self.topology).tree, &self.folder.path().join("rendered"));
+    }
+
+    #[track_caller]
+    fn edit(&mut self, from: &str, to: &str) {
+        assert!(self.topology.contains(from), "{from}");
+        self.topology = self.topology.replace(from, to);
+        self.render();
+    }
+
+    fn apply(&mut self) {
+        let folder = self.folder.path();
+        let terraform = |words| {
+            run(self
+                .folder
+                .terraform(&[("TF_VAR_site_certificate", "arn:site")], words)
+                .current_dir(folder.join("rendered/terraform")))
+        };
+        terraform("init -backend=false && apply -auto-approve");
+        let state = terraform("show -json");
+        fs::write(folder.join("new.json"), &state).unwrap();
+        fs::rename(folder.join("new.json"), folder.join("state.json")).unwrap();
+        self.state = serde_json::from_str(&state).unwrap();
+    }
+
+    /// Boots the machine of an applied node with its user data.
+    fn boot(&mut self, node: &str) {
+        self.boot_with(node, |_| ());
+    }
+
+    /// Like `boot`, with a step before cloud-init.
+    fn boot_with(&mut self, node: &str, prepare: impl FnOnce(&Cluster)) {
+        let instance =
+            &resources(&self.state, "aws_instance").find(|one| one["index"] == node).unwrap()["values"];
+        let [address, user_data] = ["private_ip", "user_data"].map(|key| instance[key].as_str().unwrap());
+        assert!(user_data.len() < 16 * 1024);
+        self.cluster.add(node, &format!("{address}/24"));
+        prepare(&self.cluster);
+        let machine = &self.cluster.machines[node];
+        let enter = machine.command("");
+        let words =
+            std::iter::once(enter.get_program()).chain(enter.get_args()).filter(|word| !word.is_empty());
+        let words: Value = words.map(|word| word.to_str().unwrap()).collect();
+        fs::write(self.folder.path().join(format!("{address}.json")), words.to_string()).unwrap();
+
+        feed(&mut machine.command("bash"), include_str!("../../data/first_boot/image.sh"));
+        feed(
+            &mut machine.command("mv /usr/bin/aws /root/aws && install /dev/stdin /usr/bin/aws"),
+            &cli("/root/aws"),
+        );
+        let start = "cd /var/lib/cloud/seed/nocloud && cat >user-data && cloud-init schema --config-file user-data && \
+                     cloud-init init && cloud-init modules --mode config && cloud-init modules --mode final";
+        feed(&mut machine.command(start), user_data);
+    }
+
+    /// Waits for a line in the log of a node's first boot, and returns it.
+    #[track_caller]
+    fn logged(&self, node: &str, text: &str) -> String {
+        let end = Instant::now() + Duration::from_secs(300);
+        loop {
+            let log = self.cluster.run(node, "journalctl -o cat -u rancher-gen-first-boot");
+            if let Some(line) = log.lines().find(|line| line.contains(text)) {
+                return line.to_owned();
+            }
+            assert!(Instant::now() < end && log.matches("Failed with").count() < 8, "no `{text}` in\n{log}");
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+
+    fn as_operator(&self, script: &str) -> Command {
+        let terraform = program("terraform");
+        let tools = Path::new(terraform.get_program()).parent().unwrap().display();
+        // Not the user's PATH: a version manager for Python can put another `aws` first.
+        let path = format!("{}:/usr/sbin:/usr/bin:{tools}", self.folder.path().display());
+        let mut bash = self.cluster.operator.command("bash");
+        bash.args(["-c", script])
+            .current_dir(self.folder.path())
+            .env("PATH", path)
+            .env("CHECKPOINT_DISABLE", "1");
+        bash.env("AWS_EC2_METADATA_DISABLED", "true");
+        bash
+    }
+
+    /// Runs update.py, and checks its exit code and a part of its output.
+    #[track_caller]
+    fn update(&self, options: &str, code: i32, expected: &str) {
+        let output =
+            self.as_operator(&format!("rendered/terraform/update.py {options} 2>&1")).output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        println!("$ update.py {options}\n{printed}");
+        assert_eq!(output.status.code(), Some(code), "{printed}");
+        assert!(printed.contains(expected) && !printed.contains("$ecret"), "{printed}");
+    }
+
+    fn answer(&self) -> Option<String> {
+        self.cluster.operator.inside(|| get(LOAD_BALANCER.parse().unwrap()))
+    }
+
+    fn started(&self, node: &str) -> String {
+        self.cluster.run(node, "docker inspect -f '{{.State.StartedAt}}' web")
+    }
+}
+
+#[test]
+fn nodes_install_themselves_and_follow_later_changes() {
+    let mut site = Site::new(include_str!("../../data/first_boot/site.yaml"));
+    comes_up_without_a_login(&mut site);
+    an_existing_node_joins_without_a_restart(&site);
+    stops_at_a_broken_node_and_loses_no_request(&mut site);
+    a_new_node_waits_for_the_data_of_its_service(&mut site);
+}
+
+fn comes_up_without_a_login(site: &mut Site) {
+    site.boot("n-1");
+    site.boot("n-2");
+    // The node names the command that creates the missing secret, and goes on when the secret is there.
+    let advice = site.logged("n-1", "aws ssm put-parameter");
+    run(site.as_operator(&advice.replace("file://FILE", "\"$VALUE\"")).env("VALUE", PASSWORD));
+    site.logged("n-1", "n-1: done");
+    site.logged("n-2", "n-2: done");
+    assert_eq!(site.answer().as_deref(), Some("hello"));
+    assert_eq!(site.cluster.run("n-1", "docker exec db printenv PASSWORD"), PASSWORD);
+
+    let read = "aws ssm get-parameter --region eu-west-1 --name /rancher-gen/site/DB_PASSWORD 2>&1 || true";
+    assert!(site.cluster.run("n-2", read).contains("AccessDenied"));
+}
+
+fn an_existing_node_joins_without_a_restart(site: &Site) {
+    let before = site.started("n-2");
+    site.cluster.run("n-2", "systemctl disable --now amazon-ssm-agent && dpkg --purge amazon-ssm-agent");
+    let tree = rendered(&site.topology).tree;
+    let printed = feed(
+        &mut site.cluster.machines["n-2"].command("PATH=/usr/local/bin:$PATH bash"),
+        file(&tree, "terraform/setup.sh"),
+    );
+    assert!(printed.contains("ready for update.py"), "{printed}");
+    site.update("--dry-run", 0, "n-2: no file changes");
+    assert_eq!(site.started("n-2"), before);
+}
+
+fn stops_at_a_broken_node_and_loses_no_request(site: &mut Site) {
+    let before = site.started("n-2");
+    site.edit("http.server", "no.server");
+    site.update("", 1, "Run `terraform apply` first");
+    site.apply();
+    let visitor = Visitor::new(&site.cluster.operator, LOAD_BALANCER);
+    site.update("", 1, "No module named");
+    site.update("--skip n-1", 1, "--interrupt web");
+    assert_eq!(site.started("n-2"), before);
+
+    site.edit("no.server", "http.server");
+    site.edit("text: hello", "text: welcome");
+    site.apply();
+    site.update("", 0, "sends requests to 2 of 2 nodes");
+    assert_eq!(visitor.away(), Duration::ZERO);
+    assert_eq!([site.answer().unwrap(), site.answer().unwrap()], ["welcome", "welcome"]);
+}
+
+fn a_new_node_waits_for_the_data_of_its_service(site: &mut Site) {
+    site.edit("count: 2", "count: 3");
+    site.edit("placement: n-1", "placement: n-3");
+    site.apply();
+    site.boot("n-3");
+    site.logged("n-3", "n-3 waits for update.py");
+    site.update("", 1, "--move db");
+    assert_eq!(site.cluster.run("n-3", "docker ps -aq"), "");
+
+    site.update("--move db", 0, "Done: 3 of 3 nodes");
+    assert_eq!(site.cluster.run("n-3", "xargs </srv/db/log"), "started started");
+    assert_eq!(site.cluster.run("n-3", "docker exec db cat /journal/log | xargs"), "started started");
+    assert_eq!(site.cluster.run("n-1", "docker ps -aq --filter name=db; cat /srv/db/log"), "started");
+    assert!(!site.state.to_string().contains("$ecret"));
+}

@@ -1,0 +1,37 @@
+//! Tests that boot complete machines with systemd, ssh and Docker.
+
+#![cfg(target_os = "linux")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::case_sensitive_file_extension_comparisons)]
+
+#[path = "../support"]
+#[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
+mod support {
+    pub mod arbitrary;
+    pub mod cli;
+    pub mod cluster;
+    pub mod examples;
+    pub mod fixtures;
+    pub mod netns;
+    pub mod packets;
+    pub mod registry;
+    pub mod terraform;
+    pub mod terraform_state;
+    pub mod tools;
+    pub mod tree;
+    pub mod visitor;
+    pub mod wait;
+}
+
+mod certificates;
+mod changes;
+mod data;
+mod failures;
+mod first_boot;
+mod first_example;
+mod one_node;
+mod pair;
+mod patroni;
+mod processes;
+mod shop;
+mod volumes;
+mod without_ansible;

@@ -1,0 +1,257 @@
+//! `examples/patroni` on six machines, with the commands of its README.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::net::TcpStream;
+use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use crate::support::cluster::{Cluster, People};
+use crate::support::examples::top;
+use crate::support::netns::Namespace;
+use crate::support::tools::{program, run};
+use crate::support::wait::eventually;
+
+const MACHINES: [(&str, &str); 6] = [
+    ("db-1", "10.60.1.11/16"),
+    ("db-2", "10.60.1.12/16"),
+    ("db-3", "10.60.1.13/16"),
+    ("lb-1", "10.60.1.21/16"),
+    ("lb-2", "10.60.1.22/16"),
+    ("monitor", "10.60.1.31/16"),
+];
+
+const README: &str = include_str!("../../examples/patroni/README.md");
+
+const PASSWORD: &str = "p$ss \"word\"";
+
+struct Lab {
+    cluster: Cluster,
+    folder: tempfile::TempDir,
+}
+
+impl Lab {
+    fn new() -> Self {
+        let people = People { operator: "10.60.8.1/16", stranger: "10.60.7.1/16" };
+        let mut lab =
+            Self { cluster: Cluster::new(&people, &MACHINES), folder: tempfile::tempdir().unwrap() };
+        lab.cluster.add("client", "10.60.9.1/16");
+        for name in lab.cluster.machines.keys() {
+            lab.remove_docker(name);
+        }
+        run(program("cp").arg("-rT").arg(top().join("examples/patroni")).arg(lab.folder.path()));
+        let secrets = format!("secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: copy}}");
+        fs::write(lab.folder.path().join("secrets.yaml"), secrets).unwrap();
+        lab
+    }
+
+    fn remove_docker(&self, node: &str) {
+        self.cluster.run(node, "systemctl mask --now docker.socket docker containerd && rm /usr/bin/docker && systemctl unmask haproxy");
+    }
+
+    fn edit(&self, old: &str, new: &str) {
+        let file = self.folder.path().join("topology.yaml");
+        let text = fs::read_to_string(&file).unwrap();
+        assert!(text.contains(old), "{old}");
+        fs::write(file, text.replacen(old, new, 1)).unwrap();
+    }
+
+    fn deploy(&self) -> String {
+        let (folder, rendered) = (self.folder.path(), self.folder.path().join("rendered"));
+        run(Command::new(env!("CARGO_BIN_EXE_rancher-gen"))
+            .args(["render", "topology.yaml", "--out", "rendered"])
+            .current_dir(folder));
+        run(Command::new(rendered.join("certificates.sh")).arg("pki").current_dir(folder));
+        self.cluster.update(&rendered, &["-e", "@../../secrets.yaml", "-e", "@../../pki/certificates.yaml"])
+    }
+
+    fn sql(&self, statement: &str) -> Command {
+        let server =
+            "host=10.60.1.100 user=postgres sslmode=verify-full sslrootcert=/root/ca.crt connect_timeout=2";
+        self.cluster.machines["client"].command(&format!(
+            "PGPASSWORD='{PASSWORD}' timeout 2 /usr/lib/postgresql/15/bin/psql '{server}' -qAtc '{statement}'"
+        ))
+    }
+
+    fn query(&self, statement: &str) -> String {
+        let mut rows = String::new();
+        eventually(statement, || {
+            let output = self.sql(statement).output().unwrap();
+            rows = String::from_utf8(output.stdout).unwrap();
+            output.status.success()
+        });
+        rows.trim().to_owned()
+    }
+
+    /// Writes rows until the cluster has recovered from an event. Prints the longest outage, and checks the rows.
+    #[allow(clippy::print_stdout, reason = "the seconds go into the README of the example")]
+    fn during(&mut self, title: &str, event: impl FnOnce(&mut Self)) {
+        let mut insert = self.sql("insert into writes default values returning id");
+        let (stop, streak) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(1)));
+        let (stopped, successes) = (Arc::clone(&stop), Arc::clone(&streak));
+        let writer = std::thread::spawn(move || {
+            let (mut confirmed, mut outage, mut last) = (Vec::new(), Duration::ZERO, Instant::now());
+            while !stopped.load(Ordering::Relaxed) && Arc::strong_count(&stopped) > 1 {
+                let output = insert.output().unwrap();
+                if output.status.success() {
+                    confirmed.push(String::from_utf8(output.stdout).unwrap());
+                    if successes.fetch_add(1, Ordering::Relaxed) == 0 {
+                        outage = outage.max(last.elapsed());
+                    }
+                    last = Instant::now();
+                } else {
+                    successes.store(0, Ordering::Relaxed);
+                }
+                std::thread::sleep(Duration::from_millis(500));
+            }
+            (confirmed, outage)
+        });
+        eventually("writes before the event", || streak.load(Ordering::Relaxed) > 2);
+        event(self);
+        streak.fetch_min(1, Ordering::Relaxed);
+        eventually("writes after the event", || streak.load(Ordering::Relaxed) > 10);
+        stop.store(true, Ordering::Relaxed);
+        let (confirmed, outage) = writer.join().unwrap();
+        let stored = self.query("select id from writes");
+        assert!(confirmed.iter().all(|id| stored.contains(id.trim())), "{title}: a confirmed write is lost");
+        println!("patroni, {title}: {:.0} s without writes", outage.as_secs_f64());
+    }
+
+    fn wait_for_replicas(&self) {
+        eventually("two replicas", || {
+            self.query("select sync_state from pg_stat_replication order by 1") == "async\nsync"
+        });
+    }
+
+    fn power_cycle(&mut self, title: &str, node: &str) {
+        self.during(title, |lab| {
+            // Otherwise the kernel would close the connections, which a machine without power cannot do.
+            lab.cluster.run(node, "ip link set eth0 down");
+            lab.cluster.off(node);
+        });
+        self.cluster.on(node);
+        self.cluster.wait_for(node, "/var/lib/rancher-gen/folder/install.sh --health");
+        self.wait_for_replicas();
+    }
+
+    fn leader(&self) -> &'static str {
+        let address = self.query("select inet_server_addr()");
+        MACHINES.iter().find(|(_, own)| own.starts_with(&address)).unwrap().0
+    }
+
+    fn having(&self, nodes: &[&'static str], command: &str) -> Vec<&'static str> {
+        let succeeds =
+            |node: &&str| self.cluster.machines[*node].command(command).output().unwrap().status.success();
+        nodes.iter().copied().filter(succeeds).collect()
+    }
+
+    fn etcd_processes(&self) -> [String; 3] {
+        ["db-1", "db-2", "db-3"].map(|node| self.cluster.run(node, "systemctl show -p MainPID etcd"))
+    }
+
+    fn assert_etcd_members(&self, count: usize) {
+        let healthy =
+            format!("[ $(etcdctl endpoint health --cluster 2>&1 | grep -c 'is healthy') = {count} ]");
+        self.cluster.wait_for("db-1", &with_variables(&healthy));
+        assert_eq!(self.cluster.run("db-1", &with_variables("etcdctl member list")).lines().count(), count);
+    }
+}
+
+fn documented(start: &str) -> String {
+    let lines: Vec<_> = README.lines().map(str::trim).filter(|line| line.starts_with(start)).collect();
+    assert!(!lines.is_empty(), "{start}");
+    lines.join("\n")
+}
+
+fn with_variables(command: &str) -> String {
+    format!("{}\n{command}", documented("export ETCDCTL"))
+}
+
+/// Returns the sockets of the cluster that accept a connection.
+fn open_for(client: &Namespace) -> BTreeSet<String> {
+    let sockets = [11, 21, 31, 100].into_iter().flat_map(|host| {
+        [22, 2379, 2380, 2381, 5432, 8008, 9090, 9100].map(|port| format!("10.60.1.{host}:{port}"))
+    });
+    let connect = |socket: String| {
+        client.thread(move || {
+            TcpStream::connect_timeout(&socket.parse().unwrap(), Duration::from_secs(3)).ok().map(|_| socket)
+        })
+    };
+    sockets.map(connect).collect::<Vec<_>>().into_iter().filter_map(|thread| thread.join().unwrap()).collect()
+}
+
+fn installation(lab: &Lab) {
+    let printed = lab.deploy();
+    assert!(!printed.contains("probe.stdout_lines"), "{printed}");
+    let authority = fs::read_to_string(lab.folder.path().join("pki/ca.crt")).unwrap();
+    lab.cluster.run("client", &format!("echo '{authority}' >/root/ca.crt"));
+    lab.query("create table if not exists writes (id uuid default gen_random_uuid())");
+    lab.wait_for_replicas();
+    assert_eq!(open_for(&lab.cluster.stranger), BTreeSet::new());
+    let office = ["10.60.1.11:22", "10.60.1.21:22", "10.60.1.31:22", "10.60.1.31:9090"];
+    assert_eq!(Vec::from_iter(open_for(&lab.cluster.operator)), office);
+    lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 12 '");
+    lab.cluster.run("db-1", "patronictl -c /etc/patroni/config.yml list | grep Leader");
+    let anonymous =
+        with_variables("unset ETCDCTL_CERT ETCDCTL_KEY; etcdctl --command-timeout 2s member list");
+    assert!(lab.having(&["db-1"], &anonymous).is_empty());
+    // Connection tracking alone can let VRRP pass, so the rule itself has to count packets.
+    let counted = "iptables-save -c -t mangle | grep -E -- '^.[1-9].* -p (112|vrrp) '";
+    assert!(!lab.having(&["lb-1", "lb-2"], counted).is_empty());
+}
+
+fn failures(lab: &mut Lab) {
+    let leader = lab.leader();
+    lab.power_cycle("the leader", leader);
+    assert_ne!(lab.leader(), leader);
+    for kind in ["async", "sync"] {
+        let replica = lab.query(&format!(
+            "select application_name from pg_stat_replication where sync_state = $${kind}$$"
+        ));
+        lab.power_cycle(&format!("an etcd member with the {kind} replica"), &replica);
+    }
+    let holders = |lab: &Lab| lab.having(&["lb-1", "lb-2"], "ip address | grep -F 10.60.1.100/");
+    let [active] = holders(lab)[..] else { panic!("{:?}", holders(lab)) };
+    lab.power_cycle("the active load balancer", active);
+    eventually("one node with the address", || holders(lab).len() == 1);
+}
+
+fn members(lab: &mut Lab) {
+    lab.during("three to five etcd members", |lab| {
+        lab.edit("STATE: new", "STATE: existing");
+        lab.deploy();
+        let before = lab.etcd_processes();
+        let fourth = documented("etcdctl member add lb-1");
+        let fifth = fourth.replace("lb-1", "lb-2").replace(".21:", ".22:");
+        for (count, add, old, new) in
+            [(4, fourth, "placement: db", "placement: [db, lb-1]"), (5, fifth, "lb-1]", "lb]")]
+        {
+            lab.cluster.wait_for("db-1", &with_variables(&add));
+            lab.edit(old, new);
+            lab.deploy();
+            lab.assert_etcd_members(count);
+        }
+        assert_eq!(lab.etcd_processes(), before);
+    });
+    lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 14 '");
+    lab.during("a replaced machine", |lab| {
+        lab.cluster.replace(MACHINES[2].0, MACHINES[2].1);
+        lab.remove_docker("db-3");
+        for step in ["etcdctl member remove", "etcdctl member add db-3"] {
+            lab.cluster.wait_for("db-1", &with_variables(&documented(step)));
+        }
+        lab.deploy();
+    });
+    lab.assert_etcd_members(5);
+    lab.wait_for_replicas();
+}
+
+#[test]
+fn the_example_starts_fails_over_and_changes_its_members() {
+    let mut lab = Lab::new();
+    installation(&lab);
+    failures(&mut lab);
+    members(&mut lab);
+}

@@ -1,0 +1,66 @@
+//! A private image, a secret file and a named volume, from the installation to the removal.
+
+use std::fs;
+
+use crate::pair::{PAIR, Pair};
+use crate::support::cli::assert_says;
+use crate::support::registry::{CONFIGURE, PASSWORD, push};
+use crate::support::tools::{installed, run};
+
+const SERVICES: &str = "services:
+  db: {placement: n-1, image: 'lab/idle:1', volumes: 'store:/data', stop-grace-period: 3m}
+  app:
+    placement: n-1
+    image: 127.0.0.1:5000/app:1
+    entrypoint: /busybox sleep 9999
+    stop-signal: KILL
+    user: 999
+    secrets: TOKEN
+    health: {probe: {command: [/busybox, test, -s, /run/secrets/TOKEN]}}
+registries: {'127.0.0.1:5000': {user: deploy, password: {secret: PULL}}}
+";
+
+#[test]
+fn secrets_rotate_and_volumes_move_and_stay() {
+    let mut pair = Pair::new(2);
+    let text = PAIR.split("services:").next().unwrap().to_owned() + SERVICES;
+    for program in ["registry/usr/bin/docker-registry", "docker/bin/busybox"] {
+        let copy = format!("install /dev/stdin /root/$(basename {program})");
+        run(pair.cluster.machines["n-1"].command(&copy).stdin(fs::File::open(installed(program)).unwrap()));
+    }
+    let on_first = |pair: &Pair, command: &str| pair.cluster.run("n-1", &format!("cd /root\n{command}"));
+    on_first(&pair, &format!("{CONFIGURE}systemd-run /root/docker-registry serve /root/registry.yaml"));
+    on_first(&pair, &format!("tar -c busybox | docker import - 127.0.0.1:5000/app:1; {}", push()));
+
+    let out = pair.render(&text);
+    let install = pair.cluster.copy("n-1", &out) + " --no-way-back";
+    let refused =
+        on_first(&pair, &format!("printf 'PULL=wrong\\nTOKEN=x\\n' >s; ! {install} --secrets s 2>&1"));
+    assert_says(&refused, "and the password in PULL");
+    assert_says(&refused, "nothing was changed");
+    pair.cluster.update(
+        &out,
+        &["-e", &serde_json::json!({"secrets": {"PULL": PASSWORD, "TOKEN": PASSWORD}}).to_string()],
+    );
+    let token = "docker exec app /busybox cat /run/secrets/TOKEN";
+    assert_eq!(on_first(&pair, token), PASSWORD);
+    assert_says(&on_first(&pair, "systemctl show -p TimeoutStopUSec rancher-gen-person"), "4min 40s");
+    assert_says(&on_first(&pair, &install), "nothing to do");
+    let rotated = on_first(&pair, &format!("echo TOKEN=second >s; {install} --secrets s"));
+    assert!(rotated.ends_with("Containers that were started: app"), "{rotated}");
+    assert_eq!(on_first(&pair, token), "second");
+
+    on_first(&pair, "docker exec db sh -c 'echo kept >/data/file'");
+    pair.cluster.off("n-1");
+    pair.cluster.on("n-1");
+    pair.cluster.wait_for("n-1", &format!("{token} | grep -x second"));
+
+    let out = pair.render(&text.replace("db: {placement: n-1", "db: {placement: n-2"));
+    pair.cluster.refused(&out, &[], "db moves from n-1 to n-2");
+    pair.cluster.update(&out, &["-e", "move=db"]);
+    assert_eq!(pair.cluster.run("n-2", "docker exec db cat /data/file"), "kept");
+    on_first(
+        &pair,
+        &format!("{install} --uninstall && docker volume inspect store && ! ls /var/lib/rancher-gen/secrets"),
+    );
+}

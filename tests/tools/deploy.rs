@@ -1,0 +1,56 @@
+//! The key `deploy`, and the files with which nodes on AWS install themselves. `first_boot.rs` runs these files.
+
+use std::fmt::Write as _;
+
+use crate::support::examples::{file, rendered};
+use crate::support::fixtures::deploy::SITE;
+use crate::support::terraform::Folder;
+use crate::support::terraform_state::resources;
+use crate::support::tools::{feed, program};
+
+#[test]
+fn ansible_switches_it_off_and_restarts_no_node() {
+    let folder = Folder::new(&rendered(SITE).tree);
+    let state = folder.applied(&[]);
+    assert!(resources(&state, "aws_instance").all(|node| node["values"]["user_data"].is_string()));
+    let next = &state["values"]["outputs"]["next_step"]["value"];
+    assert!(
+        next.as_str().unwrap().starts_with("The nodes get no files"),
+        "only `terraform` is there: {next}"
+    );
+
+    let tree = rendered(&format!("{SITE}deploy: ansible\n")).tree;
+    assert!(tree.get("terraform/update.py").is_none());
+    folder.put(&tree);
+    for change in folder.changes()["resource_changes"].as_array().unwrap() {
+        let kind = change["type"].as_str().unwrap();
+        let expected =
+            if kind.starts_with("aws_s3_") || kind.starts_with("aws_iam_") { "delete" } else { "no-op" };
+        assert_eq!(change["change"]["actions"][0], expected, "{}", change["address"]);
+    }
+}
+
+#[test]
+fn the_policy_stays_within_the_limit_of_iam() {
+    for (count, is_exact) in [(55, true), (300, false)] {
+        let mut variables = String::new();
+        for number in 0..count {
+            let _ = write!(variables, "V{number}: {{secret: SECRET_{number}}}, ");
+        }
+        let rendered = rendered(&SITE.replace("environment: {", &format!("environment: {{{variables}")));
+        let state = Folder::new(&rendered.tree).applied(&[]);
+        let policy =
+            resources(&state, "aws_iam_role_policy").next().unwrap()["values"]["policy"].as_str().unwrap();
+        assert!(policy.len() < 10_240);
+        assert_eq!(policy.contains("parameter/rancher-gen/site/SECRET_7\""), is_exact);
+        assert_eq!(rendered.notes.concat().contains("every node may read every secret"), !is_exact);
+    }
+}
+
+#[test]
+fn shellcheck_accepts_the_scripts() {
+    let tree = rendered(SITE).tree;
+    for script in ["terraform/setup.sh", "terraform/node.sh"] {
+        assert_eq!(feed(program("shellcheck").arg("-"), file(&tree, script)), "");
+    }
+}

@@ -1,0 +1,26 @@
+//! Text with markup characters appears literally in pages and diagrams.
+
+use rancher_gen::quote::Format;
+
+use super::mermaid::labels;
+use crate::support::fixtures::docs::HOSTILE;
+
+#[test]
+fn mermaid_shows_hostile_labels_as_they_were_written() {
+    let picture: String = std::iter::once("flowchart TB\n".to_owned())
+        .chain(HOSTILE.iter().enumerate().map(|(number, text)| {
+            let label = Format::Mermaid.quote(text).unwrap();
+            format!("    subgraph frame{number}[{label}]\n        node{number}[{label}]\n    end\n")
+        }))
+        .chain(
+            HOSTILE
+                .iter()
+                .map(|text| format!("    node0 -->|{}| node1\n", Format::Mermaid.quote(text).unwrap())),
+        )
+        .collect();
+    let drawn = labels(&[&picture]).remove(0).unwrap();
+    for text in HOSTILE {
+        let times = drawn.iter().filter(|own| own.split_whitespace().eq(text.split_whitespace())).count();
+        assert!(times >= 3, "{text:?} is shown {times} times in {drawn:#?}");
+    }
+}

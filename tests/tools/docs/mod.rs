@@ -1,0 +1,50 @@
+//! Parses the rendered documentation with Markdown and Mermaid parsers, and compares its tables with the Rancher wiki
+//! page.
+
+mod hostile;
+mod mermaid;
+
+use rancher_gen::tree::Tree;
+
+use self::mermaid::labels;
+use crate::support::examples::{AS_WRITTEN, HARDENED, file};
+use crate::support::fixtures::docs::{SHOP, TINY, docs, fleet, page};
+
+const EMPTY: &str =
+    "{name: empty, network: {name: lab, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}}";
+
+#[test]
+fn mermaid_draws_every_diagram() {
+    let texts = [
+        AS_WRITTEN.to_owned(),
+        HARDENED.to_owned(),
+        SHOP.to_owned(),
+        TINY.to_owned(),
+        fleet(5_000),
+        EMPTY.to_owned(),
+    ];
+    let trees: Vec<Tree> = texts.iter().map(|text| docs(text)).collect();
+    let pictures: Vec<&str> = trees.iter().map(|tree| file(tree, "docs/topology.mmd")).collect();
+    for (tree, picture) in trees.iter().zip(&pictures) {
+        let main = page(tree, "docs/README.md");
+        assert_eq!(main.code[0], ("mermaid".to_owned(), (*picture).to_owned()));
+    }
+    let drawn: Vec<Vec<String>> = labels(&pictures).into_iter().map(Result::unwrap).collect();
+    for (own, wanted) in drawn.iter().zip([
+        vec![
+            "mgmt-host-2\n172.22.1.211",
+            "rancher-ext-db\nmariadb-10.0.24\nin management, second, third",
+            "3306/tcp",
+        ],
+        vec!["us-west-2c\nmanagement-c\n172.22.3.0/24", "mgmt-host-3\n172.22.3.210"],
+        vec!["store\n10.0.1.20", "5432/tcp"],
+        vec!["box\n10.0.1.10", "80, 443/tcp\n123/udp"],
+        vec!["2,500 nodes\nnode-1 … node-4999\n10.0.0.10 … 10.0.9.205"],
+        vec!["lab\n10.0.0.0/16"],
+    ]) {
+        for label in wanted {
+            assert!(own.iter().any(|own| own == label), "{label:?} is not in {own:#?}");
+        }
+        assert!(own.len() < 30, "{own:#?}");
+    }
+}

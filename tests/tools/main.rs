@@ -1,0 +1,55 @@
+//! Tests that start other programs, such as Terraform, Compose, Python and Chromium. They need no root.
+
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::case_sensitive_file_extension_comparisons)]
+
+#[path = "../support"]
+#[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
+mod support {
+    pub mod arbitrary;
+    pub mod changes;
+    pub mod cli;
+    pub mod compose;
+    pub mod database_state;
+    pub mod examples;
+    pub mod fixtures;
+    pub mod packets;
+    pub mod rule_sets;
+    pub mod terraform;
+    pub mod terraform_state;
+    pub mod tools;
+    pub mod tree;
+}
+
+mod arbitrary;
+mod audit;
+mod audit_terraform;
+mod aws_load_balancers;
+mod certificates;
+mod cli;
+mod compose;
+mod containers;
+mod databases;
+mod deploy;
+mod diff;
+mod docs;
+mod endpoints;
+mod firewall;
+mod open_ports;
+mod plan;
+mod processes;
+mod products;
+mod quoting;
+mod rancher;
+mod reach;
+mod readme;
+mod released;
+mod routed;
+mod rule_sets;
+mod schema;
+mod systemd;
+mod terraform;
+mod terraform_edits;
+mod tighten;
+mod tunnels;
+mod validate;
+mod vpc;

@@ -1,0 +1,11 @@
+//! Edits of an applied topology: Terraform deletes only what `diff`, `plan` and `render` announce.
+//!
+//! tests/data/terraform/README.md describes the provider, the mock and the recorded plans.
+
+mod account;
+mod applied;
+mod module;
+mod private;
+mod project;
+mod table;
+mod web;

@@ -1,0 +1,95 @@
+//! The rendered folder as a module, and under tflint.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::account::optional;
+use super::private::PRIVATE;
+use super::project::RENAMES;
+use crate::support::examples::{HARDENED, onto, rendered, top, web_aws};
+use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
+use crate::support::terraform::Folder;
+use crate::support::tools::{program, run};
+
+const CALLER: &str = r#"
+module "shop" {
+  source      = "./rendered/terraform"
+  for_each    = toset(["blue", "green"])
+  name_prefix = "${each.key}-"
+  tags        = { Team = "sales" }
+  site        = "arn:aws:iam::123456789012:server-certificate/site"
+}
+output "shop" { value = module.shop }
+"#;
+
+fn as_module() -> String {
+    edited(SHOP, &[("provider: aws", "provider: aws\n  terraform-module: true")])
+}
+
+#[test]
+fn two_calls_of_the_module_have_their_own_names_and_the_callers_tags() {
+    let folder = Folder::new(&rancher_gen::tree::Tree::default());
+    onto(&rendered(&as_module()).tree, &folder.path().join("rendered"));
+    fs::write(folder.path().join("main.tf"), CALLER).unwrap();
+    let state = run(&mut folder.terraform(&[], "init >&2 && apply -auto-approve >&2 && show -json"));
+    let state: Value = serde_json::from_str(&state).unwrap();
+    for call in ["blue", "green"] {
+        let outputs = &state["values"]["outputs"]["shop"]["value"][call];
+        assert_eq!(outputs["load_balancers"]["front"]["name"], format!("{call}-front"));
+        assert_eq!(outputs["databases"]["store"]["identifier"], format!("{call}-store"));
+        for id in
+            ["/network/vpc_id", "/network/subnet_ids/zone-a", "/security_groups/servers", "/nodes/jobs/id"]
+        {
+            assert!(outputs.pointer(id).unwrap().is_string(), "{id}");
+        }
+    }
+    let resources = state["values"]["root_module"]["child_modules"][0]["resources"].as_array().unwrap();
+    let tagged =
+        resources.iter().filter(|one| one["mode"] == "managed" && one["values"].get("tags").is_some());
+    assert!(tagged.clone().count() > 20);
+    // An object in S3 can have only ten tags, so it gets none.
+    for resource in tagged.filter(|one| one["type"] != "aws_s3_object") {
+        assert_eq!(resource["values"]["tags"]["Team"], "sales", "{}", resource["address"]);
+    }
+    fs::write(folder.path().join("main.tf"), CALLER.replace("blue", "Blue")).unwrap();
+    let refused = folder.terraform(&[], "plan").output().unwrap();
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("lowercase letters"));
+}
+
+#[test]
+fn released_copies_of_single_templates_give_a_valid_configuration() {
+    let project = Project::new();
+    let copies = project.path().join("copies/terraform");
+    fs::create_dir_all(&copies).unwrap();
+    for name in ["versions.tf.j2", "variables.tf.j2"] {
+        let object = format!("{}:templates/terraform/{name}", include_str!("../../released/COMMIT").trim());
+        fs::write(copies.join(name), run(program("git").args(["show", &object]).current_dir(top()))).unwrap();
+    }
+    project.render(SHOP, &["--templates", "copies"]);
+    run(Folder::new(&rancher_gen::tree::Tree::default())
+        .terraform(&[], "validate")
+        .current_dir(project.terraform()));
+}
+
+#[test]
+fn tflint_finds_nothing_with_its_recommended_preset() {
+    let Some(tflint) = optional("tflint") else { return };
+    let project = Project::new();
+    let settings = project.path().join("tflint.hcl");
+    fs::write(&settings, "plugin \"terraform\" {\n  enabled = true\n  preset = \"recommended\"\n}\n")
+        .unwrap();
+    let only_nodes = SHOP.split("load-balancers:").next().unwrap();
+    for text in [
+        HARDENED,
+        PRIVATE,
+        &web_aws(),
+        only_nodes,
+        &as_module(),
+        &project.with_renames(SHOP, &edited(SHOP, &RENAMES)),
+    ] {
+        project.render(text, &[]);
+        run(Command::new(&tflint).arg("--config").arg(&settings).current_dir(project.terraform()));
+    }
+}
