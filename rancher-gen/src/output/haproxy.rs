@@ -91,7 +91,8 @@ fn view(topology: &Topology, node: NodeId) -> Node {
             name: Raw::name(&balancer.name),
             id: own.router_id(),
             address: Raw::number(own.address),
-            script: format!("/bin/sh -c 'ss -Hltn src {} | grep -q .'", own.address),
+            // keepalived 2.3 disables a script whose folder is a link, as `/bin` is on most systems. The others have no `/usr/bin/sh`.
+            script: format!("/usr/bin/env sh -c 'ss -Hltn src {} | grep -q .'", own.address),
         });
         proxies.extend(balancer.listeners.iter().map(|listener| proxy(topology, balancer, own, listener)));
     }

@@ -114,3 +114,12 @@ fn the_matrix_lets_the_holder_reach_the_virtual_address() {
     has(&project.run("matrix t.yaml --format csv"), "lb (2 nodes),postgres,5432/tcp,possibly");
     has(&project.run("matrix t.yaml --format json"), "10.60.1.100/32");
 }
+
+/// keepalived 2.3 disables a script below a link such as `/bin`, and `/usr/bin/sh` exists only with a merged `/usr`.
+#[test]
+fn the_check_of_keepalived_has_a_path_without_links_on_every_system() {
+    let project = Project::new(CLUSTER).render();
+    let file = project.of_node("lb-2/processes/keepalived/files/etc/keepalived/keepalived.conf");
+    let scripts = file.lines().filter_map(|line| line.trim().strip_prefix("script \""));
+    assert_eq!(scripts.map(|line| line.split(' ').next().unwrap()).collect::<Vec<_>>(), ["/usr/bin/env"; 2]);
+}
