@@ -1,15 +1,117 @@
-//! The rendered examples are committed, so that reviews show every change in the output.
+//! The rendered files of all examples are committed, so that reviews show every change in the output.
+//!
+//! Each distinct file is stored once, and its later copies are symbolic links. `examples/update` regenerates them.
 
-use rancher_gen::tree::check;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::path::{Path, PathBuf};
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, top};
+use rancher_gen::tree::OWN_FOLDER;
+
+use crate::support::cli::rancher_gen;
+use crate::support::examples::top;
+
+/// The folder of the expected files, and the arguments of `render`. Paths are relative to `examples`.
+const EXAMPLES: [(&str, &[&str]); 6] = [
+    ("rancher-1-ha-aws/rendered/as-written", &["rancher-1-ha-aws/as-written.yaml"]),
+    ("rancher-1-ha-aws/rendered/hardened", &["rancher-1-ha-aws/hardened.yaml"]),
+    ("rendered/init", &["../templates/init/topology.yaml"]),
+    ("rendered/patroni", &["patroni/topology.yaml"]),
+    ("rendered/web-aws", &["web-aws/topology.yaml"]),
+    // One node stands for its 5,000.
+    ("rendered/fleet", &["fleet/fleet.yaml", "--node", "node-1"]),
+];
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Entry {
+    File { text: String, executable: bool },
+    Link(PathBuf),
+}
 
 #[test]
 fn the_rendered_examples_are_current() {
-    for (name, text) in [("as-written", AS_WRITTEN), ("hardened", HARDENED)] {
-        let folder = top().join("examples/rancher-1-ha-aws/rendered").join(name);
-        let differences = check(&rendered(text).tree, &folder, &|_, _| true).unwrap();
-        let lines: Vec<String> = differences.iter().map(ToString::to_string).collect();
-        assert!(lines.is_empty(), "{}\nregenerate them with: examples/update", lines.join("\n"));
+    let examples = top().join("examples");
+    let rendered = render_all(&examples);
+    if std::env::var_os("UPDATE").is_some() {
+        store(&examples, &rendered);
+    }
+    let stored: BTreeMap<_, _> =
+        EXAMPLES.iter().flat_map(|(folder, _)| read(&examples, folder.as_ref())).collect();
+    let paths: BTreeSet<_> = stored.keys().chain(rendered.keys()).collect();
+    let lines: Vec<_> = paths
+        .into_iter()
+        .filter_map(|path| {
+            let kind = match (stored.get(path), rendered.get(path)) {
+                (old, new) if old == new => return None,
+                (None, _) => "missing",
+                (_, None) => "extra",
+                (Some(Entry::File { text: old, .. }), Some(Entry::File { text: new, .. })) if old == new => {
+                    "mode"
+                }
+                _ => "changed",
+            };
+            Some(format!("{kind:<8} examples/{}", path.display()))
+        })
+        .collect();
+    assert!(lines.is_empty(), "{}\nregenerate them with: examples/update", lines.join("\n"));
+}
+
+/// Renders all examples, and replaces each repeated file with a link to its first copy.
+fn render_all(examples: &Path) -> BTreeMap<PathBuf, Entry> {
+    let out = tempfile::tempdir().unwrap();
+    let (mut all, mut first_copies) = (BTreeMap::new(), HashMap::new());
+    for (folder, arguments) in EXAMPLES {
+        let target = out.path().join(folder);
+        let ran =
+            rancher_gen(examples, &[&["render", "--out", target.to_str().unwrap()], arguments].concat());
+        assert_eq!(ran.code, Some(0), "{}", ran.err);
+        for (path, file) in read(out.path(), folder.as_ref()) {
+            let first = first_copies.entry(file.clone()).or_insert_with(|| path.clone());
+            let entry = if *first == path { file } else { Entry::Link(link(&path, first)) };
+            all.insert(path, entry);
+        }
+    }
+    all
+}
+
+/// Returns the text of a relative link at `path` to `target`.
+fn link(path: &Path, target: &Path) -> PathBuf {
+    let shared = path.iter().zip(target).take_while(|(a, b)| a == b).count();
+    path.iter().skip(shared + 1).map(|_| "..".as_ref()).chain(target.iter().skip(shared)).collect()
+}
+
+/// Reads the files and links below `root/folder`, with paths relative to `root`. The manifest would only repeat their changes.
+fn read(root: &Path, folder: &Path) -> BTreeMap<PathBuf, Entry> {
+    let mut found = BTreeMap::new();
+    for entry in fs::read_dir(root.join(folder)).into_iter().flatten().map(Result::unwrap) {
+        let (path, metadata) = (folder.join(entry.file_name()), entry.metadata().unwrap());
+        if metadata.is_symlink() {
+            found.insert(path, Entry::Link(fs::read_link(entry.path()).unwrap()));
+        } else if metadata.is_file() {
+            let executable = metadata.permissions().mode() & 0o100 != 0;
+            found.insert(path, Entry::File { text: fs::read_to_string(entry.path()).unwrap(), executable });
+        } else if entry.file_name() != OWN_FOLDER {
+            found.extend(read(root, &path));
+        }
+    }
+    found
+}
+
+fn store(examples: &Path, entries: &BTreeMap<PathBuf, Entry>) {
+    for folder in EXAMPLES.map(|(folder, _)| examples.join(folder)).iter().filter(|folder| folder.exists()) {
+        fs::remove_dir_all(folder).unwrap();
+    }
+    for (path, entry) in entries {
+        let path = examples.join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        match entry {
+            Entry::Link(target) => symlink(target, &path).unwrap(),
+            Entry::File { text, executable } => {
+                fs::write(&path, text).unwrap();
+                let mode = if *executable { 0o755 } else { 0o644 };
+                fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
+            }
+        }
     }
 }

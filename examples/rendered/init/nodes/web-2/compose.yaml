@@ -1,0 +1,42 @@
+# Containers that the operator starts on web-2. Rendered by rancher-gen from the topology web. Do not edit.
+# rancher-gen-person.service starts this file. To list the containers, or to start them manually while the unit is stopped:
+#   docker compose -p rancher-gen-person ps
+#   docker network create --subnet 172.16.252.0/22 -o com.docker.network.bridge.name=br-ac10fc00-22 rancher-gen-172.16.252.0-22   # if rancher-gen-network@services.service has not created it
+#   (set -a; . /etc/rancher-gen/secrets.env; docker compose -p rancher-gen-person -f /etc/rancher-gen/compose.yaml up -d)
+name: "rancher-gen-person"
+services:
+  app:
+    container_name: "app"
+    image: "registry.example.com/app:1.4.2"
+    networks:
+      - "rancher-gen-172.16.252.0-22"
+    ports:
+      - "8080:8080"
+    environment:
+      LOG_LEVEL: "info"
+      SESSION_KEY: "${SESSION_KEY:?write it into /etc/rancher-gen/secrets.env}"
+    logging:
+      driver: "json-file"
+      options:
+        "max-size": "10m"
+        "max-file": "3"
+    restart: "always"
+  cache:
+    container_name: "cache"
+    image: "redis:7.4.11"
+    networks:
+      - "rancher-gen-172.16.252.0-22"
+    ports:
+      - "6379:6379"
+    volumes:
+      - "/srv/cache:/data"
+    logging:
+      driver: "json-file"
+      options:
+        "max-size": "10m"
+        "max-file": "3"
+    restart: "always"
+# The network that the services of this node share. rancher-gen-network@services.service creates it.
+networks:
+  "rancher-gen-172.16.252.0-22":
+    external: true

@@ -1,0 +1,32 @@
+# Host names inside the network. Rendered by rancher-gen from the topology web. Do not edit.
+# They stay when a database or load balancer is replaced. The domain `internal` is reserved for private use.
+resource "aws_route53_zone" "network" {
+  name = "web-vpc.internal"
+  tags = local.topology_tags
+
+  vpc {
+    vpc_id = aws_vpc.network.id
+  }
+}
+
+# Keeps the zone after `renamed-from` is removed from `network`.
+moved {
+  from = aws_route53_zone.network["web-vpc.internal"]
+  to   = aws_route53_zone.network
+}
+
+resource "aws_route53_record" "load_balancer" {
+  for_each = {
+    "front.web-vpc.internal" = aws_elb.front
+  }
+
+  zone_id = aws_route53_zone.network.zone_id
+  name    = each.key
+  type    = "A"
+
+  alias {
+    name                   = each.value.dns_name
+    zone_id                = each.value.zone_id
+    evaluate_target_health = false
+  }
+}

@@ -1,0 +1,285 @@
+# Nodes install themselves at their first boot, and update.py brings later changes to them through Systems Manager.
+# Rendered by rancher-gen from the topology web. Do not edit. `deploy: ansible` in the topology removes this file.
+
+variable "secrets_path" {
+  type        = string
+  default     = null
+  description = "The path in Parameter Store that has a parameter for each secret. The default is /rancher-gen/ with name_prefix and the name of the topology."
+
+  validation {
+    condition     = var.secrets_path == null || can(regex("^(/[A-Za-z0-9_.-]+)+$", var.secrets_path))
+    error_message = "Write a path such as /shop/production, without a slash at its end."
+  }
+}
+
+locals {
+  secrets_path = coalesce(var.secrets_path, join("", ["/rancher-gen/", var.name_prefix, "web"]))
+
+  # In the order of an update. The address identifies a node, because it stays when the node is renamed.
+  setup_nodes = [
+    { name = "web-1", address = "10.20.1.10", secrets = ["SESSION_KEY"], services = ["app", "cache"], peers = ["web-2", "web-3"], may_be_passive = false },
+    { name = "web-2", address = "10.20.2.10", secrets = ["SESSION_KEY"], services = ["app", "cache"], peers = ["web-1", "web-3"], may_be_passive = false },
+    { name = "web-3", address = "10.20.3.10", secrets = ["SESSION_KEY"], services = ["app", "cache"], peers = ["web-1", "web-2"], may_be_passive = false },
+  ]
+
+  # Secrets with the nodes that may read them.
+  setup_readers = [
+    { secrets = ["SESSION_KEY"], nodes = ["10.20.1.10/32", "10.20.2.10/32", "10.20.3.10/32"] },
+  ]
+
+  # The files of each node, by their path in the rendered folder.
+  setup_files = {
+    for node in local.setup_nodes : node.address => merge(
+      { for name in fileset("${path.module}/../nodes/${node.name}", "**") : "nodes/${node.name}/${name}" => "${path.module}/../nodes/${node.name}/${name}" },
+      { for name in fileset("${path.module}/../cluster", "**") : "cluster/${name}" => "${path.module}/../cluster/${name}" },
+      { for name in ["node.sh", "data"] : "terraform/${name}" => "${path.module}/${name}" },
+    ) if fileexists("${path.module}/../nodes/${node.name}/install.sh") && fileexists("${path.module}/node.sh")
+  }
+}
+
+resource "aws_s3_bucket" "setup" {
+  bucket_prefix = "rancher-gen-"
+  tags          = local.topology_tags
+
+  # The bucket holds only copies.
+  force_destroy = true
+}
+
+resource "aws_s3_bucket_public_access_block" "setup" {
+  bucket                  = aws_s3_bucket.setup.id
+  block_public_acls       = true
+  block_public_policy     = true
+  ignore_public_acls      = true
+  restrict_public_buckets = true
+}
+
+# A bundle is a script that writes a node's files into a folder. It is one object, so a node never reads half a version.
+resource "aws_s3_object" "bundle" {
+  for_each = { for node in local.setup_nodes : node.address => node if can(local.setup_files[node.address]) }
+
+  bucket = aws_s3_bucket.setup.id
+  key    = "nodes/${each.key}.sh.gz"
+
+  # It has no secrets: `sensitive` only keeps plans short.
+  content_base64 = sensitive(base64gzip(<<-BUNDLE
+    set -eu
+    umask 022
+    rm -rf "$1" && mkdir -p "$1" && chmod 700 "$1" && cd "$1"
+    put() { path=$(echo "$1" | base64 -d); mkdir -p "$(dirname "$path")"; echo "$2" | base64 -d >"$path"; }
+    ${join("\n", [for name, source in local.setup_files[each.key] : "put '${base64encode(name)}' '${filebase64(source)}'"])}
+    find . -name '*.sh' -exec chmod +x {} +
+    echo 'NODE=${each.value.name} ADDRESS=${each.key} BUCKET=${aws_s3_bucket.setup.id}' >terraform/node.conf
+    echo 'SECRETS_PATH=${local.secrets_path} SECRETS="${join(" ", each.value.secrets)}"' >>terraform/node.conf
+  BUNDLE
+  ))
+
+  # An object can have only ten tags.
+  override_provider {
+    default_tags {
+      tags = {}
+    }
+  }
+}
+
+# The record of where data is stored now. Terraform writes the first one, and update.py every later one.
+resource "aws_s3_object" "data" {
+  bucket  = aws_s3_bucket.setup.id
+  key     = "nodes/data"
+  content = fileexists("${path.module}/data") ? file("${path.module}/data") : ""
+
+  override_provider {
+    default_tags {
+      tags = {}
+    }
+  }
+
+  lifecycle {
+    ignore_changes = [content]
+  }
+}
+
+resource "aws_iam_role" "nodes" {
+  name_prefix = "rancher-gen-"
+  tags        = local.topology_tags
+
+  assume_role_policy = jsonencode({
+    Version   = "2012-10-17"
+    Statement = [{ Effect = "Allow", Action = "sts:AssumeRole", Principal = { Service = "ec2.amazonaws.com" } }]
+  })
+}
+
+# AWS's own policy for the agent, AmazonSSMManagedInstanceCore, would let nodes read every parameter of the account.
+resource "aws_iam_role_policy" "nodes" {
+  name = "setup"
+  role = aws_iam_role.nodes.id
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = flatten([
+      { Effect = "Allow", Action = ["ssm:UpdateInstanceInformation", "ssm:ListInstanceAssociations", "ssmmessages:*", "ec2messages:*"], Resource = "*" },
+      { Effect = "Allow", Action = "s3:GetObject", Resource = "${aws_s3_bucket.setup.arn}/nodes/*" },
+      # Data on its way to another node has a random name, and nodes cannot list the bucket.
+      { Effect = "Allow", Action = ["s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload"], Resource = "${aws_s3_bucket.setup.arn}/moves/*" },
+      [for row in local.setup_readers : {
+        Effect   = "Allow"
+        Action   = "ssm:GetParameter"
+        Resource = [for name in row.secrets : join("", ["arn:aws:ssm:eu-central-1:*:parameter", local.secrets_path, "/", name])]
+        Condition = {
+          StringEquals = { "aws:Ec2InstanceSourceVpc" = aws_vpc.network.id }
+          IpAddress    = { "aws:Ec2InstanceSourcePrivateIPv4" = row.nodes }
+        }
+      }],
+    ])
+  })
+}
+
+resource "aws_iam_instance_profile" "nodes" {
+  name_prefix = "rancher-gen-"
+  role        = aws_iam_role.nodes.name
+  tags        = local.topology_tags
+
+  # An agent that starts without its permissions sleeps for 30 minutes. A node needs its files after `-target` too.
+  depends_on = [aws_iam_role_policy.nodes, aws_s3_object.bundle, aws_s3_object.data]
+}
+
+output "node_role" {
+  description = "The name of the nodes' IAM role, for policies of your own."
+  value       = aws_iam_role.nodes.name
+}
+
+output "node_profile" {
+  description = "The name of the nodes' instance profile."
+  value       = aws_iam_instance_profile.nodes.name
+}
+
+output "secrets" {
+  description = "The parameters that the nodes wait for. Create each in Parameter Store as a SecureString."
+  value       = sort(distinct(flatten([for node in local.setup_nodes : [for name in node.secrets : "${local.secrets_path}/${name}"]])))
+}
+
+output "next_step" {
+  description = "The step after an apply."
+  value       = length(local.setup_files) == length(local.setup_nodes) ? "Run update.py in the folder of the rendered Terraform: it updates the nodes, and ends when they are healthy." : "The nodes get no files: the rendered folder `nodes` is not beside the folder of the rendered Terraform."
+}
+
+output "deployment" {
+  description = "The input of update.py. It has no secrets: `sensitive` only keeps plans short."
+  sensitive   = true
+
+  value = {
+    region    = "eu-central-1"
+    bucket    = aws_s3_bucket.setup.id
+    nodes     = local.setup_nodes
+    digests   = { for address, object in aws_s3_object.bundle : address => sha256(join("", sort([for source in lookup(local.setup_files, address, {}) : filesha256(source)]))) }
+    instances = merge({ for name, node in aws_instance.web : name => node.id })
+
+    load_balancers = [
+      { name = aws_elb.front.name, nodes = ["web-1", "web-2", "web-3"] },
+    ]
+  }
+}
+
+locals {
+  # By the address of a node. The unit tries again until the node is installed: a secret or an image can come later.
+  user_data = { for node in local.setup_nodes : node.address => join("\n", ["#cloud-config", yamlencode({
+    write_files = [
+      { path = "/var/lib/rancher-gen/first-boot.sh", permissions = "0755", content = local.setup_script },
+      { path = "/etc/systemd/system/rancher-gen-first-boot.service", content = format(local.setup_unit, "s3://${aws_s3_bucket.setup.id}/nodes/${node.address}.sh.gz") },
+    ]
+    runcmd = [
+      ["systemctl", "enable", "rancher-gen-first-boot.service"],
+      ["systemctl", "start", "--no-block", "rancher-gen-first-boot.service"],
+    ]
+  })]) }
+
+  setup_unit = <<-UNIT
+    [Unit]
+    Description=First installation of this node by rancher-gen
+    Wants=network-online.target
+    After=network-online.target
+    ConditionPathExists=/var/lib/rancher-gen/first-boot.sh
+
+    [Service]
+    ExecStart=/bin/bash /var/lib/rancher-gen/first-boot.sh %s
+    Restart=on-failure
+    RestartSec=15
+    StandardOutput=journal+console
+
+    [Install]
+    WantedBy=multi-user.target
+  UNIT
+
+  setup_script = <<SCRIPT
+#!/bin/bash
+# Prepares a node for Systems Manager. Rendered by rancher-gen; setup.tf has the same text as user data.
+#
+#   setup.sh          install the AWS CLI, the agent of Systems Manager and the programs of the firewall; change nothing else
+#   setup.sh BUNDLE   then install the node from its bundle in S3; this is the first boot
+set -euo pipefail
+export AWS_DEFAULT_REGION=eu-central-1 DEBIAN_FRONTEND=noninteractive HOME=/root
+PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/snap/bin
+AGENT=https://s3.eu-central-1.amazonaws.com/amazon-ssm-eu-central-1/latest
+work=$(mktemp -d /var/tmp/rancher-gen.XXXXXX)
+trap 'rm -rf "$work"' EXIT
+
+has() { command -v "$1" >/dev/null 2>&1; }
+
+# The standard input can be this script.
+install_package() { # NAME or FILE
+    if has apt-get; then
+        apt-get -qq update
+        apt-get -qq -y -o DPkg::Lock::Timeout=300 install "$1"
+    else
+        yum -q -y install "$1"
+    fi </dev/null
+}
+
+need() { has "$1" || install_package "$1"; }
+
+download() { # URL FILE
+    need curl
+    curl -fsSL --connect-timeout 20 -o "$2" "$1" && return
+    echo "cannot download $1: the node needs HTTPS to the internet" >&2
+    exit 1
+}
+
+# Ubuntu has the agent as a snap. An agent that cannot reach AWS at its start sleeps for up to an hour, unless it restarts.
+agent=$(systemctl list-unit-files | grep -o '^[^ ]*amazon-ssm-agent\.service' | sed -n 1p) || true
+if [ -z "$agent" ]; then
+    case $(uname -m) in aarch64) processor=arm64 ;; *) processor=amd64 ;; esac
+    if has apt-get; then system=debian file=amazon-ssm-agent.deb; else system=linux file=amazon-ssm-agent.rpm; fi
+    download "$AGENT/$${system}_$processor/$file" "$work/$file"
+    install_package "$work/$file"
+    agent=amazon-ssm-agent.service
+fi
+systemctl -q enable "$agent"
+systemctl start "$agent"
+
+if ! has aws; then
+    need unzip
+    download "https://awscli.amazonaws.com/awscli-exe-linux-$(uname -m).zip" "$work/aws.zip"
+    unzip -q "$work/aws.zip" -d "$work"
+    "$work/aws/install" --update
+fi
+need iptables
+need ipset
+
+if [ "$#" = 0 ]; then
+    systemctl restart "$agent"
+    echo "This node is ready for update.py."
+    exit
+fi
+state=/var/lib/rancher-gen
+# Once containers are installed, only update.py brings another version: it does not change all nodes at once.
+if [ ! -e $state/node ] || [ ! -e $state/first-boot ]; then
+    if ! aws s3 cp --only-show-errors "$1" - | gunzip >"$work/bundle.sh"; then
+        echo "cannot read $1. Terraform uploads it if the rendered folder \`nodes\` is beside its own folder" >&2
+        exit 1
+    fi
+    # The role and the network work now.
+    if [ ! -e $state/first-boot ]; then systemctl restart "$agent"; fi
+    bash "$work/bundle.sh" $state/first-boot
+fi
+$state/first-boot/terraform/node.sh first-boot
+SCRIPT
+}

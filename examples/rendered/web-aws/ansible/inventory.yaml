@@ -1,0 +1,44 @@
+# The nodes of links, in the order in which site.yaml updates them. Rendered by rancher-gen.
+all:
+  vars:
+    # The command that logs in to a node as Ansible does. move.yaml copies data with it.
+    login: >-
+      ssh -o BatchMode=yes {{ ansible_ssh_common_args | default('') }}
+      {{ '-p ' ~ ansible_port if ansible_port is defined else '' }}
+      {{ '-l ' ~ (ansible_user | default(lookup('config', 'DEFAULT_REMOTE_USER'), true)) | quote if ansible_user | default(lookup('config', 'DEFAULT_REMOTE_USER'), true) else '' }}
+      {{ '-i ' ~ (ansible_ssh_private_key_file | default(lookup('config', 'DEFAULT_PRIVATE_KEY_FILE'), true)) | quote if ansible_ssh_private_key_file | default(lookup('config', 'DEFAULT_PRIVATE_KEY_FILE'), true) else '' }}
+      {{ ansible_host | quote }}
+  hosts:
+    "app-1":
+      ansible_host: 10.50.1.21
+      ansible_user: "admin"
+      ansible_become: true
+      service_names: ["shlink"]
+      peer_nodes: ["app-2", "app-3"]
+      secret_names: [DB_PASSWORD, HOST_OF_CACHE, HOST_OF_STORE]
+    "app-2":
+      ansible_host: 10.50.2.21
+      ansible_user: "admin"
+      ansible_become: true
+      service_names: ["shlink"]
+      peer_nodes: ["app-1", "app-3"]
+      secret_names: [DB_PASSWORD, HOST_OF_CACHE, HOST_OF_STORE]
+    "app-3":
+      ansible_host: 10.50.1.22
+      ansible_user: "admin"
+      ansible_become: true
+      service_names: ["shlink"]
+      peer_nodes: ["app-1", "app-2"]
+      secret_names: [DB_PASSWORD, HOST_OF_CACHE, HOST_OF_STORE]
+    "web-1":
+      ansible_host: 10.50.1.11
+      ansible_user: "admin"
+      ansible_become: true
+      service_names: ["nginx"]
+      peer_nodes: ["web-2"]
+    "web-2":
+      ansible_host: 10.50.2.11
+      ansible_user: "admin"
+      ansible_become: true
+      service_names: ["nginx"]
+      peer_nodes: ["web-1"]

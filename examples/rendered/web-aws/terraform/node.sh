@@ -1,0 +1,338 @@
+#!/bin/bash
+# The steps of an update on a node. Rendered by rancher-gen; it is in each node's bundle, and update.py runs it there.
+#
+#   node.sh first-boot                   install a new node
+#   node.sh check [OPTIONS]              fetch the secrets, and print the node's state and what would change
+#   node.sh install [OPTIONS]            run install.sh with the fetched secrets
+#   node.sh send FOLDER URL              stop the containers that use a folder, and upload it
+#   node.sh receive FOLDER URL           download a folder
+#   node.sh moved SERVICE FOLDER         record that the data here is out of date
+#   node.sh resume                       start the containers that `send` stopped
+#   node.sh finish                       remove the notes of the update, and try the connections to other nodes
+#
+# The names in capitals that are not set here come from node.conf.
+# shellcheck disable=SC2153
+set -euo pipefail
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=/dev/null
+. "$HERE/node.conf"
+STATE=/var/lib/rancher-gen
+FOLDER=${HERE%/*}/nodes/$NODE
+NEW_SECRETS=/run/rancher-gen-update.env
+STOPPED=$STATE/stopped-for-move
+
+die() {
+    printf '%s\n' "$@" >&2
+    exit 1
+}
+
+installer() { "$FOLDER/install.sh" --secrets "$NEW_SECRETS" "$@"; }
+
+parameter() { aws ssm get-parameter --with-decryption --name "$SECRETS_PATH/$1" --query Parameter.Value --output text; }
+
+# Terraform writes a line for each database: host, port, and the ARN of the administrator's secret.
+find_database() { # NAME SECRET...
+    local name=$1 one
+    for one in "${@:2}"; do
+        [[ " $SECRETS " == *" $one "* ]] || continue
+        aws s3 cp --only-show-errors "s3://$BUCKET/nodes/databases/$name" - >"$HERE/database-$name" ||
+            die "the database $name is not ready: Terraform publishes its endpoint at the end of the apply"
+        return
+    done
+}
+
+find_databases() {
+    find_database store HOST_OF_STORE DB_PASSWORD
+    find_database cache HOST_OF_CACHE
+}
+
+secret() { # NAME
+    case $1 in
+    HOST_OF_STORE) cut -d' ' -f1 "$HERE"/database-store ;;
+    HOST_OF_CACHE) cut -d' ' -f1 "$HERE"/database-cache ;;
+    DB_PASSWORD) parameter "$1" 2>/dev/null || generate_password "$1" ;;
+    *) parameter "$1" ;;
+    esac
+}
+
+AUTHORITIES_URL=https://truststore.pki.rds.amazonaws.com/eu-west-1/eu-west-1-bundle.pem
+AUTHORITIES=$STATE/rds-ca.pem
+GENERATED=Generated-
+
+# Parameter Store accepts the first of several nodes, and all of them read its value.
+generate_password() ( # SECRET
+    file=$(mktemp /run/rancher-gen-password.XXXXXX) || exit
+    trap 'rm -f "$file"' EXIT
+    # These characters need no escapes in a URL.
+    random=$(head -c 16 /dev/urandom | base64 | tr '+/' '_-' | tr -d =) || exit
+    printf %s "$GENERATED$random" >"$file" || exit
+    if ! problem=$(aws ssm put-parameter --type SecureString --name "$SECRETS_PATH/$1" --value "file://$file" 2>&1); then
+        [[ $problem =~ ParameterAlreadyExists|TooManyUpdates ]] || die "$problem"
+    fi
+    parameter "$1" 2>/dev/null || { sleep 3 && parameter "$1"; }
+)
+
+need_program() { # PROGRAM DEB RPM
+    if command -v "$1" >/dev/null; then return; fi
+    if command -v apt-get >/dev/null; then
+        apt-get -qq update
+        DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 --no-remove --no-install-recommends install "$2"
+    else
+        yum -q -y install "$3"
+    fi </dev/null
+}
+
+need_authorities() {
+    if [ -s "$AUTHORITIES" ]; then return; fi
+    need_program curl curl curl
+    curl -fsSL --connect-timeout 20 -o "$AUTHORITIES.$$" "$AUTHORITIES_URL" ||
+        die "cannot download $AUTHORITIES_URL. Allow HTTPS to the internet, or put the file at $AUTHORITIES"
+    mv "$AUTHORITIES.$$" "$AUTHORITIES"
+}
+
+# The functions for the engines use the variables of create_user. Passwords reach the clients in their environment and on
+# their standard input. Without a terminal, \password reads the standard input.
+postgres_as() { # USER PASSWORD DATABASE OPTION...
+    PGPASSWORD=$2 PGSSLMODE=verify-full PGSSLROOTCERT=$AUTHORITIES PGCONNECT_TIMEOUT=10 \
+        setsid -w timeout 120 psql -XqAtw -v ON_ERROR_STOP=1 -h "$host" -p "$port" -U "$1" -d "$3" "${@:4}"
+}
+
+postgres_try() {
+    local owner
+    owner=$(postgres_as "$user" "$password" "$database" -c \
+        "SELECT datdba::regrole FROM pg_database WHERE datname = current_database() AND NOT pg_has_role(datdba, 'USAGE')") || return
+    [ -z "$owner" ] || die "the database belongs to $owner"
+}
+
+# The lock makes nodes take turns. \password sends a hash, so the server's log cannot contain the password.
+# The administrator of RDS is no superuser: it has to be a member of a role to give it a database.
+postgres_create() { # ADMINISTRATOR PASSWORD
+    printf '%s\n' "$password" "$password" |
+        postgres_as "$1" "$2" postgres -v "user=$user" -v "database=$database" -v "replace=$replace" -f /dev/fd/3 3<<'SQL'
+SELECT pg_advisory_lock(hashtext('rancher-gen'));
+SELECT NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'user') AS new_user,
+       NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') AS new_database \gset
+\if :new_user
+    BEGIN;
+    CREATE ROLE :"user" LOGIN;
+    \password :"user"
+    COMMIT;
+\elif :replace
+    \password :"user"
+\endif
+\if :new_database
+    GRANT :"user" TO CURRENT_USER;
+    CREATE DATABASE :"database" OWNER :"user";
+    REVOKE ALL ON DATABASE :"database" FROM PUBLIC;
+\endif
+SQL
+}
+
+# The client repeats a failed statement between two lines of dashes, and the statement can contain a password.
+mysql_as() { # USER PASSWORD OPTION...
+    MYSQL_PWD=$2 timeout 120 mariadb --no-defaults --batch --binary-mode --default-character-set=utf8mb4 --connect-timeout=10 \
+        --ssl-ca="$AUTHORITIES" --ssl-verify-server-cert -h "$host" -P "$port" -u "$1" "${@:3}" 2>&1 | sed '/^-----/,/^-----/d'
+}
+
+mysql_try() { mysql_as "$user" "$password" -D "$database" -e 'DO 1'; }
+
+# The administrator of RDS cannot grant ALL. Source: Amazon RDS User Guide, "Master user account privileges".
+mysql_create() { # ADMINISTRATOR PASSWORD
+    local account
+    account="'$user'@'%' IDENTIFIED BY '$(printf %s "$password" | sed "s/[\\\\']/&&/g")'"
+    {
+        echo "SET SESSION sql_mode = ''; DO GET_LOCK('rancher-gen', 100);"
+        echo "CREATE DATABASE IF NOT EXISTS \`$database\`;"
+        printf 'CREATE USER IF NOT EXISTS %s;\n' "$account"
+        if $replace; then printf 'ALTER USER %s;\n' "$account"; fi
+        echo 'GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES,'
+        echo 'EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, EVENT, TRIGGER'
+        echo "ON \`${database//_/\\_}\`.* TO '$user'@'%';"
+    } | mysql_as "$1" "$2"
+}
+
+# Reads the administrator's secret only if the user cannot work yet.
+create_user() { # OCCASION ENGINE SERVER USER DATABASE SECRET
+    local engine=$2 server=$3 user=$4 database=$5 host port arn password administrator problem replace=false
+    read -r host port arn <<<"$(cat "$HERE/database-$server")"
+    # shellcheck source=/dev/null
+    password=$(set -- "$6" && . "$NEW_SECRETS" && printf %s "${!1}")
+    case $engine in
+    postgres) need_program psql postgresql-client postgresql ;;
+    mysql) need_program mariadb mariadb-client-core mariadb ;;
+    esac
+    need_authorities
+    if ("${engine}_try") >/dev/null 2>&1; then return; fi
+
+    # Running clients need the present password. Only a person's choice replaces it, and only in an update.
+    if [ "$1" = update ] && [[ $password != "$GENERATED"* ]]; then replace=true; fi
+    need_program python3 python3 python3
+    administrator=$(aws secretsmanager get-secret-value --secret-id "$arn" --query SecretString --output text) ||
+        die "cannot read the administrator's secret of $server"
+    administrator=$(printf %s "$administrator" | python3 -c 'import json, sys; print("{username} {password}".format(**json.load(sys.stdin)))')
+    problem=$("${engine}_create" "${administrator%% *}" "${administrator#* }" 2>&1) ||
+        die "cannot create the user $user in $server at $host:$port:" "$problem"
+    problem=$("${engine}_try" 2>&1) ||
+        die "the user $user exists in $server, but cannot use the database $database:" "$problem" \
+            "If the password differs, put the present one or a new one into $SECRETS_PATH/$6, and run update.py." \
+            "If the database has another owner, give it to $user, or choose another \`database\`."
+    echo "the user $user of $server is ready"
+}
+
+create_users() { # first-boot or update
+    case $NODE in app-1 | app-2 | app-3)
+        create_user "$1" postgres store shlink shlink DB_PASSWORD ;;
+    esac
+}
+
+fetch_secrets() {
+    local name value lines='' problems=''
+    find_databases
+    for name in $SECRETS; do
+        if ! value=$(secret "$name" 2>"$HERE/error"); then
+            if grep -q ParameterNotFound "$HERE/error"; then
+                problems+="the secret $name is missing. Create it from a file with its value:"$'\n'
+                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --name $SECRETS_PATH/$name --value file://FILE"$'\n'
+            else
+                problems+="the parameter $SECRETS_PATH/$name cannot be read: $(tail -n1 "$HERE/error")"$'\n'
+            fi
+            continue
+        fi
+        value=${value%$'\r'}
+        # systemd and shells read double quotes in the same way.
+        case $value in
+        *[$'\r\n']*) problems+="the parameter $SECRETS_PATH/$name has several lines, and a secret can have one"$'\n' ;;
+        *[!A-Za-z0-9._:/+=@%,-]*) lines+="$name=\"$(printf %s "$value" | sed 's/[\\"`$]/\\&/g')\""$'\n' ;;
+        *) lines+="$name=$value"$'\n' ;;
+        esac
+    done
+    [ -z "$problems" ] || die "${problems%$'\n'}"
+    (umask 077 && printf %s "$lines" >"$NEW_SECRETS")
+}
+
+# Prints the services of this node whose data may be on another node. It is safe to start a service if the record has its
+# folder on this node, or if the node only adds an instance to those of the record.
+services_with_other_data() {
+    aws s3 cp --only-show-errors "s3://$BUCKET/nodes/data" - | awk -F'\t' -v here="$ADDRESS" '
+        new { is[$0]; if ($1 == here) own[$0] = $2; next }
+        { delete own[$0]; recorded[$2]; if (!($0 in is)) leaves[$2] }
+        END { for (line in own) if (!(own[line] in recorded) || own[line] in leaves) print own[line] }' new=1 "$HERE/data" new=0 -
+}
+
+first_boot() {
+    local waiting
+    NEW_SECRETS=/run/rancher-gen-first-boot.env
+    waiting=$(services_with_other_data | sort -u | xargs)
+    if [ -e "$STATE/folder/healthy" ]; then
+        echo "$NODE is installed already"
+    elif [ -n "$waiting" ]; then
+        echo "$NODE waits for update.py, because another node may have the data of: $waiting"
+    else
+        fetch_secrets
+        # This installs Docker, which has to check daemon.json in the next step.
+        installer --pull
+        create_users first-boot
+        installer --no-way-back
+        # The members of a new quorum may still wait for each other. This waits until they are healthy.
+        if [ ! -e "$STATE/folder/healthy" ]; then installer --restart; fi
+        if [ -e "$FOLDER/docker/daemon.json" ]; then systemctl restart docker; fi
+    fi
+    rm -rf "$NEW_SECRETS" "$STATE/first-boot.sh" "$STATE/first-boot"
+}
+
+check() {
+    fetch_secrets
+    # A node that rancher-gen 0.1 installed has units and no record.
+    if [ -e "$STATE/folder/healthy" ] || { [ ! -e "$STATE/node" ] && [ -e /etc/systemd/system/rancher-gen-managed.target ]; }; then
+        echo 'was healthy'
+    fi
+    installer --health || true
+    installer --data
+    installer --dry-run "$@" | awk '!/rancher-gen\/files\// || ++files <= 100'
+}
+
+# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
+path_of() { # FOLDER|VOLUME
+    local volume
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    volume=$(docker volume inspect "$1") || return
+    [[ $volume == *'"Driver": "local"'* && $volume != *'"device":'* ]] || die "the volume $1 is not a plain folder: copy its data yourself"
+    docker volume inspect -f '{{.Mountpoint}}' "$1"
+}
+
+# Docker 1.10 has no filter for volumes.
+users_of() { # FOLDER
+    local settings unit
+    for settings in /etc/rancher-gen/processes/*/settings; do
+        grep -qsxF "data"$'\t'"$1" "$settings" || continue
+        unit=$(sed -n 's/^unit.//p' "$settings")
+        case $(systemctl is-active "$unit") in inactive | failed) ;; *) echo "$unit" ;; esac
+    done
+    command -v docker >/dev/null || return 0
+    # shellcheck disable=SC2016 # Docker expands it
+    docker ps -q | xargs -r docker inspect -f '{{$id := .Id}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}' |
+        folder=$1 awk 'substr($0, index($0, " ") + 1) == ENVIRON["folder"] { print $1 }'
+}
+
+control() { # start|stop, with units and containers on standard input
+    local name
+    while read -r name; do
+        case $name in *.service) systemctl "$1" "$name" ;; *) docker "$1" "$name" ;; esac || return
+    done
+}
+
+send() { # FOLDER URL
+    users_of "$1" | tee -a "$STOPPED" | control stop >/dev/null
+    # Without a size, the CLI uploads 50 GB at most.
+    tar -C "$1" -cf - . |
+        aws s3 cp --only-show-errors --expected-size "$((2 * $(du -sb "$1/" | cut -f1)))" - "$2"
+}
+
+receive() { # FOLDER URL
+    local owners=--numeric-owner
+    # The user of a package has another number on each node. The user of an image has the same.
+    if grep -qsxF "data"$'\t'"$1" "$FOLDER"/processes/*/settings; then owners=--same-owner; fi
+    [ -z "$(users_of "$1")" ] || die "a service on $NODE uses $1 already"
+    if [ -d "$1" ] && [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found)" ]; then
+        if mountpoint -q "$1"; then die "$1 has other data: move it away"; fi
+        mv -v "$1" "$1.before-$(date +%Y-%m-%d-%H%M%S)"
+    fi
+    mkdir -p "$1"
+    aws s3 cp --only-show-errors "$2" - | tar -C "$1" "$owners" -xpf -
+}
+
+moved() { # SERVICE FOLDER
+    local record path
+    path=$(path_of "$2")
+    [ -z "$(users_of "$path")" ] || die "$1 started again while its data was copied"
+    for record in "$STATE/data" "$STATE/left"; do
+        [ -e "$record" ] || continue
+        line=$1$'\t'$2 awk '$0 != ENVIRON["line"]' "$record" >"$record.new"
+        mv "$record.new" "$record"
+    done
+    rm -f "$STOPPED"
+}
+
+step=$1
+shift
+case $step in
+first-boot) first_boot ;;
+check) check "$@" ;;
+# Systems Manager returns the first 24,000 characters, and the end matters most.
+install) installer "$@" 2>&1 | cut -c1-500 | tail -c 20000 ;;
+send | receive)
+    if [ "$step" = receive ] && [[ $1 != /* ]]; then docker volume create --name "$1" >/dev/null; fi
+    path=$(path_of "$1")
+    "$step" "$path" "$2"
+    ;;
+moved) moved "$@" ;;
+resume) if [ -e "$STOPPED" ]; then control start <"$STOPPED" && rm "$STOPPED"; fi ;;
+finish)
+    rm -f "$NEW_SECRETS"
+    # Exit code 1 means differences. Some members do not listen on all of their ports, so these are no failure.
+    if [ -e "$FOLDER/probe.sh" ] && ! differences=$("$FOLDER/probe.sh" 2>&1); then echo "$differences"; fi
+    ;;
+*) die "unknown step: $step" ;;
+esac
+# At this point of an update, the firewall allows a new database, and no container has changed.
+if [ "$step $*" = 'install --open' ]; then create_users update; fi

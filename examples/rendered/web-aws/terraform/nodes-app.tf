@@ -1,0 +1,85 @@
+# app
+# Rendered by rancher-gen from the topology links. Do not edit.
+
+# Debian 13. The account and the names are published at https://wiki.debian.org/Cloud/AmazonEC2Image/Trixie
+# To skip this lookup and use another image, set `image_ids` (see variables.tf).
+data "aws_ami" "app" {
+  count = contains(keys(var.image_ids), "app") ? 0 : 1
+
+  owners             = ["136693071363"]
+  most_recent        = true
+  include_deprecated = false
+
+  filter {
+    name   = "name"
+    values = ["debian-13-amd64-*"]
+  }
+
+  filter {
+    name   = "architecture"
+    values = ["x86_64"]
+  }
+}
+
+# Defaults for values that the topology does not set:
+#   volume_size: room for images and logs, in GiB
+#   associate_public_ip_address: the nodes are in private subnets
+resource "aws_instance" "app" {
+  for_each = local.nodes_app
+
+  # Changing the instance type stops all nodes of the pool at once. Change them one by one:
+  #   terraform apply -target='aws_instance.app["NODE"]'
+  ami           = lookup(var.image_ids, "app", one(data.aws_ami.app[*].id))
+  instance_type = "t3.small"
+  key_name      = var.key_pair
+
+  iam_instance_profile = aws_iam_instance_profile.nodes.name
+  user_data            = local.user_data[each.value.address]
+
+  subnet_id                   = aws_subnet.network[each.value.subnet].id
+  private_ip                  = each.value.address
+  associate_public_ip_address = false
+  vpc_security_group_ids      = [aws_security_group.app.id]
+
+  root_block_device {
+    volume_type = "gp3"
+    volume_size = 50
+    encrypted   = true
+    tags        = var.tags
+  }
+
+  # Require IMDSv2 tokens. A hop limit of 1 keeps tokens from reaching containers.
+  metadata_options {
+    http_endpoint               = "enabled"
+    http_tokens                 = "required"
+    http_put_response_hop_limit = 1
+  }
+
+  # `OperatingSystem` keeps the operating system that the node was created with, for `rancher-gen audit`.
+  tags = merge(local.topology_tags, { Name = each.key, Pool = "app", OperatingSystem = "debian-13" })
+
+  lifecycle {
+    # Changing these arguments would replace a running node and delete its disk. Some change without an edit:
+    # a newer image is published, and a stopped node has no public address. To apply a change on purpose, replace the
+    # nodes one by one:
+    #   terraform apply -replace='aws_instance.app["NODE"]'
+    # New user data would restart a node, and a new profile would remove its current permissions.
+    ignore_changes = [ami, associate_public_ip_address, key_name, user_data, iam_instance_profile, tags["OperatingSystem"]]
+  }
+
+  # A node downloads packages and images as soon as it boots.
+  depends_on = [
+    aws_route.nat,
+    aws_route_table_association.network,
+    aws_vpc_endpoint.s3,
+    aws_vpc_security_group_egress_rule.app,
+  ]
+}
+
+locals {
+  nodes_app = {
+    "app-1" = { subnet = "private-a", address = "10.50.1.21" }
+    "app-2" = { subnet = "private-b", address = "10.50.2.21" }
+    "app-3" = { subnet = "private-a", address = "10.50.1.22" }
+  }
+}
