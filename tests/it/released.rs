@@ -1,16 +1,22 @@
 //! Programs that were written against the released API build and run.
 
+#[path = "../released/0.1.1/fields.rs"]
+mod fields;
 #[path = "../released/names.rs"]
 #[expect(deprecated, reason = "it uses the released names")]
 mod names;
 #[path = "../released/program.rs"]
 #[expect(deprecated, reason = "it uses the released names")]
 mod program;
+#[path = "../released/0.1.1/program.rs"]
+mod program_0_1_1;
 
+use crate::support::examples::{topology, web_aws};
+use crate::support::fixtures::open_ports::host;
 use crate::support::fixtures::released::SMALL;
 
 #[test]
-fn a_program_written_against_the_released_api_builds_and_runs() {
+fn a_program_written_against_0_1_0_builds_and_runs() {
     let inventory = program::inventory(SMALL);
     assert_eq!(inventory.containers.len(), 1, "the containers of both nodes have one name");
     let web = &inventory.containers["web"];
@@ -26,4 +32,35 @@ fn a_program_written_against_the_released_api_builds_and_runs() {
     assert!(formats[0].contains("\"findings\"") && formats[1].contains("\"runs\""));
     assert!(formats[3].contains("nginx:1.27.2") && formats[5].contains("name: small"));
     assert_eq!(formats[6..], ["'it'\\''s'", "\"a: b\"", "012345"]);
+}
+
+#[test]
+fn a_program_written_against_0_1_1_builds_and_runs() {
+    let (old, new) = (web_aws(), web_aws().replace("count: 3", "count: 2"));
+    let lines = [
+        program_0_1_1::describe(&old),
+        program_0_1_1::describe(&SMALL.replace("count: 2", "count: 1")),
+        program_0_1_1::update(&topology(&old), &topology(&new)).unwrap(),
+        program_0_1_1::open_ports(&host("docker-28.5")).unwrap(),
+    ]
+    .concat();
+    for line in [
+        "on AWS",
+        "public TLS on 443",
+        "shlink: container, own network, restarted, needs one",
+        "shlink: checks 8080/rest/health",
+        "shlink: requires cache",
+        "web: KEY is the secret KEY",
+        "22/tcp from 203.0.113.0/24",
+        "inside to shlink: stream, published 8080, stated, all",
+        "front is open on 1 paths",
+        "one part takes down a server",
+        "uninstall app-3",
+        "AWS loses a resource",
+        "script nodes/web-1/install.sh",
+        "22/tcp on the host",
+        "8080/tcp forwarded",
+    ] {
+        assert!(lines.iter().any(|own| own == line), "{line} is missing in {lines:#?}");
+    }
 }

@@ -32,6 +32,7 @@ mod one_node;
 mod pair;
 mod patroni;
 mod processes;
+mod released;
 mod shop;
 mod volumes;
 mod without_ansible;

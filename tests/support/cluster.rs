@@ -23,6 +23,8 @@ pub struct Cluster {
     pub machines: BTreeMap<String, Machine>,
     pub operator: Namespace,
     pub stranger: Namespace,
+    /// The folder in `.tools` with the operator's Ansible.
+    pub ansible: &'static str,
     wire: Namespace,
     folder: tempfile::TempDir,
     sockets: tempfile::TempDir,
@@ -47,6 +49,7 @@ impl Cluster {
             machines: BTreeMap::new(),
             operator,
             stranger,
+            ansible: "newest",
             wire,
             folder,
             sockets: tempfile::tempdir().unwrap(),
@@ -173,7 +176,8 @@ impl Cluster {
     }
 
     fn playbook(&self, rendered: &Path, words: &[&str]) -> Command {
-        let mut command = self.operator.command(installed("newest/bin/ansible-playbook").to_str().unwrap());
+        let mut command =
+            self.operator.command(installed(self.ansible).join("bin/ansible-playbook").to_str().unwrap());
         command
             .current_dir(rendered.join("ansible"))
             .arg("site.yaml")
