@@ -1,6 +1,7 @@
 //! The structs that users can build and destructure, with all their fields. A new field would break their programs.
 //!
 //! `cargo semver-checks` allows new fields, because the structs in `document` get one for each new key. This list has all others.
+//! If one of them gets a field, the compiler reports "pattern requires `..`" here. Remove the field; do not edit the list.
 
 use rancher_gen::{output, quote, read, report, text, tree};
 use rancher_topology::{audit, diagnostic, fix, lint, netfilter, policy, scalar, topology};
