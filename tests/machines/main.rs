@@ -33,6 +33,7 @@ mod pair;
 mod patroni;
 mod processes;
 mod released;
+mod restart_policies;
 mod shop;
 mod volumes;
 mod without_ansible;

@@ -1,0 +1,43 @@
+//! Containers come back with Docker and with the machine, whatever their restart policy and their kind of unit.
+
+use crate::pair::{PAIR, Pair};
+
+/// In managed mode, `boss` starts `late` after a health check, in a unit of its own. In static mode, a supervising unit
+/// runs `owner` and `guest`.
+const SERVICES: &str = "\
+services:
+  boss: {placement: n-1, image: 'lab/idle:1', restart: unless-stopped, health: {probe: {command: ['true']}, interval: 1s}}
+  late: {placement: n-1, image: 'lab/idle:1', restart: unless-stopped, after: boss}
+  retried: {placement: n-1, image: 'lab/idle:1', restart: on-failure}
+  steady: {placement: n-1, image: 'lab/idle:1', restart: always}
+  owner: {placement: n-1, image: 'lab/idle:1', restart: unless-stopped, started-by: boss}
+  guest: {placement: n-1, image: 'lab/idle:1', restart: on-failure, started-by: boss, network-of: owner}
+  process: {placement: n-1, run: [/bin/sleep, infinity]}
+starters:
+  boss: {service: boss, replaceable: true, because: it only starts them}
+";
+
+#[test]
+fn every_policy_survives_a_stop_a_restart_and_a_reboot() {
+    let mut pair = Pair::new(1);
+    let topology = format!("{}{SERVICES}", PAIR.split_once("services:").unwrap().0);
+    let install = pair.cluster.copy("n-1", &pair.render(&topology));
+    let cluster = &mut pair.cluster;
+    for (mode, names) in [("managed", "boss late retried steady"), ("static", "guest owner")] {
+        cluster.run("n-1", &format!("{install} --no-way-back --mode {mode}"));
+        // A unit that is still starting would hide the next event.
+        let running = format!(
+            "[ -z \"$(systemctl list-jobs --no-legend)\" ] && systemctl is-active rancher-gen-{mode}.target && \
+             [ \"$(docker ps --format '{{{{.Names}}}}' | sort | xargs)\" = '{names}' ] && pgrep -f '^/bin/sleep infinity'"
+        );
+        for event in ["systemctl stop docker && systemctl start docker", "systemctl restart docker"] {
+            cluster.run("n-1", event);
+            cluster.wait_for("n-1", &running);
+        }
+        // As in a clean shutdown, the units stop their containers before the machine goes off.
+        cluster.run("n-1", "systemctl stop docker.socket docker");
+        cluster.off("n-1");
+        cluster.on("n-1");
+        cluster.wait_for("n-1", &running);
+    }
+}
