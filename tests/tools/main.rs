@@ -20,6 +20,7 @@ mod support {
     pub mod tree;
 }
 
+mod ansible;
 mod arbitrary;
 mod audit;
 mod audit_terraform;
