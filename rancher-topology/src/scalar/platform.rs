@@ -33,6 +33,12 @@ pub struct Platform {
     pub kernel_modules: Option<&'static str>,
     /// Docker's package repository.
     pub docker_repository: Option<&'static str>,
+    /// The oldest version that the installer can take from that repository. Docker builds no old versions for a new system.
+    pub(crate) first_docker: &'static [u32],
+    /// The newest release line in that repository, if Docker has dropped the system.
+    pub(crate) last_docker: Option<&'static [u32]>,
+    /// The version of the distribution's own `docker.io` at its release. Its repository keeps that package.
+    pub(crate) own_docker: Option<&'static [u32]>,
     /// The packages to install with the distribution's own `docker.io`, including the Compose plugin.
     pub beside_docker: &'static [&'static str],
     /// The programs that use a port after a default installation.

@@ -29,6 +29,11 @@ impl Version {
         (self.parts[0], self.parts[1]) >= (major, minor)
     }
 
+    /// The numbers as written: one to three.
+    pub(crate) fn numbers(&self) -> &[u32] {
+        &self.parts[..self.text.split('.').count()]
+    }
+
     /// The major version.
     #[must_use]
     pub const fn major(&self) -> u32 {

@@ -80,13 +80,16 @@ impl Platform {
 //   wiki.rockylinux.org/rocky/version and wiki.centos.org. Debian's is the end of the security team's support.
 // - Docker: docs.docker.com/engine/install; docker/docker-install, issue 499, for RHEL 10. `docker-compose` is the plugin
 //   from Debian 13 on, and `docker` is in `docker-cli`. Debian 12 gets the plugin from Docker's repository.
+// - Versions of Docker: the days on which docker/docker-ce-packaging added and removed each system, and its issue 1246;
+//   Dokploy/dokploy, pull request 4660, for Ubuntu 26.04. The first versions for Enterprise Linux are lower bounds.
 // - Kernel modules: docker/docker-ce-packaging, issue 1340.
 // - Images: the page of each image; AlmaLinux/cloud-images. RHEL 10 has no `eth0` (osbuild/image-builder, pull request 818).
 // - Users: AWS's EC2 User Guide, "Managing user accounts", and Rocky Linux's page.
 // - Volumes: debian-cloud-images, `image.yaml`; rocky-linux/kickstarts,
 //   `Rocky-9-EC2-Base.ks`; `aws ec2 describe-images` for Ubuntu and CentOS.
 // - Not compared with a source: the versions of Ubuntu 22.04, systemd and cgroups in EL 10, and the volumes of RHEL and
-//   Rocky Linux 10. The volume of AlmaLinux is an upper bound.
+//   Rocky Linux 10. The volume of AlmaLinux is an upper bound. Also not compared: `docker.io` in Ubuntu 24.04, and the
+//   first Docker for RHEL 9.
 
 /// The oldest supported versions, and no other facts.
 const LINUX: Platform = Platform {
@@ -99,6 +102,9 @@ const LINUX: Platform = Platform {
     cgroup_v1: true,
     kernel_modules: None,
     docker_repository: None,
+    first_docker: &[],
+    last_docker: None,
+    own_docker: None,
     beside_docker: &[],
     listeners: &[],
 };
@@ -119,10 +125,16 @@ const UBUNTU: Platform = Platform {
 const EL: Platform = Platform {
     interface_on_aws: Some("eth0"),
     docker_repository: Some("https://download.docker.com/linux/centos"),
+    first_docker: &[20, 10, 15],
     ..LINUX
 };
-const EL_10: Platform =
-    Platform { interface_on_aws: None, cgroup_v1: false, kernel_modules: Some("kernel-modules-extra"), ..EL };
+const EL_10: Platform = Platform {
+    interface_on_aws: None,
+    cgroup_v1: false,
+    kernel_modules: Some("kernel-modules-extra"),
+    first_docker: &[27, 3],
+    ..EL
+};
 
 const DEBIAN_IMAGE: MachineImage = MachineImage {
     owners: &[("", "136693071363")],
@@ -175,6 +187,8 @@ platforms! {
         systemd: 219,
         iptables: "1.4.21",
         supported_until: Some("2024-06-30"),
+        first_docker: &[19, 3],
+        last_docker: Some(&[26, 1]),
         successor: Some(Os::Rocky9),
         listeners: &[POSTFIX],
         image: Some(MachineImage {
@@ -202,6 +216,8 @@ platforms! {
         systemd: 252,
         iptables: "1.8.9",
         supported_until: Some("2026-07-11"),
+        first_docker: &[23, 0],
+        own_docker: Some(&[20, 10, 24]),
         successor: Some(Os::Debian13),
         beside_docker: &["docker-compose-plugin"],
         // `debian-12-backports-…` is another image.
@@ -216,6 +232,8 @@ platforms! {
         systemd: 255,
         iptables: "1.8.10",
         supported_until: Some("2029-05-31"),
+        first_docker: &[26, 0],
+        own_docker: Some(&[24, 0, 7]),
         image: Some(MachineImage {
             names: &["ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-ARCH-server-*"],
             ..UBUNTU_IMAGE
@@ -226,6 +244,8 @@ platforms! {
         systemd: 257,
         iptables: "1.8.11",
         supported_until: Some("2028-08-09"),
+        first_docker: &[28, 1],
+        own_docker: Some(&[26, 1, 5]),
         image: Some(MachineImage {
             names: &["debian-13-ARCH-*"],
             source: "https://wiki.debian.org/Cloud/AmazonEC2Image/Trixie",
@@ -237,6 +257,8 @@ platforms! {
         systemd: 259,
         iptables: "1.8.11",
         supported_until: Some("2031-04-30"),
+        first_docker: &[29, 3, 1],
+        own_docker: Some(&[29, 1, 3]),
         cgroup_v1: false,
         image: Some(MachineImage {
             names: &["ubuntu/images/hvm-ssd-gp3/ubuntu-resolute-26.04-ARCH-server-*"],
@@ -253,6 +275,8 @@ platforms! {
         systemd: 249,
         iptables: "1.8.7",
         supported_until: Some("2027-04-01"),
+        first_docker: &[20, 10, 13],
+        own_docker: Some(&[20, 10, 12]),
         image: Some(MachineImage {
             names: &["ubuntu/images/hvm-ssd/ubuntu-jammy-22.04-ARCH-server-*"],
             ..UBUNTU_IMAGE
@@ -284,6 +308,7 @@ platforms! {
         systemd: 252,
         iptables: "1.8.10",
         supported_until: Some("2032-05-31"),
+        first_docker: &[25, 0],
         docker_repository: Some("https://download.docker.com/linux/rhel"),
         image: Some(MachineImage { names: &["RHEL-9.*_HVM-*-Hourly2-*"], ..RHEL_IMAGE }),
         ..EL
@@ -292,6 +317,7 @@ platforms! {
         systemd: 257,
         iptables: "1.8.11",
         supported_until: Some("2035-05-31"),
+        first_docker: &[28, 4],
         docker_repository: Some("https://download.docker.com/linux/rhel"),
         image: Some(MachineImage { names: &["RHEL-10.*_HVM-*-Hourly2-*"], ..RHEL_IMAGE }),
         ..EL_10

@@ -29,7 +29,7 @@ nodes:
     engine: docker-29.4.0
     groups: nodes
 ",
-    instead_of: &["unsupported-software"],
+    instead_of: &["engine-package", "unsupported-software"],
     found: Found::Whole(check),
 };
 

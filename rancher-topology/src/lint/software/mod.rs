@@ -2,6 +2,7 @@
 
 mod dangerous_capability;
 mod docker_socket;
+mod engine_package;
 mod engine_version;
 mod mixed_image_versions;
 mod unpinned_image;
@@ -20,6 +21,7 @@ pub const FAMILY: Family = Family {
         &docker_socket::LINT,
         &dangerous_capability::LINT,
         &engine_version::LINT,
+        &engine_package::LINT,
         &unsupported_software::LINT,
     ],
 };

@@ -32,7 +32,7 @@ pub(super) const LINT: Lint = Lint {
         "    engine: docker-1.10.3\n",
         "    groups: nodes\n",
     ),
-    instead_of: &[],
+    instead_of: &["engine-package"],
     found: Found::Whole(check),
 };
 
