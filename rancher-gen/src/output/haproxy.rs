@@ -1,5 +1,7 @@
 //! The configuration files of `haproxy` and `keepalived`, for load balancers that run on nodes.
 
+use std::net::Ipv4Addr;
+
 use rancher_topology::Topology;
 use rancher_topology::scalar::{ListenerProtocol, Name};
 use rancher_topology::topology::{ConfigFile, Haproxy, Listener, LoadBalancer, NodeId};
@@ -81,6 +83,15 @@ fn certificate_path(name: &Name) -> String {
     format!("/etc/haproxy/certs/{name}.pem")
 }
 
+/// Returns a command that succeeds while a TCP socket listens on `address`.
+///
+/// - keepalived 2.3 disables a script below a link such as `/bin`. Only `env` is in `/usr/bin` on every system.
+/// - SELinux lets keepalived read `/proc/net`, but denies it the netlink socket of `ss`.
+fn listener_check(address: Ipv4Addr) -> String {
+    let (big, little) = (address.to_bits(), address.to_bits().swap_bytes());
+    format!("/usr/bin/env grep -qE ': ({little:08X}|{big:08X}):.... 00000000:0000 0A' /proc/net/tcp")
+}
+
 fn view(topology: &Topology, node: NodeId) -> Node {
     let (mut routers, mut proxies, mut nodes) = (Vec::new(), Vec::new(), &[][..]);
     for (id, own) in topology.haproxies().filter(|(_, own)| own.nodes.contains(&node)) {
@@ -91,8 +102,7 @@ fn view(topology: &Topology, node: NodeId) -> Node {
             name: Raw::name(&balancer.name),
             id: own.router_id(),
             address: Raw::number(own.address),
-            // keepalived 2.3 disables a script whose folder is a link, as `/bin` is on most systems. The others have no `/usr/bin/sh`.
-            script: format!("/usr/bin/env sh -c 'ss -Hltn src {} | grep -q .'", own.address),
+            script: listener_check(own.address),
         });
         proxies.extend(balancer.listeners.iter().map(|listener| proxy(topology, balancer, own, listener)));
     }

@@ -115,7 +115,7 @@ fn the_matrix_lets_the_holder_reach_the_virtual_address() {
     has(&project.run("matrix t.yaml --format json"), "10.60.1.100/32");
 }
 
-/// keepalived 2.3 disables a script below a link such as `/bin`, and `/usr/bin/sh` exists only with a merged `/usr`.
+/// keepalived 2.3 disables a script below a link such as `/bin`, and only `env` is in `/usr/bin` without a merged `/usr`.
 #[test]
 fn the_check_of_keepalived_has_a_path_without_links_on_every_system() {
     let project = Project::new(CLUSTER).render();

@@ -30,6 +30,7 @@ struct Conf {
     node: String,
     addresses: String,
     kernel_modules: Option<&'static str>,
+    selinux_booleans: Option<&'static str>,
     modes: String,
     processes: String,
     has_engine: bool,
@@ -113,6 +114,11 @@ impl Output for Install {
             node: topology[node].name.to_string(),
             addresses: topology[node].address.to_string(),
             kernel_modules: topology.pool_of(node).platform().kernel_modules,
+            // Without it, HAProxy may bind and connect to a few web ports only. Source: fedora-selinux/selinux-policy, rhcs.te.
+            selinux_booleans: topology
+                .haproxies()
+                .any(|(_, own)| own.nodes.contains(&node))
+                .then_some("haproxy_connect_any"),
             modes: systemd::modes(topology, node).join(" "),
             processes: process::in_order(topology, node).join(" "),
             has_engine: !engine.is_none(),
