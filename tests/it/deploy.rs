@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
-use crate::support::examples::rendered;
+use crate::support::examples::{file, rendered};
 use crate::support::fixtures::deploy::SITE;
 
 #[test]
@@ -52,4 +52,12 @@ fn edits_that_need_prepared_nodes_are_announced() {
         let printed = rancher_gen(folder.path(), &["plan", "old.yaml", "new.yaml"]).out;
         assert!(printed.split_whitespace().collect::<Vec<_>>().join(" ").contains(expected), "{printed}");
     }
+}
+
+/// A certificate from an RSA authority exceeds the 4 KB of a standard parameter.
+#[test]
+fn the_command_for_a_missing_secret_accepts_a_long_value() {
+    let tree = rendered(SITE).tree;
+    let advice = file(&tree, "terraform/node.sh").lines().find(|line| line.contains("file://FILE")).unwrap();
+    assert!(advice.contains("--tier Intelligent-Tiering"), "{advice}");
 }
