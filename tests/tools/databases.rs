@@ -9,6 +9,7 @@ use crate::support::database_state::{STATE, values};
 use crate::support::examples::rendered;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform::Folder;
+use crate::support::terraform_state::resources;
 use crate::support::tools::run;
 
 #[test]
@@ -67,4 +68,23 @@ fn a_cache_is_replaced_only_without_its_guard() {
     let block: String = text.split_inclusive('\n').filter_map(|line| line.strip_prefix("    #   ")).collect();
     fs::write(folder.path().join("destroy_override.tf"), block).unwrap();
     assert!(run(&mut folder.terraform(&[], &replace)).contains("1 to destroy"));
+}
+
+#[test]
+fn the_policies_for_many_users_stay_within_the_limit_of_iam() {
+    for (count, is_exact) in [(45, true), (120, false)] {
+        let each = |entry: &dyn Fn(u32) -> String| (0..count).map(entry).collect::<String>();
+        let users = each(&|n| format!("user_{n}: {{password: {{secret: KEY_{n}}}}}, "));
+        let variables = each(&|n| format!("V{n}: {{secret: KEY_{n}}}, "));
+        let text = edited("users: {", &format!("users: {{{users}"))
+            .replace("{PGHOST", &format!("{{{variables}PGHOST"));
+        let rendered = rendered(&text);
+        let state = Folder::new(&rendered.tree).applied(&[]);
+        let policies: String = resources(&state, "aws_iam_role_policy")
+            .map(|one| one["values"]["policy"].as_str().unwrap())
+            .collect();
+        assert!(policies.len() < 10_240, "{count}: {}", policies.len());
+        assert_eq!(policies.contains("/shop/KEY_7\""), is_exact);
+        assert_eq!(rendered.notes.concat().contains("every node may create missing secrets"), !is_exact);
+    }
 }

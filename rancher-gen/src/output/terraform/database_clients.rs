@@ -1,6 +1,6 @@
 //! The part of a node's setup that concerns databases: endpoints for `host-of`, and users with their passwords.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::Ipv4Net;
 use rancher_topology::Topology;
@@ -9,7 +9,7 @@ use rancher_topology::topology::{Database, NodeId};
 use serde::Serialize;
 
 use super::label::label;
-use super::setup;
+use super::setup::{self, ARN, RANGE, ROOM};
 use crate::output::{Rendering, compose};
 use crate::template::Raw;
 
@@ -19,6 +19,10 @@ pub(super) struct Clients {
     /// The secrets that no person has to create.
     supplied: BTreeSet<Name>,
     passwords: BTreeSet<Name>,
+    /// The labels of the servers, with the nodes that may read the administrator's secret.
+    administrators: Vec<Grant<Raw>>,
+    /// The passwords, with the nodes that may generate them.
+    generators: Vec<Grant<String>>,
     /// The URL of the certificate authorities of RDS.
     authorities: String,
 }
@@ -47,7 +51,7 @@ struct User {
 }
 
 impl Clients {
-    pub(super) fn of(topology: &Topology, region: &str, partition: &str) -> Self {
+    pub(super) fn of(topology: &Topology, region: &str, partition: &str, out: &mut Rendering) -> Self {
         let databases = topology.databases.iter().filter(|own| own.supplied_secrets().next().is_some());
         // Source: Amazon RDS User Guide, "Using SSL/TLS to encrypt a connection to a DB instance or cluster".
         let store = match partition {
@@ -55,8 +59,13 @@ impl Clients {
             "aws-us-gov" => "truststore.pki.us-gov-west-1.rds.amazonaws.com",
             _ => "truststore.pki.rds.amazonaws.com",
         };
-        Self {
-            servers: databases.map(|database| server(topology, database)).collect(),
+        let servers: Vec<Server> = databases.map(|database| server(topology, database)).collect();
+        let users = servers.iter().flat_map(|own| &own.users);
+        let holders: BTreeMap<_, _> = users.map(|user| (user.password.to_string(), &user.holders)).collect();
+        let mut clients = Self {
+            administrators: Grant::grouped(servers.iter().map(|own| (own.label.clone(), &own.creators))),
+            generators: Grant::grouped(holders.into_iter()),
+            servers,
             supplied: topology.databases.iter().flat_map(Database::supplied_secrets).cloned().collect(),
             passwords: topology
                 .databases
@@ -65,7 +74,15 @@ impl Clients {
                 .map(|user| user.password.clone())
                 .collect(),
             authorities: format!("https://{store}/{region}/{region}-bundle.pem"),
+        };
+        if clients.policy_length() > ROOM {
+            out.note("terraform: every node may create missing secrets of the topology, because a policy of IAM cannot list so many passwords");
+            clients.generators = vec![Grant {
+                resources: vec!["*".to_owned()],
+                nodes: vec![topology.network.cidr.to_string()],
+            }];
         }
+        clients
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -74,13 +91,33 @@ impl Clients {
 
     /// An upper limit for the characters that the users add to the policies of the nodes' role.
     pub(super) fn policy_length(&self) -> usize {
-        const STATEMENT: usize = 450;
-        const RANGE: usize = 21;
-        let statements = self
-            .servers
-            .iter()
-            .flat_map(|own| own.users.iter().map(|user| &user.holders).chain([&own.creators]));
-        statements.filter(|ranges| !ranges.is_empty()).map(|ranges| STATEMENT + RANGE * ranges.len()).sum()
+        // The longest ARN of an administrator's secret has about 120 characters.
+        let administrators = self.administrators.iter().map(|grant| grant.length(|_| ARN));
+        let generators = self.generators.iter().map(|grant| grant.length(|name| ARN + name.len()));
+        administrators.chain(generators).sum()
+    }
+}
+
+/// A statement of an IAM policy: resources that the same nodes may use.
+#[derive(Serialize)]
+struct Grant<T> {
+    resources: Vec<T>,
+    nodes: Vec<String>,
+}
+
+impl<T> Grant<T> {
+    /// Joins the resources that have the same nodes. A statement without nodes would be invalid.
+    fn grouped<'a>(rows: impl Iterator<Item = (T, &'a Vec<String>)>) -> Vec<Self> {
+        let mut groups: BTreeMap<_, Vec<T>> = BTreeMap::new();
+        for (resource, nodes) in rows.filter(|(_, nodes)| !nodes.is_empty()) {
+            groups.entry(nodes).or_default().push(resource);
+        }
+        groups.into_iter().map(|(nodes, resources)| Self { resources, nodes: nodes.clone() }).collect()
+    }
+
+    fn length(&self, of_resource: impl Fn(&T) -> usize) -> usize {
+        const STATEMENT: usize = 280;
+        STATEMENT + RANGE * self.nodes.len() + self.resources.iter().map(of_resource).sum::<usize>()
     }
 }
 

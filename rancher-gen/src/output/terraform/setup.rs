@@ -130,7 +130,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     });
     let load_balancers =
         topology.load_balancers.iter().flat_map(|balancer| registrations(topology, balancer));
-    let clients = Clients::of(topology, region, partition);
+    let clients = Clients::of(topology, region, partition, out);
     let view = Setup {
         topology: topology.name.as_str(),
         region,
@@ -157,15 +157,18 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     Ok(())
 }
 
+/// The characters that statements about secrets may take in the policies of a role.
+pub(super) const ROOM: usize = 9_000;
+/// The characters of a parameter's ARN, without the name of the secret.
+pub(super) const ARN: usize = 130;
+/// The characters of an address range in a policy.
+pub(super) const RANGE: usize = 21;
+
 /// Returns the secrets, grouped by the nodes that need them.
 ///
 /// The inline policies of a role can have 10,240 characters. If the groups do not fit, all nodes may read all secrets.
 fn readers(topology: &Topology, taken: usize, out: &mut Rendering) -> Vec<Readers> {
-    // Characters of the policy: the room for these statements, and the length of each part without the secret's name.
-    const ROOM: usize = 9_000;
     const STATEMENT: usize = 220;
-    const ARN: usize = 130;
-    const RANGE: usize = 21;
 
     let mut nodes_of: BTreeMap<Name, Vec<Ipv4Net>> = BTreeMap::new();
     for id in topology.node_ids() {
