@@ -2,6 +2,7 @@
 
 use rancher_topology::scalar::WeeklyWindow;
 
+use crate::support::examples::{file, rendered};
 use crate::support::fixtures::databases::{SHOP, edited};
 
 /// Runs the program with [`SHOP`] as old.yaml and `text` as new.yaml. Returns its output in one line.
@@ -43,6 +44,9 @@ fn mistakes_have_a_remedy() {
             ("backup-days: 14", "character-set: utf8", "only MySQL and MariaDB"),
             ("backup-days: 14", "create-as: mysql-8.4", "cannot use mysql-8.4"),
             ("backup-days: 14", "max-connections: 500", "has memory for 455"),
+            ("backup-days: 14", "instance-type: db.serverless", "only Aurora"),
+            ("backup-days: 14", "instance-type: db.t2.micro", "retired the family t2"),
+            ("valkey-8.2", "redis-6.0, instance-type: cache.r6gd.xlarge", "needs Redis 6.2"),
             ("Mon:01:30", "mon:00:40", "lasts 10 minutes"),
             ("Mon:01:30", "mon:24:00", "as in `sun:03:00-sun:04:00`"),
             ("Shop-1", "Postgres", "reserved for the server"),
@@ -131,7 +135,49 @@ fn every_window_reads_back_and_follows_its_backup() {
 
 #[test]
 fn the_documentation_marks_the_secrets_that_nodes_supply() {
-    let rendered = crate::support::examples::rendered(SHOP);
-    let page = crate::support::examples::file(&rendered.tree, "docs/README.md");
+    let rendered = rendered(SHOP);
+    let page = file(&rendered.tree, "docs/README.md");
     assert!(page.contains("STORE (the nodes supply it) |"), "{page}");
+}
+
+#[test]
+fn the_default_connection_limit_grows_with_a_large_class() {
+    let with = |class: &str| edited("mariadb-11.4", &format!("mariadb-11.4\n    instance-type: db.{class}"));
+    // The four nodes need 200.
+    for (class, limit) in
+        [("t4g.medium", 200), ("m7g.large", 341), ("r6g.4xlarge", 5461), ("r6g.16xlarge", 12_000)]
+    {
+        assert_eq!(
+            *rancher_topology::load(&with(class)).unwrap().databases[1].max_connections,
+            limit,
+            "{class}"
+        );
+    }
+    let warning = "the lower limit applies at once";
+    assert!(output("diff new.yaml old.yaml", &with("m7g.large")).contains(warning));
+    assert!(!output("diff old.yaml new.yaml", &with("m7g.large")).contains(warning));
+}
+
+#[test]
+fn a_cache_has_data_tiering_only_in_the_family_that_needs_it() {
+    let with =
+        |family: &str| edited("valkey-8.2", &format!("valkey-8.2, instance-type: cache.{family}.xlarge"));
+    for (family, expected) in [("r6gd", true), ("r6g", false)] {
+        let tree = rendered(&with(family)).tree;
+        assert_eq!(file(&tree, "terraform/caches.tf").contains("data_tiering_enabled = true"), expected);
+    }
+    assert!(output("diff old.yaml new.yaml", &with("r6gd")).contains("this cache is replaced"));
+    assert!(output("diff new.yaml old.yaml", &with("r6gd")).contains("cannot leave the family r6gd"));
+}
+
+#[test]
+fn nodes_install_a_client_that_every_release_has_and_wait_for_apt() {
+    let tree = rendered(SHOP).tree;
+    assert!(file(&tree, "terraform/node.sh").contains("need_program mariadb mariadb-client mariadb"));
+    for script in ["terraform/setup.sh", "terraform/node.sh", "nodes/web-1/install.sh"] {
+        let calls = file(&tree, script)
+            .lines()
+            .filter(|line| line.contains("apt-get -") || line.contains("apt-get update"));
+        assert_eq!(calls.count(), 1, "only the function apt_get calls apt-get in {script}");
+    }
 }

@@ -15,6 +15,11 @@ pub(crate) const GROUPS: usize = 5;
 /// The maximum number of security groups per network interface, after a quota increase.
 pub(crate) const MOST_GROUPS: usize = 16;
 
+/// Returns whether a class of caches keeps a part of the data on its disk. Source: AWS, "Data tiering in ElastiCache".
+pub(crate) fn has_data_tiering(class: &str) -> bool {
+    class.starts_with("cache.r6gd.")
+}
+
 /// Returns whether the network's provider is AWS.
 pub(crate) fn provides(document: &Document) -> bool {
     document.network.provider.as_ref().is_some_and(|provider| provider.value == Provider::Aws)

@@ -298,6 +298,9 @@ const fn for_cache(effect: Effect, cause: &Cause) -> &'static str {
         (_, Cause::Changed(Setting::Tls, ..)) => {
             "ElastiCache cannot switch TLS in one step. Add a second cache instead, and move the clients"
         }
+        (_, Cause::Changed(Setting::InstanceType, ..)) => {
+            "a cache with data tiering cannot leave the family r6gd. Add a second cache instead, and move the clients"
+        }
         (_, Cause::Changed(Setting::Standby, ..)) => {
             "failover has to be off before the standby goes. Apply with -var apply_immediately=true"
         }
@@ -325,6 +328,9 @@ const fn for_database(effect: Effect, cause: &Cause) -> &'static str {
         }
         (_, Cause::Changed(Setting::UserPassword, ..)) => {
             "the update stops at a newly generated password. First copy the present one to the new name in Parameter Store"
+        }
+        (Effect::Endangered, Cause::Changed(Setting::MaxConnections, ..)) => {
+            "the lower limit applies at once. Check that the clients need no more connections, or write `max-connections`"
         }
         (_, Cause::Changed(Setting::MaxConnections, ..)) => {
             "after the apply, choose a time for `aws rds reboot-db-instance`"

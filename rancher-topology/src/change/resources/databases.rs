@@ -3,6 +3,7 @@
 use super::renames::removed;
 use super::{Comparison, Effect, Resource, Setting, changed, kept};
 use crate::change::ends;
+use crate::provider::aws::has_data_tiering;
 use crate::scalar::Name;
 use crate::topology::{Database, DatabaseId};
 
@@ -76,6 +77,12 @@ impl Comparison<'_> {
                     .map_or_else(|| "the default".to_owned(), |limit| limit.value.to_string())
             };
             self.add(&database, Effect::Deferred, changed(Setting::MaxConnections, &limit(was), &limit(is)));
+        } else if was.instance_type.value != is.instance_type.value
+            && *is.max_connections < *was.max_connections
+        {
+            // The default limit follows the class, but changes at once.
+            let limit = changed(Setting::MaxConnections, &*was.max_connections, &*is.max_connections);
+            self.add(&database, Effect::Endangered, limit);
         }
     }
 
@@ -111,7 +118,10 @@ impl Comparison<'_> {
         let port = changed(Setting::Port, &was.port, &is.port);
         let tls = changed(Setting::Tls, &*was.tls, &*is.tls);
         let fixed_tls = tls.clone().filter(|_| before < (7, 0));
-        if self.add(&cache, Effect::Replaced, downgrade.or(region).or(port).or(fixed_tls)) {
+        let class = changed(Setting::InstanceType, &*was.instance_type, &*is.instance_type);
+        let tiers = [was, is].map(|own| has_data_tiering(&own.instance_type));
+        let new_tiering = class.clone().filter(|_| tiers == [false, true]);
+        if self.add(&cache, Effect::Replaced, downgrade.or(region).or(port).or(fixed_tls).or(new_tiering)) {
             return;
         }
         self.add(&cache, Effect::Refused, tls);
@@ -119,11 +129,7 @@ impl Comparison<'_> {
             self.add(&cache, Effect::Refused, Some(self.other_subnets(&was.subnets, &is.subnets)));
         }
         self.add(&cache, Effect::Deferred, engine.filter(|_| after > before));
-        self.add(
-            &cache,
-            Effect::Deferred,
-            changed(Setting::InstanceType, &*was.instance_type, &*is.instance_type),
-        );
+        self.add(&cache, if tiers == [true, false] { Effect::Refused } else { Effect::Deferred }, class);
         let effect = if *is.standby { Effect::Deferred } else { Effect::Refused };
         self.add(&cache, effect, changed(Setting::Standby, &*was.standby, &*is.standby));
         if *is.backup_days < *was.backup_days {

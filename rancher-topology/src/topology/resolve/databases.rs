@@ -5,6 +5,7 @@ use super::nodes::word;
 use super::renamed::former_names;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Provider};
+use crate::provider::aws::memory;
 use crate::scalar::{DatabaseEngine, OnRds};
 use crate::topology::{Database, EnvironmentValue, Known, Subnet, Topology};
 
@@ -29,6 +30,10 @@ impl Resolver<'_> {
                 None => creatable(&spec.engine),
             };
             let is_cache = create_as.is_cache();
+            let max_connections = match &spec.max_connections {
+                Some(count) => Known::stated(count.value),
+                None => connection_limit(spec, nodes),
+            };
             all.push(Database {
                 name: name.value.clone(),
                 engine: spec.engine.value.clone(),
@@ -57,11 +62,7 @@ impl Resolver<'_> {
                     || 20,
                     "the RDS minimum, in GiB",
                 ),
-                max_connections: Known::or(
-                    spec.max_connections.as_ref().map(|count| count.value),
-                    || u32::try_from(nodes).unwrap_or(u32::MAX).saturating_mul(50).clamp(151, 100_000),
-                    "50 per node, but at least 151 and at most 100,000, the server's limit",
-                ),
+                max_connections,
                 character_set: match &spec.character_set {
                     Some(set) => Known::stated(set.value.clone()),
                     None if document
@@ -145,6 +146,23 @@ impl Resolver<'_> {
                 Diagnostic::error("wrong-value", message, other.span)
                     .help(format!("write `create-as: {}`, or change `engine`", engine.successor())),
             );
+        }
+    }
+}
+
+/// Returns the default connection limit: enough for the nodes, and more on a large instance.
+///
+/// Source: Amazon RDS User Guide, "Maximum number of database connections". MySQL's default is twice that of MariaDB.
+fn connection_limit(spec: &document::Database, nodes: usize) -> Known<u32> {
+    let for_nodes = u32::try_from(nodes).unwrap_or(u32::MAX).saturating_mul(50).clamp(151, 100_000);
+    let class = spec.instance_type.as_ref().filter(|_| spec.engine.is_mysql());
+    let mib = class.and_then(|class| memory(class.strip_prefix("db.")?)).filter(|mib| *mib > 4096);
+    match mib.map(|mib| (mib / 24).min(12_000)) {
+        Some(limit) if limit > for_nodes => {
+            Known::assumed(limit, "one per 24 MiB of memory and at most 12,000, as RDS sets for MariaDB")
+        }
+        _ => {
+            Known::assumed(for_nodes, "50 per node, but at least 151 and at most 100,000, the server's limit")
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Database settings that RDS rejects, or does not apply as declared.
 
 mod aws_database_certificate;
+mod aws_database_class;
 mod aws_database_connections;
 mod aws_database_fixed_address;
 mod aws_database_memory;
@@ -31,5 +32,6 @@ pub const FAMILY: Family = Family {
         &aws_database_tls::LINT,
         &aws_database_certificate::LINT,
         &aws_database_memory::LINT,
+        &aws_database_class::LINT,
     ],
 };
