@@ -34,13 +34,26 @@ fn shell(engine: &Engine, etc: &Path, script: &str) -> String {
 
 #[test]
 fn containers_get_their_options_in_every_format() {
-    let engine = Engine::new();
-    engine.image("lab/app:1", false);
-    for (version, compose, schema, more) in [
+    assert_containers_get_their_options(&[
         ("1.10.3", "docker-compose", Some("config_schema_v2.0.json"), ""),
         ("1.12.6", "docker-compose", Some("config_schema_v2.1.json"), "sysctls: {kernel.msgmax: 999}"),
         ("20.10.24", "docker compose", None, "sysctls: {kernel.msgmax: 999}, runtime: runc"),
-    ] {
+    ]);
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn containers_get_their_options_from_the_newest_compose() {
+    let compose = installed("bin/docker-compose-5");
+    let more = "sysctls: {kernel.msgmax: 999}, runtime: runc";
+    assert_containers_get_their_options(&[("20.10.24", compose.to_str().unwrap(), None, more)]);
+}
+
+/// A case has the engine of the topology, the command for Compose, the schema of the file and further options.
+fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)]) {
+    let engine = Engine::new();
+    engine.image("lab/app:1", false);
+    for &(version, compose, schema, more) in cases {
         let text = app(version, &format!("{OPTIONS}, {more}"));
         let tree = rendered(&text).tree;
         yaml(&[file(&tree, "nodes/n-1/compose.yaml")], schema);

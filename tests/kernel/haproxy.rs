@@ -1,5 +1,6 @@
 //! The real `haproxy` and `keepalived` run the rendered files, behind the rendered firewalls.
 
+use std::ffi::OsString;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -14,27 +15,42 @@ use rancher_gen::quote;
 
 use crate::support::fixtures::haproxy::{CLUSTER, Project, has};
 use crate::support::netns::{Namespace, exchange};
-use crate::support::tools::{feed, program, run};
+use crate::support::tools::{feed, installed, program, run};
+use crate::support::wait::eventually;
 
 const HAPROXY: &str = "exec haproxy -W -db -f /etc/haproxy/haproxy.cfg";
 
 const KEEPALIVED: &str = "exec keepalived --dont-fork --vrrp --log-console --no-syslog";
 
+/// The `PATH` that finds HAProxy 2.6 and keepalived 2.2 of Debian 12.
+fn oldest() -> OsString {
+    "/usr/sbin:/usr/bin".into()
+}
+
+/// The `PATH` that finds HAProxy 3.0 and keepalived 2.3 of Debian 13.
+fn newest() -> OsString {
+    std::env::join_paths([installed("newest/bin"), "/usr/sbin".into(), "/usr/bin".into()]).unwrap()
+}
+
+/// keepalived 2.3 does not start without the file of its package in `/etc/keepalived`.
+const PACKAGED: &str = "newest/root/etc/keepalived";
+
 /// A node with its own network, `/run` and configuration folders.
 struct Node {
     net: Namespace,
     folder: PathBuf,
+    path: OsString,
 }
 
 impl Node {
-    fn new(project: &Project, switch: &Namespace, name: &str, number: u8) -> Self {
+    fn new(project: &Project, switch: &Namespace, name: &str, number: u8, path: OsString) -> Self {
         let net = Namespace::new(name);
         net.cable("lan7", switch, name);
         switch.ip(&format!("link set {name} master lan"));
         net.address("lan7", &format!("10.99.0.{number}/23"));
         feed(&mut net.command("iptables-restore"), &project.of_node(&format!("{name}/iptables/rules.v4")));
         run(net.command("iptables").args(["-t", "mangle", "-A", "PREROUTING", "-j", "RANCHER-GEN"]));
-        Self { net, folder: project.0.path().join("r/nodes").join(name) }
+        Self { net, folder: project.0.path().join("r/nodes").join(name), path }
     }
 
     fn shell(&self, script: &str) -> Command {
@@ -42,6 +58,7 @@ impl Node {
             for one in haproxy keepalived; do mount -n --bind processes/$one/files/etc/$one /etc/$one; done";
         let mut command = self.net.command("unshare");
         command.current_dir(&self.folder).args(["--mount", "sh", "-ec", &format!("{mounts}\n{script}")]);
+        command.env("PATH", &self.path);
         command
     }
 
@@ -51,6 +68,7 @@ impl Node {
             .folder
             .join("processes/keepalived/files/etc/systemd/system/keepalived.service.d/interface.conf");
         let drop_in = fs::read_to_string(drop_in).unwrap().replace("$$", "$");
+        run(self.shell("cp \"$0\"/*.config-opts /etc/keepalived").arg(installed(PACKAGED)));
         run(&mut self.shell(drop_in.split_once("ExecStartPre=").unwrap().1));
         run(&mut self.shell(
             "mkdir /etc/haproxy/certs
@@ -97,23 +115,17 @@ impl Drop for Running {
     }
 }
 
-#[track_caller]
-fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let start = Instant::now();
-    while !condition() {
-        assert!(start.elapsed().as_secs() < 120, "timed out: {what}");
-        sleep(Duration::from_millis(100));
-    }
-}
-
+/// The two nodes have different versions, and each gives the address up and takes it over.
 #[test]
 fn clients_reach_only_the_leader_through_reloads_and_failures() {
     let project = Project::new(CLUSTER).render();
     let switch = Namespace::new("switch");
     switch.ip("link add lan up type bridge");
     let [one, two, db_1, db_2, client] =
-        [("lb-1", 21), ("lb-2", 22), ("db-1", 11), ("db-2", 12), ("client-1", 31)]
-            .map(|(name, number)| Node::new(&project, &switch, name, number));
+        [("lb-1", 21), ("lb-2", 22), ("db-1", 11), ("db-2", 12), ("client-1", 31)].map(|(name, number)| {
+            let path = if name == "lb-1" { newest() } else { oldest() };
+            Node::new(&project, &switch, name, number, path)
+        });
     let leader = Arc::new(AtomicUsize::new(2));
     for (node, name, number) in [(&db_1, "db-1", 1), (&db_2, "db-2", 2)] {
         let leader = Arc::clone(&leader);
@@ -133,8 +145,8 @@ fn clients_reach_only_the_leader_through_reloads_and_failures() {
     one.prepare();
     two.prepare();
     let (haproxy, keepalived) = (one.start(HAPROXY), one.start(KEEPALIVED));
-    until("the first start", || one.addresses() == 2);
-    let _standby = (two.start(HAPROXY), two.start(KEEPALIVED));
+    eventually("the first start", || one.addresses() == 2);
+    let (second_haproxy, _second_keepalived) = (two.start(HAPROXY), two.start(KEEPALIVED));
 
     haproxy.signal("-USR2");
     keepalived.signal("-HUP");
@@ -163,16 +175,19 @@ fn clients_reach_only_the_leader_through_reloads_and_failures() {
     let mut session = client.net.inside(|| TcpStream::connect("10.99.0.100:5432").unwrap());
     has(&exchange(&mut session).unwrap(), "db-2");
     leader.store(1, Ordering::Relaxed);
-    until("the old leader's session ends", || exchange(&mut session).is_none());
+    eventually("the old leader's session ends", || exchange(&mut session).is_none());
     assert_eq!(ask(5), "db-1 saw 10.99.0.21\n");
 
     drop(haproxy);
-    until("the address leaves a node without HAProxy", || ask(1) == "db-1 saw 10.99.0.22\n");
+    eventually("the address leaves a node without HAProxy", || ask(1) == "db-1 saw 10.99.0.22\n");
     let _again = one.start(HAPROXY);
     sleep(Duration::from_secs(6));
     assert_eq!((one.addresses(), two.addresses()), (0, 2));
-    switch.ip("link set lb-2 nomaster");
-    until("the address leaves a lost node", || ask(1) == "db-1 saw 10.99.0.21\n");
+    drop(second_haproxy);
+    eventually("the address leaves the other node without HAProxy", || ask(1) == "db-1 saw 10.99.0.21\n");
+    let _second_again = two.start(HAPROXY);
+    switch.ip("link set lb-1 nomaster");
+    eventually("the address leaves a lost node", || ask(1) == "db-1 saw 10.99.0.22\n");
 }
 
 #[test]
@@ -183,17 +198,23 @@ fn the_programs_read_quoted_words_back() {
     // Both programs print a keyword that they do not know.
     let printed = |name: &str, check: &str, text: String| {
         project.write("words", &text);
-        let output =
-            net.command(name).args([check, "-f"]).arg(project.0.path().join("words")).output().unwrap();
-        String::from_utf8(output.stderr).unwrap()
+        [oldest(), newest()].map(|path| {
+            let mut command = net.command("unshare");
+            command.args(["--mount", "sh", "-c", "mount -n --bind \"$0\" /etc/keepalived && exec \"$@\""]);
+            command.arg(installed(PACKAGED)).arg(name);
+            command.env("PATH", path).args([check, "-f"]).arg(project.0.path().join("words"));
+            String::from_utf8(command.output().unwrap().stderr).unwrap()
+        })
     };
     for _ in 0..60 {
         let word: String =
             std::iter::once('x').chain((0..4).map(|_| *random.choice(&signs).unwrap())).collect();
         let expected = format!("keyword '{word}'");
-        has(&printed("haproxy", "-c", format!("global\n {}\n", quote::haproxy(&word).unwrap())), &expected);
-        if let Ok(quoted) = quote::keepalived(&word) {
-            has(&printed("keepalived", "-t", format!("{quoted}\n")), &expected);
+        let haproxy = printed("haproxy", "-c", format!("global\n {}\n", quote::haproxy(&word).unwrap()));
+        let keepalived =
+            quote::keepalived(&word).map(|quoted| printed("keepalived", "-t", format!("{quoted}\n")));
+        for message in haproxy.iter().chain(keepalived.iter().flatten()) {
+            has(message, &expected);
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use crate::shop::{MACHINES, PROXY, Shop};
 use crate::support::cli::assert_says;
+use crate::support::examples::{onto, rendered};
+use crate::support::tools::{program, run};
 use crate::support::visitor::get;
 
 const HEALTH: &str = "/var/lib/rancher-gen/folder/install.sh --health";
@@ -15,7 +17,13 @@ fn updates_fail() {
     shop.unnoticed("update while the other instance is down", repairs_first);
     shop.unnoticed("crashing version", |shop| {
         shop.edit("ThreadingHTTPServer", "NoServer");
-        shop.refused(&[], "has no attribute 'NoServer'");
+        let folder = tempfile::tempdir().unwrap();
+        onto(&rendered(&shop.topology).tree, folder.path());
+        // The installer gives up after 10 seconds instead of a minute.
+        run(program("sed")
+            .args(["-i", "s/^PATIENCE=.*/PATIENCE=10/"])
+            .arg(folder.path().join("nodes/n-2/node.conf")));
+        shop.cluster.refused(folder.path(), &[], "has no attribute 'NoServer'");
         shop.edit("NoServer", "ThreadingHTTPServer");
         shop.update(&[]);
     });

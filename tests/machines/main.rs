@@ -25,6 +25,7 @@ mod support {
 mod certificates;
 mod changes;
 mod data;
+mod debian_13;
 mod failures;
 mod first_boot;
 mod first_example;

@@ -20,10 +20,6 @@ impl Pair {
     /// Boots the first machines. The image `lab/volume:1` has an anonymous volume at `/data`.
     pub(crate) fn new(count: usize) -> Self {
         let cluster = Cluster::new(&PEOPLE, &MACHINES[..count]);
-        for node in cluster.machines.keys() {
-            cluster.build(node, "lab/idle:1", "#!/bin/bash\ntrap exit TERM\nsleep infinity & wait\n");
-            cluster.run(node, "id=$(docker create lab/idle:1) && docker commit -c 'VOLUME /data' $id lab/volume:1 && docker rm $id");
-        }
         Self { cluster, folder: tempfile::tempdir().unwrap() }
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::support::cluster::{Cluster, People};
+use crate::support::cluster::{Cluster, People, System};
 use crate::support::examples::top;
 use crate::support::netns::Namespace;
 use crate::support::tools::{program, run};
@@ -35,20 +35,18 @@ struct Lab {
 impl Lab {
     fn new() -> Self {
         let people = People { operator: "10.60.8.1/16", stranger: "10.60.7.1/16" };
-        let mut lab =
-            Self { cluster: Cluster::new(&people, &MACHINES), folder: tempfile::tempdir().unwrap() };
+        let mut lab = Self {
+            cluster: Cluster::with_system(System::Debian12WithoutDocker, &people, &MACHINES),
+            folder: tempfile::tempdir().unwrap(),
+        };
         lab.cluster.add("client", "10.60.9.1/16");
-        for name in lab.cluster.machines.keys() {
-            lab.remove_docker(name);
+        for name in ["lb-1", "lb-2"] {
+            lab.cluster.run(name, "systemctl unmask haproxy");
         }
         run(program("cp").arg("-rT").arg(top().join("examples/patroni")).arg(lab.folder.path()));
         let secrets = format!("secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: copy}}");
         fs::write(lab.folder.path().join("secrets.yaml"), secrets).unwrap();
         lab
-    }
-
-    fn remove_docker(&self, node: &str) {
-        self.cluster.run(node, "systemctl mask --now docker.socket docker containerd && rm /usr/bin/docker && systemctl unmask haproxy");
     }
 
     fn edit(&self, old: &str, new: &str) {
@@ -238,7 +236,6 @@ fn members(lab: &mut Lab) {
     lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 14 '");
     lab.during("a replaced machine", |lab| {
         lab.cluster.replace(MACHINES[2].0, MACHINES[2].1);
-        lab.remove_docker("db-3");
         for step in ["etcdctl member remove", "etcdctl member add db-3"] {
             lab.cluster.wait_for("db-1", &with_variables(&documented(step)));
         }

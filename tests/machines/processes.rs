@@ -1,7 +1,7 @@
-//! `install.sh` and the playbook on complete machines.
+//! Host processes with `install.sh` and the playbook.
 
 use crate::support::cli::assert_says;
-use crate::support::cluster::{Cluster, People};
+use crate::support::cluster::{Cluster, People, System};
 use crate::support::examples::{onto, rendered};
 use crate::support::fixtures::processes::{topology, with_files};
 
@@ -27,22 +27,23 @@ struct Site {
 }
 
 impl Site {
-    fn new(count: usize) -> Self {
+    fn new(system: System, count: usize) -> Self {
         let people = People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" };
-        let cluster = Cluster::new(&people, &[("n-1", "10.50.1.11/24"), ("n-2", "10.50.1.12/24")][..count]);
+        let cluster = Cluster::with_system(
+            system,
+            &people,
+            &[("n-1", "10.50.1.11/24"), ("n-2", "10.50.1.12/24")][..count],
+        );
         Self { cluster, folder: tempfile::tempdir().unwrap() }
     }
 
     /// The machines can install `ledger`, have its secret, and record calls of `docker`.
     fn with_package(count: usize) -> Self {
-        let site = Self::new(count);
+        let site = Self::new(System::Debian12WithoutDocker, count);
         for node in site.cluster.machines.keys() {
             site.cluster.run(node, include_str!("../data/processes/package.sh"));
             site.cluster.run(node, "mkdir /etc/rancher-gen && printf 'OTHER=hidden\\nLEDGER_TOKEN=\"a b\"\\n' >/etc/rancher-gen/secrets.env");
-            site.cluster.run(
-                node,
-                "rm /usr/bin/docker && echo 'touch /called' >/usr/bin/docker && chmod +x /usr/bin/docker",
-            );
+            site.cluster.run(node, "echo 'touch /called' >/usr/bin/docker && chmod +x /usr/bin/docker");
         }
         site
     }
@@ -183,7 +184,7 @@ fn commands_get_their_text_unchanged_and_start_around_containers() {
         serde_json::json!(run),
         serde_json::json!(variables),
     );
-    let mut site = Site::new(1);
+    let mut site = Site::new(System::Debian12, 1);
     site.copy("docker-20.10.24", &services);
     site.run(&format!("{INSTALL} --no-way-back"));
     assert_eq!(site.run("cat /tmp/got"), format!("nobody|{0}|{0}|", texts.join("|")));
@@ -197,7 +198,7 @@ fn commands_get_their_text_unchanged_and_start_around_containers() {
 
 #[test]
 fn a_new_quorum_is_installed_node_by_node() {
-    let site = Site::new(2);
+    let site = Site::new(System::Debian12WithoutDocker, 2);
     let services = "  etcd:
     unit: etcd
     packages: etcd-server

@@ -1,4 +1,6 @@
 //! A private image, a secret file and a named volume, from the installation to the removal.
+//!
+//! This test runs the oldest Ansible.
 
 use std::fs;
 
@@ -23,6 +25,7 @@ registries: {'127.0.0.1:5000': {user: deploy, password: {secret: PULL}}}
 #[test]
 fn secrets_rotate_and_volumes_move_and_stay() {
     let mut pair = Pair::new(2);
+    pair.cluster.ansible = "ansible-oldest";
     let text = PAIR.split("services:").next().unwrap().to_owned() + SERVICES;
     for program in ["registry/usr/bin/docker-registry", "docker/bin/busybox"] {
         let copy = format!("install /dev/stdin /root/$(basename {program})");

@@ -1,6 +1,4 @@
 //! The commands in docs/operation.md bring rendered files to complete machines without Ansible.
-//!
-//! `tests/run` runs this after the other tests, and `tests/run --quick` does not.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

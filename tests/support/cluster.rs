@@ -1,6 +1,6 @@
 //! Several complete machines in a network of their own: systemd, ssh and Docker, an operator and a stranger.
 //!
-//! `tests/install` builds the system that they boot from, with the image `lab/servers:1` for all containers.
+//! `tests/recipes/debian-12` and `debian-13` build the systems that they boot from.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,7 +19,24 @@ pub struct People {
     pub stranger: &'static str,
 }
 
+/// The system on the disks of a cluster's machines.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum System {
+    /// It has Docker, and the images `lab/servers:1`, `lab/idle:1` and `lab/volume:1`.
+    Debian12,
+    Debian12WithoutDocker,
+    /// Docker, HAProxy and keepalived are in its package repository.
+    Debian13,
+}
+
+impl System {
+    fn folder(self) -> PathBuf {
+        installed(if self == Self::Debian13 { "debian-13" } else { "debian-12" })
+    }
+}
+
 pub struct Cluster {
+    system: System,
     pub machines: BTreeMap<String, Machine>,
     pub operator: Namespace,
     pub stranger: Namespace,
@@ -32,20 +49,26 @@ pub struct Cluster {
 
 pub struct Machine {
     name: String,
+    system: System,
     folder: PathBuf,
-    network: Namespace,
+    pub network: Namespace,
     process: Option<Child>,
 }
 
 impl Cluster {
-    /// Boots machines with these names and addresses.
+    /// Boots machines with Debian 12 and Docker, with these names and addresses.
     pub fn new(people: &People, machines: &[(&str, &str)]) -> Self {
+        Self::with_system(System::Debian12, people, machines)
+    }
+
+    pub fn with_system(system: System, people: &People, machines: &[(&str, &str)]) -> Self {
         // Beside the image, because the machines share its files by hard links.
-        let folder = tempfile::tempdir_in(installed("debian-12")).unwrap();
+        let folder = tempfile::tempdir_in(system.folder()).unwrap();
         let [wire, operator, stranger] = ["wire", "operator", "stranger"].map(Namespace::new);
         wire.ip("link add br0 type bridge");
         wire.ip("link set br0 up");
         let mut cluster = Self {
+            system,
             machines: BTreeMap::new(),
             operator,
             stranger,
@@ -81,7 +104,8 @@ impl Cluster {
         let network = Namespace::new(name);
         self.connect(&network, address, name);
         let folder = self.folder.path().join(name);
-        let mut machine = Machine { name: name.to_owned(), folder, network, process: None };
+        let mut machine =
+            Machine { name: name.to_owned(), system: self.system, folder, network, process: None };
         machine.on();
         self.machines.insert(name.to_owned(), machine);
     }
@@ -189,7 +213,7 @@ impl Cluster {
             ])
             .args(words)
             .env("HOME", self.folder.path())
-            .env("ANSIBLE_PRIVATE_KEY_FILE", installed("debian-12/key"))
+            .env("ANSIBLE_PRIVATE_KEY_FILE", self.system.folder().join("key"))
             // A connection that outlives the playbook could lead to a machine that is off by now.
             .env("ANSIBLE_SSH_CONTROL_PATH_DIR", tempfile::tempdir_in(&self.sockets).unwrap().keep())
             .env("ANSIBLE_REMOTE_USER", "root");
@@ -217,9 +241,10 @@ impl Machine {
     fn on(&mut self) {
         self.network.ip("link set eth0 up");
         let child = Command::new(top().join("tests/support/cluster/boot"))
-            .arg(installed("debian-12"))
+            .arg(self.system.folder())
             .arg(&self.folder)
             .args([&self.network.name, &self.name])
+            .args((self.system == System::Debian12WithoutDocker).then_some("--without-docker"))
             .stdin(Stdio::null())
             .spawn()
             .unwrap();

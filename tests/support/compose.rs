@@ -52,6 +52,8 @@ pub enum Generation {
     One,
     /// 2.26, for a current engine.
     Two,
+    /// 5.5, the newest. It comes from conda-forge.
+    Five,
 }
 
 /// Parses files with `docker-compose config`, and fails on any warning. Mandatory secrets get a dummy value.
@@ -71,6 +73,7 @@ pub fn config_with(generation: Generation, files: &[&Path], variables: &[(&str, 
     let (name, format): (_, &[&str]) = match generation {
         Generation::One => ("docker-compose", &[]),
         Generation::Two => ("docker-compose-2", &["--format", "json"]),
+        Generation::Five => ("docker-compose-5", &["--format", "json"]),
     };
     let start = |file: &&Path| {
         let mut command: Command = program(name);
@@ -100,7 +103,9 @@ pub fn config_with(generation: Generation, files: &[&Path], variables: &[(&str, 
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     let documents = match generation {
         Generation::One => yaml(&texts, None),
-        Generation::Two => texts.iter().map(|text| serde_json::from_str(text).unwrap()).collect(),
+        Generation::Two | Generation::Five => {
+            texts.iter().map(|text| serde_json::from_str(text).unwrap()).collect()
+        }
     };
     documents.iter().map(services).collect()
 }

@@ -45,8 +45,9 @@ services:
             default_backend app
           backend app
             option httpchk GET /health
-            server n-2 10.50.1.12:8080 check inter 300ms fall 3 rise 1
-            server n-3 10.50.1.13:8080 check inter 300ms fall 3 rise 1
+            default-server inter 1s fastinter 300ms downinter 300ms
+            server n-2 10.50.1.12:8080 check fall 3 rise 1
+            server n-3 10.50.1.13:8080 check fall 3 rise 1
   app:
     image: lab/servers:1
     placement: [n-2, n-3]

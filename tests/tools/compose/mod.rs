@@ -71,7 +71,18 @@ fn starter_of(topology: &Topology, file: &str) -> StartedBy {
 
 #[test]
 fn compose_reads_the_services_that_the_topology_describes() {
-    for case in cases() {
+    assert_compose_reads(cases());
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn the_newest_compose_reads_them_too() {
+    let current = cases().into_iter().filter(|case| case.generation == Generation::Two);
+    assert_compose_reads(current.map(|case| Case { generation: Generation::Five, ..case }).collect());
+}
+
+fn assert_compose_reads(cases: Vec<Case>) {
+    for case in cases {
         let topology = topology(&case.text);
         let tree = rendered(&case.text).tree;
         let folder = tempfile::tempdir().unwrap();
@@ -198,7 +209,7 @@ fn expected_service(
     }
 }
 
-/// Verifies the health check and its labels, then normalises them for the comparison. tests/health.rs runs the
+/// Verifies the health check and its labels, then normalises them for the comparison. tests/kernel/health.rs runs the
 /// commands.
 fn take_health_labels(seen: &mut Service, expected: &Service, schema: Option<&str>) {
     if let (Some((test, ..)), Some((wanted, ..))) = (&mut seen.health, &expected.health) {
