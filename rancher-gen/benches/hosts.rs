@@ -1,13 +1,16 @@
-//! `diff --rules` and `rules open` for hosts with 5,000 rules: `cargo bench -p rancher-gen --bench hosts`.
+//! `diff --rules`, `rules open` and `audit` for hosts with 5,000 rules: `cargo bench -p rancher-gen --bench hosts`.
 //!
 //! The goals are 2 seconds and 200 MiB for a diff, and 1 second for the open ports. `docs/performance.md` has the results.
 
 #![allow(clippy::print_stdout, clippy::unwrap_used, missing_docs)]
 
+use std::collections::BTreeMap;
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
 use rancher_gen::read::{host, iptables};
+use rancher_topology::audit::{self, Addresses};
+use rancher_topology::flow::FlowGraph;
 use rancher_topology::netfilter::{Change, Hook, HostFacts, Kind};
 
 /// A border firewall: each network has a list of MAC addresses and a list of services.
@@ -77,5 +80,29 @@ fn hosts(criterion: &mut Criterion) {
     }
 }
 
-criterion_group!(benches, hosts);
+/// A host that allows thousands of sources, with one rule each. Half as many rules show the growth.
+fn sources(criterion: &mut Criterion) {
+    let topology =
+        rancher_topology::load(include_str!("../../examples/rancher-1-ha-aws/hardened.yaml")).unwrap();
+    let (flows, node) = (FlowGraph::of(&topology), topology.node_ids().next().unwrap());
+    let mut group = criterion.benchmark_group("audit");
+    for count in [2_500, 5_000] {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let rule = |_| {
+            let (source, port) = (std::net::Ipv4Addr::from(rng.u32(1 << 24..223 << 24)), rng.u16(1..));
+            format!("-A INPUT -s {source} -p tcp --dport {port} -j ACCEPT")
+        };
+        let lines: Vec<String> = (0..count).map(rule).collect();
+        let text =
+            format!("*filter\n:INPUT DROP\n:FORWARD DROP\n:OUTPUT ACCEPT\n{}\nCOMMIT\n", lines.join("\n"));
+        let rules = iptables::read(&text, None).unwrap().rules;
+        group.sample_size(10).bench_function(count.to_string(), |bencher| {
+            bencher
+                .iter(|| audit::host(&topology, &flows, node, &rules, Addresses::OfModel, BTreeMap::new()));
+        });
+    }
+    group.finish();
+}
+
+criterion_group!(benches, hosts, sources);
 criterion_main!(benches);

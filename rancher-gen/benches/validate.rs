@@ -1,4 +1,4 @@
-//! Measures validation of growing topologies: `cargo bench -p rancher-gen --bench validate`.
+//! Measures validation and other analyses of growing topologies: `cargo bench -p rancher-gen --bench validate`.
 //!
 //! It also prints the slowdown for twice as many nodes. For n·log n, the factor is a little above 2.
 
@@ -8,7 +8,10 @@ use std::hint::black_box;
 use std::time::{Duration, Instant};
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
-use rancher_topology::validate;
+use rancher_topology::flow::FlowGraph;
+use rancher_topology::policy::SecurityPolicy;
+use rancher_topology::reach::Reach;
+use rancher_topology::{load, rollout, tighten, validate};
 
 const SEED: &str = include_str!("../../examples/rancher-1-ha-aws/as-written.yaml");
 const FLEET: &str = include_str!("../../examples/fleet/fleet.yaml");
@@ -61,11 +64,26 @@ fn seed(criterion: &mut Criterion) {
     criterion.bench_function("seed", |bencher| bencher.iter(|| validate(black_box(SEED))));
 }
 
+fn check(text: &str) {
+    black_box(validate(text));
+}
+
+fn reach_all(text: &str) {
+    let topology = load(text).unwrap();
+    let flows = FlowGraph::of(&topology);
+    let policy = SecurityPolicy::of(&topology, &flows);
+    let nodes = topology.endpoints_named("node").unwrap();
+    black_box(Reach::of(&topology, &flows, &policy).ask(&nodes, &nodes, None));
+}
+
 fn fleet(criterion: &mut Criterion) {
-    for (name, make) in [
-        ("one pool", one_pool as fn(usize) -> String),
-        ("one by one", one_by_one),
-        ("a service each", a_service_each),
+    for (name, make, work) in [
+        ("one pool", one_pool as fn(usize) -> String, check as fn(&str)),
+        ("one by one", one_by_one, check),
+        ("a service each", a_service_each, check),
+        ("reach in one pool", one_pool, reach_all),
+        ("tighten one pool", one_pool, |text| drop(black_box(tighten(text).unwrap()))),
+        ("order of one cycle", a_service_each, |text| drop(black_box(rollout::order(&load(text).unwrap())))),
     ] {
         let mut group = criterion.benchmark_group(name);
         group.sample_size(10);
@@ -74,9 +92,9 @@ fn fleet(criterion: &mut Criterion) {
             let text = make(count);
             assert!(validate(&text).topology.is_some(), "the topology with {count} nodes is invalid");
             group.bench_function(BenchmarkId::from_parameter(count), |bencher| {
-                bencher.iter(|| validate(black_box(&text)));
+                bencher.iter(|| work(black_box(&text)));
             });
-            let best = (0..5).map(|_| timed(&text)).min().unwrap();
+            let best = (0..5).map(|_| timed(work, &text)).min().unwrap();
             if let Some(before) = before {
                 println!(
                     "{name}: {count} nodes take {:.2} times as long as half as many",
@@ -89,9 +107,9 @@ fn fleet(criterion: &mut Criterion) {
     }
 }
 
-fn timed(text: &str) -> Duration {
+fn timed(work: fn(&str), text: &str) -> Duration {
     let start = Instant::now();
-    black_box(validate(black_box(text)));
+    work(black_box(text));
     start.elapsed()
 }
 

@@ -157,3 +157,7 @@ fn resolved(text: &str) -> Resolved {
     refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
     Resolved { document: read.document, topology, refused }
 }
+
+#[cfg(test)]
+#[path = "../../tests/support/cases.rs"]
+mod cases;

@@ -1,7 +1,6 @@
 //! Property tests with arbitrary texts and topologies.
 
 use proptest::prelude::*;
-use proptest::test_runner::{Config, RngSeed};
 use rancher_gen::output::Rendered;
 use rancher_topology::{Topology, load};
 
@@ -10,10 +9,6 @@ use crate::support::arbitrary::hostile;
 use crate::support::arbitrary::topology::document;
 use crate::support::examples::{AS_WRITTEN, HARDENED, rendered};
 use crate::support::fixtures::arbitrary::{everything, loaded};
-
-fn cases(cases: u32) -> Config {
-    Config { cases, failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..Config::default() }
-}
 
 /// Checks that rendering is deterministic and that all paths stay inside the tree.
 fn check_render(topology: &Topology) -> Rendered {
@@ -30,7 +25,7 @@ fn check_render(topology: &Topology) -> Rendered {
 }
 
 proptest! {
-    #![proptest_config(cases(800))]
+    #![proptest_config(crate::support::cases::seeded(800))]
 
     #[test]
     fn a_corrupted_example_gives_valid_spans_and_never_panics(
@@ -41,7 +36,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(cases(1500))]
+    #![proptest_config(crate::support::cases::seeded(1500))]
 
     #[test]
     fn arbitrary_text_never_panics(text in prop_oneof![any::<String>(), hostile(), proptest::collection::vec(hostile(), 0..20).prop_map(|lines| lines.join("\n"))]) {
@@ -50,7 +45,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(cases(200))]
+    #![proptest_config(crate::support::cases::seeded(200))]
 
     #[test]
     fn a_corrupted_random_topology_renders_or_is_rejected(text in document().prop_flat_map(|text| broken(vec![text]))) {

@@ -1,4 +1,4 @@
-//! The key `certificate` and `certificates.sh`, with real OpenSSL. `cluster/certificates.rs` installs the results.
+//! Mistakes in the key `certificate`.
 
 use crate::support::fixtures::certificates::file;
 

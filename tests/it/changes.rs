@@ -488,6 +488,7 @@ fn a_file_with_both_families_needs_an_explicit_family() {
 
 /// With very many unknown matches, the diff stops pairing them before memory runs out.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_diff_with_many_unknown_matches_terminates() {
     let many = |of: &dyn Fn(usize) -> String| forward(&(0..400).map(of).collect::<String>());
     let crossing = |at: usize| {

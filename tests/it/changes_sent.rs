@@ -10,6 +10,7 @@ use rancher_topology::netfilter::{
 use rancher_topology::packet;
 use rancher_topology::packet::{Field, Intervals};
 
+use crate::support::cases::cases;
 use crate::support::changes::{LIMIT, MAC, change, edited, example, forward, has, read};
 use crate::support::packets::{Family, known};
 use crate::support::rule_sets;
@@ -95,7 +96,7 @@ fn changed_destinations_are_reported() {
 #[test]
 fn changed_destinations_agree_with_traces() {
     let mut seen = [0; 2];
-    for seed in 0..600 {
+    for seed in 0..u64::from(cases(600)) {
         let mut rng = fastrand::Rng::with_seed(seed);
         let random = rule_sets::rule_set(&mut rng, Family::V4);
         let old = read(&random.rules);
@@ -132,7 +133,7 @@ fn changed_destinations_agree_with_traces() {
             }
         }
     }
-    assert!(seen.iter().all(|count| *count > 10), "{seen:?}");
+    assert!(seen.iter().all(|count| *count > cases(10)), "{seen:?}");
 }
 
 /// Returns a packet's destination, from the `nat` rule that matches it.

@@ -1,4 +1,4 @@
-//! Parses the rendered compose files with the real Compose programs, and compares the result with the topology.
+//! Details of the rendered compose files.
 
 use crate::support::examples::{AS_WRITTEN, file, rendered};
 

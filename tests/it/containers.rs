@@ -1,4 +1,4 @@
-//! Forms, errors, lints and the commands that only read the topology file.
+//! Container options: errors, lints and the commands that only read the topology file.
 
 use std::fs;
 

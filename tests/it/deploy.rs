@@ -1,4 +1,4 @@
-//! The key `deploy`, and the files with which nodes on AWS install themselves. `first_boot.rs` runs these files.
+//! The key `deploy`, and the files with which nodes on AWS install themselves.
 
 use std::fs;
 

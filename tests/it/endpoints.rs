@@ -1,4 +1,4 @@
-//! Endpoints outside the cluster and whole IP protocols, from the topology file to the kernel.
+//! Endpoints outside the cluster and whole IP protocols, in the topology file and in the answers.
 
 use std::fs;
 
@@ -160,7 +160,7 @@ fn every_protocol_number_has_one_spelling() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+    #![proptest_config(crate::support::cases::seeded(256))]
 
     #[test]
     fn a_dns_name_round_trips_and_is_no_address(word in "([aZé :/-]{0,2}[0-9]\\.?){0,4}|([0-9]\\.){3}[0-9]") {

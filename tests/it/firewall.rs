@@ -1,4 +1,4 @@
-//! Loads the rendered rules and sets with both iptables back ends, and checks their compatibility with old versions.
+//! The rendered rules suit old versions of iptables.
 
 use crate::support::examples::{HARDENED, rendered};
 

@@ -1,4 +1,4 @@
-//! Runs `health.sh` and Docker's health check command against real servers, and with a real Docker engine.
+//! The rendered health checks.
 
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::health::containers;

@@ -1,5 +1,4 @@
-//! Loads every option of every module and target into real iptables, and checks how the reader classifies the saved
-//! rule.
+//! The iptables reader on options that need no kernel.
 
 use As::{Bounded, Exact, Noted};
 use rancher_gen::read::iptables;

@@ -6,6 +6,7 @@
 #[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
 mod support {
     pub mod arbitrary;
+    pub mod cases;
     pub mod changes;
     pub mod cli;
     pub mod examples;

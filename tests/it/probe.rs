@@ -1,4 +1,4 @@
-//! Tests of `rancher-gen probe` against running, dead and wrongly reachable servers.
+//! The connections that `rancher-gen probe` lists.
 
 use std::collections::BTreeSet;
 use std::path::Path;

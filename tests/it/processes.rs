@@ -1,4 +1,4 @@
-//! The topology file, and the answers of the commands.
+//! Host processes in the topology file, and in the answers of the commands.
 
 use rancher_topology::validate;
 

@@ -1,4 +1,4 @@
-//! Every string either round-trips through the format's real parser, or quoting it is an error.
+//! Every string either round-trips through a parser in Rust, or quoting it is an error.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Checks the Rancher 1.x output with a shell, openssl and the schema of Compose file format 1.
+//! The text of the Rancher 1.x output.
 
 use crate::support::examples::{AS_WRITTEN, file, rendered};
 

@@ -1,4 +1,4 @@
-//! Tests the readers on the output of real programs and a real kernel.
+//! Tests the readers on fixed and damaged texts.
 
 use std::collections::BTreeSet;
 

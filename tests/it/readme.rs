@@ -1,14 +1,4 @@
-//! The commands in the manual print what the pages show, and the links in all pages resolve.
-//!
-//! Each page runs in its own empty folder, with the path of the repository in `$REPO`:
-//!
-//! - A code block with `file=NAME` after its language is saved under that name.
-//! - In a `console` block, each line that starts with `$ ` runs in a new shell. Other blocks do not run.
-//! - A command must exit with 0, unless it has a comment that ends with `exits N`.
-//! - The lines below a command are its stdout and stderr. Without such lines, the output is not compared.
-//!
-//! `UPDATE=1 cargo test -p rancher-gen --test readme` rewrites the output in the pages, but not the exit codes.
-//! To show the output of a new command, put any placeholder line below it first.
+//! The links in all pages resolve.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,6 +1,6 @@
 //! The generated pages of the docs are current: the topology file, the commands and the findings.
 //!
-//! `UPDATE=1 cargo test -p rancher-gen --test reference` writes them.
+//! `UPDATE=1 cargo test --test it reference::` writes them.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -45,7 +45,7 @@ fn current(page: &str, expected: &str) {
     let found = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         found == expected,
-        "{page} is not current; regenerate it with: UPDATE=1 cargo test -p rancher-gen --test reference"
+        "{page} is not current; regenerate it with: UPDATE=1 cargo test --test it reference::"
     );
 }
 

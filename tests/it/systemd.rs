@@ -1,5 +1,4 @@
-//! The systemd units are valid, suit the node's systemd version, start in order, and give each container one
-//! supervisor.
+//! The systemd units suit the node's systemd version, and start in order.
 
 use crate::support::examples::{AS_WRITTEN, HARDENED, rendered};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};

@@ -149,7 +149,8 @@ fn any_tree() -> impl Strategy<Value = BTreeMap<String, String>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(crate::support::cases::seeded(200))]
+
     #[test]
     fn the_disk_has_exactly_the_new_tree_and_the_user_files(old in any_tree(), new in any_tree()) {
         let make = |files: &BTreeMap<String, String>| {

@@ -10,6 +10,13 @@ use crate::support::cli::{Ran, rancher_gen, rancher_gen_fed};
 use crate::support::examples::HARDENED;
 use crate::support::fixtures::validate::{GOOD, REFUSED, WARNED, WRONG};
 
+/// SARIF describes every lint with its example, which takes seconds without optimisation.
+const FORMATS: &[&str] = if cfg!(feature = "slow-tests") {
+    &["human", "json", "sarif", "github"]
+} else {
+    &["human", "json", "github"]
+};
+
 fn validate(folder: &Path, arguments: &[&str]) -> Ran {
     rancher_gen(folder, &[&["validate"], arguments].concat())
 }
@@ -35,7 +42,7 @@ fn the_exit_code_reflects_the_worst_finding() {
         (REFUSED, &["--deny", "warnings"], 3),
         ("name: [", &[], 3),
     ];
-    for format in ["human", "json", "sarif", "github"] {
+    for &format in FORMATS {
         for (text, arguments, code) in cases {
             let folder = folder(text);
             let ran = validate(folder.path(), &[&["cluster.yaml", "--format", format], arguments].concat());
@@ -60,7 +67,7 @@ fn an_unchecked_lint_is_reported_and_exits_5() {
         let arguments = [&["validate", "-", "--format", format], more].concat();
         rancher_gen_fed(Path::new("."), &arguments, &unknown)
     };
-    for format in ["human", "json", "sarif", "github"] {
+    for &format in FORMATS {
         let ran = run(format, &[]);
         assert_eq!(ran.code, Some(5), "{format}\n{}", ran.out);
         assert!(ran.out.contains("the memory of `zz9.large` is not known"), "{}", ran.out);
@@ -100,7 +107,7 @@ fn undecodable_or_empty_input_is_an_error_in_every_format() {
     for bytes in [&b""[..], b"\xff\xfe\0n\0a", b"# nothing\n", b"name: \xff\n", b"\0\0\0"] {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("cluster.yaml"), bytes).unwrap();
-        for format in ["human", "json", "sarif", "github"] {
+        for &format in FORMATS {
             let ran = validate(folder.path(), &["cluster.yaml", "--format", format]);
             assert_eq!(ran.code, Some(3), "{format} {bytes:?}\n{}{}", ran.out, ran.err);
             assert!(ran.out.contains("error"), "{format} {bytes:?}\n{}", ran.out);
@@ -267,6 +274,7 @@ fn render_reports_findings_and_continues_unless_they_are_denied() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn explain_lists_and_describes_every_lint() {
     let list = rancher_gen(Path::new("."), &["explain"]);
     assert_eq!(list.code, Some(0));

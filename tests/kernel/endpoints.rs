@@ -1,13 +1,13 @@
-//! Endpoints outside the cluster and whole IP protocols, from the topology file to the kernel.
+//! The kernel applies the rules for endpoints outside the cluster and for whole IP protocols.
 
 use std::fs;
 
 use crate::support::cli::rancher_gen;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::endpoints::{DERIVED, has};
-use crate::support::lab::until;
 use crate::support::netns::{BACK_ENDS, Namespace};
 use crate::support::tools::{feed, run};
+use crate::support::wait::eventually;
 
 /// Counters decide, because connection tracking lets a protocol pass without a rule once both sides have sent.
 #[test]
@@ -52,7 +52,7 @@ s.sendto(bytes(24), ('10.0.1.10', 0))";
             };
             let before = count();
             run(peer.command("python3").args(["-c", SEND, source, protocol]));
-            until(&format!("{protocol} from {source} counts for {comment}"), || count() == before + 1);
+            eventually(&format!("{protocol} from {source} counts for {comment}"), || count() == before + 1);
         }
         fs::write(folder.path().join("rules"), shell("iptables-save", "")).unwrap();
         fs::write(folder.path().join("addresses"), node.ip("address")).unwrap();

@@ -1,8 +1,9 @@
 //! The firewall of a machine whose interfaces the topology does not name.
 
-use crate::support::lab::{Lab, plain, script, until};
+use crate::support::lab::{Lab, plain, script};
 use crate::support::netns::{BACK_ENDS, BackEnd, answered};
 use crate::support::tools::run;
+use crate::support::wait::eventually;
 
 const NODE: &str = "172.22.1.210";
 
@@ -72,7 +73,9 @@ fn the_rules_cover_an_address_that_appears_late_at_boot() {
         // In a manual run, a missing address more likely means that the folder belongs to another node.
         lab.refused(&["load"]);
         let start = lab.on_node("bash").arg(lab.rendered("firewall.sh")).arg("start").spawn().unwrap();
-        until("the rules hold before the address is there", || lab.loaded().contains("RANCHER-GEN-HOST"));
+        eventually("the rules hold before the address is there", || {
+            lab.loaded().contains("RANCHER-GEN-HOST")
+        });
         let mut start = start;
         assert!(start.try_wait().unwrap().is_none(), "the engine waits for the address");
         if !interface {

@@ -3,9 +3,10 @@
 use std::fs;
 use std::time::Duration;
 
-use crate::support::lab::{Lab, document, script, until, with_peers};
+use crate::support::lab::{Lab, document, script, with_peers};
 use crate::support::netns::{BACK_ENDS, BackEnd};
 use crate::support::tools::{program, run};
+use crate::support::wait::eventually;
 
 /// Rules of other software, placed where they could interfere.
 const FOREIGN: &str = "*mangle\n:RANCHER-GENERIC - [0:0]\n-A PREROUTING -i eth0 -j MARK --set-xmark 0x1/0x1\n\
@@ -132,8 +133,8 @@ fn unconfirmed_rules_are_rolled_back() {
         assert!(messages.contains("are restored in 3 s unless you confirm"), "{messages}");
         let new = lab.loaded();
         assert_ne!(new, before);
-        until("the rollback", || lab.loaded() == before);
-        until("the rollback is recorded", || {
+        eventually("the rollback", || lab.loaded() == before);
+        eventually("the rollback is recorded", || {
             fs::read_to_string(lab.state().join("unconfirmed")).unwrap() == "taken back\n"
         });
         // The files still have the unconfirmed rules, but neither the unit nor a reboot loads them.
@@ -167,7 +168,7 @@ fn a_rollback_is_announced_at_login_and_on_terminals() {
     assert_eq!(login("-c"), "", "scripts and copies over ssh get no text that they do not expect");
     lab.done(&["load", "--way-back", "0"]);
     let terminals = lab.folder().join("wall");
-    until("the rollback", || terminals.exists() && !fs::read_to_string(&terminals).unwrap().is_empty());
+    eventually("the rollback", || terminals.exists() && !fs::read_to_string(&terminals).unwrap().is_empty());
     let messages = fs::read_to_string(&terminals).unwrap();
     assert!(messages.contains("so it was rolled back: this host has no rancher-gen firewall"), "{messages}");
     assert_eq!(login("-ic"), messages);
@@ -357,7 +358,7 @@ fn under_systemd_a_rollback_leaves_a_failed_unit() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     let messages = || fs::read_to_string(&log).unwrap();
-    until("the rollback", || messages().contains("ended"));
+    eventually("the rollback", || messages().contains("ended"));
     assert_eq!(
         messages(),
         "systemctl stop rancher-gen-way-back.service\nsystemctl reset-failed rancher-gen-way-back.service\n\

@@ -8,10 +8,11 @@ use std::process::Command;
 use fastrand::Rng;
 
 use crate::support::kernel::{Case, Interface, Judge};
-use crate::support::lab::{Lab, plain, until, with_peers};
+use crate::support::lab::{Lab, plain, with_peers};
 use crate::support::netns::{BACK_ENDS, BackEnd, Namespace, answered};
 use crate::support::packets::{Family, Packet, Protocol};
 use crate::support::tools::run;
+use crate::support::wait::eventually;
 
 const PORTS: [u16; 5] = [22, 80, 2181, 6379, 8080];
 
@@ -180,7 +181,7 @@ fn open_ends_with_the_next_load_and_is_never_a_rollback_target() {
 
         // An unconfirmed update rolls back to the rules from before the first `open`.
         lab.done(&["load", "--way-back", "0"]);
-        until("the rollback", || lab.loaded() == old);
+        eventually("the rollback", || lab.loaded() == old);
         lab.done(&["open"]);
         lab.render(&with_peers(12));
         lab.done(&["load"]);

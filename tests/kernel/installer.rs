@@ -3,12 +3,12 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use crate::support::examples::HARDENED;
 use crate::support::lab::{script, with_peers};
 use crate::support::machine::{Machine, SECRETS, deadly, killed, rendered, snapshot};
 use crate::support::tools::{program, run};
+use crate::support::wait::eventually;
 
 #[test]
 fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
@@ -374,11 +374,7 @@ fn the_firewall_is_rolled_back_unless_confirmed() {
     let node = rendered(HARDENED, &[], None, &machine.out());
     let loaded = machine.lab.loaded();
     machine.done(&node, &["--way-back", "1"]);
-    let end = Instant::now() + Duration::from_secs(20);
-    while machine.lab.loaded() != loaded {
-        assert!(Instant::now() < end, "the way back was never taken");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    eventually("the earlier rules", || machine.lab.loaded() == loaded);
     assert!(machine.refused(&node, &["--confirm"]).contains("too late"));
     // The files are unchanged, but the loaded rules differ.
     assert!(machine.done(&node, &["--way-back", "60"]).contains("load --way-back 60"));

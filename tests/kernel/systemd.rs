@@ -1,10 +1,8 @@
-//! The systemd units are valid, suit the node's systemd version, start in order, and give each container one
-//! supervisor.
+//! systemd accepts the rendered units, and their commands work.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use crate::support::examples::{AS_WRITTEN, HARDENED, onto, rendered};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
@@ -89,24 +87,17 @@ fn the_unit_exits_when_any_network_owner_exits() {
     script(
         folder.path(),
         "docker",
-        "#!/bin/bash\n[ \"$*\" = 'wait second-parent' ] || exec sleep 30\nsleep 0.2\n",
+        "#!/bin/bash\n[ \"$*\" = 'wait second-parent' ] || { sleep 30; exec touch \"$0.first\"; }\nsleep 0.2; touch \"$0.second\"\n",
     );
-    let begin = Instant::now();
     // Unescape `$$` as systemd does. The quotes mean the same in the shell.
     let line = command.replace("$$", "$");
-    let mut child = Command::new("setsid")
+    Command::new("setsid")
         .args(["--wait", "bash", "-c", &format!("exec {line}")])
         .env("PATH", format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap()))
-        .spawn()
+        .status()
         .unwrap();
-    let status = loop {
-        if let Some(status) = child.try_wait().unwrap() {
-            break status;
-        }
-        assert!(begin.elapsed() < Duration::from_secs(20), "it waits for the other one too");
-        std::thread::sleep(Duration::from_millis(20));
-    };
-    assert!(begin.elapsed() > Duration::from_millis(150), "{status}");
+    let has_exited = |owner| folder.path().join("docker").with_extension(owner).exists();
+    assert_eq!(["first", "second"].map(has_exited), [false, true]);
     // Kill the remaining processes, as systemd would.
     for line in run(program("ps").args(["-eo", "pid,args"])).lines() {
         if line.contains("sleep 30") {

@@ -1,4 +1,4 @@
-//! Writes trees to a real disk. The user's files stay, and stale generated files are removed.
+//! Writes a tree to a full disk.
 
 use std::process::Command;
 

@@ -9,6 +9,6 @@ pub fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     while !holds() {
         assert!(start.elapsed() < Duration::from_secs(600), "waited in vain for {what}");
         // Each try starts programs, which take CPU time from the thing that it waits for.
-        std::thread::sleep((start.elapsed() / 5).clamp(Duration::from_millis(200), Duration::from_secs(2)));
+        std::thread::sleep((start.elapsed() / 5).clamp(Duration::from_millis(100), Duration::from_secs(2)));
     }
 }

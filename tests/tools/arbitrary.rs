@@ -1,4 +1,4 @@
-//! Property tests with arbitrary texts and topologies.
+//! Real parsers read the files that are rendered from arbitrary topologies.
 
 use std::collections::BTreeSet;
 use std::fs;

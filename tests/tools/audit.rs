@@ -1,4 +1,4 @@
-//! Command-line tests of `rancher-gen audit` for rule sets and containers.
+//! The JSON of `rancher-gen audit` matches its schema.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! The key `certificate` and `certificates.sh`, with real OpenSSL. `cluster/certificates.rs` installs the results.
+//! `certificates.sh` with real OpenSSL. `tests/machines/certificates.rs` installs the results.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Tests of the command line.
+//! Tests of the command line that need a shell or another program.
 
 use std::fs;
 

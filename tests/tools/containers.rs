@@ -1,4 +1,4 @@
-//! Forms, errors, lints and the commands that only read the topology file.
+//! Compose, a YAML reader and the JSON Schema accept every form of the container options.
 
 use std::fs;
 

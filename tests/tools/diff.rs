@@ -1,4 +1,4 @@
-//! Command-line tests of `rancher-gen diff` for topologies.
+//! The JSON of `rancher-gen diff` matches its schema.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Loads the rendered rules and sets with both iptables back ends, and checks their compatibility with old versions.
+//! ShellCheck accepts the rendered scripts.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The rows for ordinary hosts and for single rules.
+//! The JSON of `rancher-gen rules open` matches its schema.
 
 use crate::support::cli::rancher_gen;
 use crate::support::examples::top;

@@ -1,4 +1,4 @@
-//! Command-line tests of `rancher-gen plan`.
+//! The JSON of `rancher-gen plan` matches its schema.
 
 use serde_json::Value;
 

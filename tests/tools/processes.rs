@@ -1,4 +1,4 @@
-//! The topology file, and the answers of the commands.
+//! ShellCheck accepts the scripts of a node with host processes.
 
 use crate::support::cli::assert_says;
 use crate::support::examples::{onto, rendered};

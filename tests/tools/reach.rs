@@ -1,4 +1,4 @@
-//! Command-line tests of `rancher-gen reach` and `rancher-gen matrix`.
+//! The JSON of `rancher-gen matrix` matches its schema.
 
 use std::fs;
 

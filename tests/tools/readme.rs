@@ -1,4 +1,4 @@
-//! The commands in the manual print what the pages show, and the links in all pages resolve.
+//! The commands in the manual print what the pages show.
 //!
 //! Each page runs in its own empty folder, with the path of the repository in `$REPO`:
 //!
@@ -7,7 +7,7 @@
 //! - A command must exit with 0, unless it has a comment that ends with `exits N`.
 //! - The lines below a command are its stdout and stderr. Without such lines, the output is not compared.
 //!
-//! `UPDATE=1 cargo test -p rancher-gen --test readme` rewrites the output in the pages, but not the exit codes.
+//! `UPDATE=1 cargo test --features tool-tests readme::` rewrites the output in the pages, but not the exit codes.
 //! To show the output of a new command, put any placeholder line below it first.
 
 use std::fs;
@@ -33,7 +33,7 @@ fn commands_print_what_the_pages_show() {
             Ok(current) if std::env::var_os("UPDATE").is_some() => fs::write(&page, current).unwrap(),
             Ok(current) => {
                 let diff = TextDiff::from_lines(shown.as_str(), current.as_str()).unified_diff().to_string();
-                let update = "UPDATE=1 cargo test -p rancher-gen --test readme";
+                let update = "UPDATE=1 cargo test --features tool-tests readme::";
                 problems.push(format!("{} is not current; run: {update}\n{diff}", page.display()));
             }
         }

@@ -1,4 +1,4 @@
-//! Direct routing to containers: `reach`, `audit` and the rendered Docker settings must agree.
+//! The rendered unit never replaces Docker's existing settings.
 
 use std::fs;
 

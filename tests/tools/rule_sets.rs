@@ -1,4 +1,4 @@
-//! Checks the analyses of rule sets against the verdicts for single packets.
+//! The commands for rule sets print text and JSON that matches its schema.
 
 use crate::support::cli::rancher_gen;
 use crate::support::fixtures::rule_sets::{RULES, folder};

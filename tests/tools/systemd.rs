@@ -1,5 +1,4 @@
-//! The systemd units are valid, suit the node's systemd version, start in order, and give each container one
-//! supervisor.
+//! The modes exclude each other, and each container has one supervisor.
 
 use std::collections::{BTreeMap, BTreeSet};
 

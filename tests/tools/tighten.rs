@@ -1,4 +1,4 @@
-//! Command-line tests of `rancher-gen tighten`.
+//! `patch` and the JSON Schema accept the output of `rancher-gen tighten`.
 
 use std::fs;
 use std::process::{Command, Stdio};

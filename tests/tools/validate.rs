@@ -1,4 +1,4 @@
-//! `rancher-gen validate` and `explain`: output formats, exit codes and `--fix`.
+//! The JSON and SARIF of `rancher-gen validate` match their schemas.
 
 use std::fs;
 use std::path::Path;

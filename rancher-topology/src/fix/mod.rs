@@ -521,7 +521,8 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(500))]
+        #![proptest_config(crate::cases::seeded(500))]
+
         #[test]
         fn removal_keeps_all_other_items(
             lines in value(3),

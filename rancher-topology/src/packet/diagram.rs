@@ -518,6 +518,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::cases::seeded(256))]
+
         #[test]
         fn equal_functions_are_one_diagram(one in a_table(2), other in a_table(2)) {
             let mut diagrams = Diagrams::default();

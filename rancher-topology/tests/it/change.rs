@@ -118,6 +118,7 @@ fn narrower() -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn traffic_changes_agree_with_single_queries() {
     let five = AS_WRITTEN.replace("count: 3 ", "count: 5 ");
     let narrower = narrower();

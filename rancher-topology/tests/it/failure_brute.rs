@@ -287,7 +287,7 @@ prop_compose! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(256))]
+    #![proptest_config(crate::cases::seeded(256))]
 
     #[test]
     fn survivors_match_brute_force(

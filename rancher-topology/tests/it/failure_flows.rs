@@ -76,7 +76,7 @@ fn possible(topology: &Topology, simulation: &Simulation<'_>, outcome: &Outcome)
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(96))]
+    #![proptest_config(crate::cases::seeded(96))]
 
     #[test]
     fn a_flow_is_possible_when_one_of_its_connections_is(

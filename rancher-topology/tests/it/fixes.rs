@@ -11,6 +11,7 @@ use rancher_topology::validate::{complete, lints};
 use rancher_topology::{Diagnostic, Fix, Severity, validate};
 
 use crate::arbitrary;
+use crate::cases::cases;
 
 /// Lints whose findings have no edit, each with the reason.
 const BY_HAND: &[(&str, &[&str])] = &[
@@ -240,7 +241,7 @@ fn the_edits_of_generated_topologies_cause_no_finding() {
     let mut runner = TestRunner::new_with_rng(Config::default(), rng);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     let mut wrong: BTreeMap<&str, String> = BTreeMap::new();
-    for _ in 0..150 {
+    for _ in 0..cases(150) {
         let text = arbitrary::document().new_tree(&mut runner).unwrap().current();
         let report = validate(&text);
         for finding in report.findings.iter().filter(|finding| finding.fix.is_some()) {
@@ -256,7 +257,7 @@ fn the_edits_of_generated_topologies_cause_no_finding() {
     }
     let wrong: Vec<String> = wrong.iter().map(|(id, error)| format!("`{id}`: {error}")).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(seen.len() >= 10, "{seen:?}");
+    assert!(seen.len() >= cases(10) as usize, "{seen:?}");
 }
 
 /// Checks that a finding's fix applies, removes the finding and causes no new one.

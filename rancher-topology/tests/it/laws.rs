@@ -21,6 +21,8 @@ fn reads_back<T: std::str::FromStr + ToString + PartialEq + std::fmt::Debug>(wor
 }
 
 proptest! {
+    #![proptest_config(crate::cases::seeded(256))]
+
     #[test]
     fn scalars_round_trip(
         word in "[0-9a-z.:/_-]{1,24}|[0-9]{1,5}(-[0-9]{1,5})?(:[0-9]{1,5}(-[0-9]{1,5})?)?(/(tcp|udp|http|ssl))?",

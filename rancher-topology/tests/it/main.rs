@@ -6,6 +6,8 @@
 #[allow(unreachable_pub, reason = "the tests of the program use it as well")]
 mod arbitrary;
 mod asked;
+#[path = "../../../tests/support/cases.rs"]
+mod cases;
 mod support;
 
 mod admission;

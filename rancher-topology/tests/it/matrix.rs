@@ -145,6 +145,7 @@ fn agrees(text: &str) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn matrix_agrees_with_single_queries() {
     for (text, least) in [(AS_WRITTEN, 1000), (HARDENED, 1000), (FLEET, 40), (PARTS, 400), (SOMEWHERE, 50)] {
         let asked = agrees(text);

@@ -379,16 +379,8 @@ fn found(document: &Value) -> Vec<&'static str> {
     ids
 }
 
-fn seeded(cases: u32) -> ProptestConfig {
-    ProptestConfig {
-        failure_persistence: None,
-        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
-        ..ProptestConfig::with_cases(cases)
-    }
-}
-
 proptest! {
-    #![proptest_config(seeded(200))]
+    #![proptest_config(crate::cases::seeded(200))]
 
     #[test]
     fn a_good_cluster_has_no_finding(cluster in cluster()) {
@@ -399,7 +391,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(seeded(40))]
+    #![proptest_config(crate::cases::seeded(40))]
 
     #[test]
     fn each_fault_has_its_finding(cluster in cluster()) {

@@ -38,6 +38,8 @@ fn is_in(boxes: &[Known], packet: &BTreeMap<Field, u128>) -> bool {
 }
 
 proptest! {
+    #![proptest_config(crate::cases::seeded(256))]
+
     #[test]
     fn set_operations_match_packet_membership(
         one in boxes(),

@@ -229,7 +229,8 @@ fn without(document: &Value, group: &str, rule: &StatedRule) -> Value {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(crate::cases::seeded(200))]
+
     #[test]
     fn tightened_rules_are_minimal_and_allow_every_flow(made in made()) {
         let text = document(made).to_string();

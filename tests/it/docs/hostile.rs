@@ -1,4 +1,4 @@
-//! Text with markup characters appears literally in pages and diagrams.
+//! Text with markup characters appears literally in pages.
 
 use std::collections::BTreeSet;
 
@@ -71,7 +71,7 @@ fn hostile_texts_round_trip() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
+    #![proptest_config(crate::support::cases::seeded(48))]
 
     #[test]
     fn arbitrary_text_round_trips(

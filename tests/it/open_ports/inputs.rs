@@ -3,6 +3,7 @@
 use rancher_gen::read;
 
 use super::{ADDRESSES, SSH, input};
+use crate::support::cases::cases;
 use crate::support::fixtures::open_ports::{host, json, open, plain, rows};
 
 const WARNING: &str = "# Warning: iptables-legacy tables present, use iptables-legacy-save to see them\n";
@@ -117,7 +118,7 @@ fn addresses_are_read_in_every_form() {
 fn a_damaged_text_gets_an_answer_or_an_error_with_a_place() {
     let whole: Vec<char> = host("docker-28.5").chars().collect();
     let mut answered = 0;
-    for seed in 0..60 {
+    for seed in 0..u64::from(cases(60)) {
         let (mut rng, mut text) = (fastrand::Rng::with_seed(seed), whole.clone());
         for _ in 0..6 {
             text[rng.usize(..whole.len())] =
@@ -129,7 +130,7 @@ fn a_damaged_text_gets_an_answer_or_an_error_with_a_place() {
             Err(_) => assert!(open(&text, &[]).err.contains("<stdin>:"), "seed {seed}"),
         }
     }
-    assert!(answered > 20, "{answered}");
+    assert!(answered > cases(20) as usize, "{answered}");
 }
 
 #[test]

@@ -1,6 +1,4 @@
-//! The firewalls of a Docker Swarm in the kernel, against the ports that Docker documents.
-//!
-//! Source: docker/docs, `content/manuals/engine/swarm/swarm-tutorial/_index.md`, "Open protocols and ports between the hosts".
+//! The installer of a Docker Swarm.
 
 use crate::support::examples;
 use crate::support::examples::rendered;

@@ -1,4 +1,4 @@
-//! The facts of an operating system reach the units, the installer and Terraform.
+//! The facts of an operating system reach the rendered files and the findings.
 
 use crate::support::examples;
 use crate::support::examples::rendered;

@@ -1,4 +1,4 @@
-//! The facts of an operating system reach the units, the installer and Terraform.
+//! The installer follows the facts of an operating system.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The service network with a real Docker engine: containers find each other by name.
+//! Every compose format declares the service network.
 
 use crate::support::compose::{Generation, config, yaml};
 use crate::support::examples::{file, onto, rendered};

@@ -1,4 +1,4 @@
-//! Text with markup characters appears literally in pages and diagrams.
+//! Text with markup characters appears literally in diagrams.
 
 use rancher_gen::quote::Format;
 

@@ -1,5 +1,4 @@
-//! Parses the rendered documentation with Markdown and Mermaid parsers, and compares its tables with the Rancher wiki
-//! page.
+//! Mermaid draws the rendered diagrams.
 
 mod hostile;
 mod mermaid;

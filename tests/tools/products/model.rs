@@ -1,4 +1,4 @@
-//! The values and findings that follow from `product`.
+//! Every product is valid, and fits the JSON Schema.
 
 use std::fmt::Write as _;
 

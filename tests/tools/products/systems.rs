@@ -1,4 +1,4 @@
-//! The facts of an operating system reach the units, the installer and Terraform.
+//! Terraform finds an image for each operating system.
 
 use std::fmt::Write as _;
 

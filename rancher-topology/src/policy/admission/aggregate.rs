@@ -130,6 +130,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::cases::seeded(256))]
+
         #[test]
         fn no_choice_has_fewer_other_addresses(hosts in proptest::collection::btree_set(0_u32..64, 1..8), most in 1..5_usize) {
             let hosts: Vec<Ipv4Net> =

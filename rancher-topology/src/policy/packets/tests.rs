@@ -88,6 +88,8 @@ fn boxes() -> impl Strategy<Value = Vec<(u8, u8, u8)>> {
 }
 
 proptest! {
+    #![proptest_config(crate::cases::seeded(256))]
+
     #[test]
     fn operations_match_those_on_enumerated_packets(a in boxes(), b in boxes()) {
         let (one, other) = (set(&a), set(&b));

@@ -227,6 +227,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(crate::cases::seeded(256))]
+
         #[test]
         fn chosen_options_allow_the_least_excess(
             items in proptest::collection::vec(proptest::collection::vec((1..6_usize, 0..9_u128), 1..5), 0..5),
