@@ -3,7 +3,7 @@ all:
   vars:
     # The command that logs in to a node as Ansible does. move.yaml copies data with it.
     login: >-
-      ssh -o BatchMode=yes {{ ansible_ssh_common_args | default('') }}
+      ssh -o BatchMode=yes -o ServerAliveInterval=15 -o ServerAliveCountMax=4 {{ ansible_ssh_common_args | default('') }}
       {{ '-p ' ~ ansible_port if ansible_port is defined else '' }}
       {{ '-l ' ~ (ansible_user | default(lookup('config', 'DEFAULT_REMOTE_USER'), true)) | quote if ansible_user | default(lookup('config', 'DEFAULT_REMOTE_USER'), true) else '' }}
       {{ '-i ' ~ (ansible_ssh_private_key_file | default(lookup('config', 'DEFAULT_PRIVATE_KEY_FILE'), true)) | quote if ansible_ssh_private_key_file | default(lookup('config', 'DEFAULT_PRIVATE_KEY_FILE'), true) else '' }}

@@ -56,6 +56,21 @@ secret() { # NAME
 }
 
 AUTHORITIES_URL=https://truststore.pki.rds.amazonaws.com/eu-west-1/eu-west-1-bundle.pem
+
+# Asks nothing, and waits up to five minutes for another apt, such as the system's daily update.
+# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads. dnf and yum wait by themselves.
+apt_get() { # ARGUMENTS
+    local errors status end=$((SECONDS + 300))
+    while :; do
+        status=0
+        { errors=$(LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -y -o DPkg::Lock::Timeout=300 "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+        if [ "$status" = 0 ] || [[ $errors != *'Could not get lock'* ]] || [ "$SECONDS" -ge "$end" ]; then break; fi
+        sleep 2
+    done
+    if [ -n "$errors" ]; then printf '%s\n' "$errors" >&2; fi
+    return "$status"
+}
+
 AUTHORITIES=$STATE/rds-ca.pem
 GENERATED=Generated-
 
@@ -75,8 +90,8 @@ generate_password() ( # SECRET
 need_program() { # PROGRAM DEB RPM
     if command -v "$1" >/dev/null; then return; fi
     if command -v apt-get >/dev/null; then
-        apt-get -qq update
-        DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 --no-remove --no-install-recommends install "$2"
+        apt_get -qq update
+        apt_get -qq --no-remove --no-install-recommends install "$2"
     else
         yum -q -y install "$3"
     fi </dev/null
@@ -159,7 +174,8 @@ create_user() { # OCCASION ENGINE SERVER USER DATABASE SECRET
     password=$(set -- "$6" && . "$NEW_SECRETS" && printf %s "${!1}")
     case $engine in
     postgres) need_program psql postgresql-client postgresql ;;
-    mysql) need_program mariadb mariadb-client-core mariadb ;;
+    # The smaller package mariadb-client-core has a version in its name on Ubuntu 22.04.
+    mysql) need_program mariadb mariadb-client mariadb ;;
     esac
     need_authorities
     if ("${engine}_try") >/dev/null 2>&1; then return; fi
@@ -192,7 +208,7 @@ fetch_secrets() {
         if ! value=$(secret "$name" 2>"$HERE/error"); then
             if grep -q ParameterNotFound "$HERE/error"; then
                 problems+="the secret $name is missing. Create it from a file with its value:"$'\n'
-                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --name $SECRETS_PATH/$name --value file://FILE"$'\n'
+                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --tier Intelligent-Tiering --name $SECRETS_PATH/$name --value file://FILE"$'\n'
             else
                 problems+="the parameter $SECRETS_PATH/$name cannot be read: $(tail -n1 "$HERE/error")"$'\n'
             fi

@@ -36,18 +36,22 @@ resource "aws_iam_role_policy" "database_users" {
     Version = "2012-10-17"
     Statement = [
       {
-        Effect   = "Allow"
-        Action   = "secretsmanager:GetSecretValue"
-        Resource = one(aws_db_instance.store.master_user_secret[*].secret_arn)
+        Effect = "Allow"
+        Action = "secretsmanager:GetSecretValue"
+        Resource = [
+          one(aws_db_instance.store.master_user_secret[*].secret_arn),
+        ]
         Condition = {
           StringEquals = { "aws:Ec2InstanceSourceVpc" = aws_vpc.network.id }
           IpAddress    = { "aws:Ec2InstanceSourcePrivateIPv4" = ["10.50.1.21/32", "10.50.1.22/32", "10.50.2.21/32"] }
         }
       },
       {
-        Effect   = "Allow"
-        Action   = "ssm:PutParameter"
-        Resource = join("", ["arn:aws:ssm:eu-west-1:*:parameter", local.secrets_path, "/", "DB_PASSWORD"])
+        Effect = "Allow"
+        Action = "ssm:PutParameter"
+        Resource = [
+          join("", ["arn:aws:ssm:eu-west-1:*:parameter", local.secrets_path, "/", "DB_PASSWORD"]),
+        ]
         Condition = {
           StringEquals = { "aws:Ec2InstanceSourceVpc" = aws_vpc.network.id }
           IpAddress    = { "aws:Ec2InstanceSourcePrivateIPv4" = ["10.50.1.21/32", "10.50.1.22/32", "10.50.2.21/32"] }

@@ -42,11 +42,21 @@
       ignore_unreachable: true
       any_errors_fatal: false
 
-    # `no_log` hides the reason too.
+    # `no_log` hides the reason too. Newer versions of Ansible even remove the message of ssh from the result.
+    - name: Find out why the node is unreachable
+      ansible.builtin.ping:
+      register: pinged
+      ignore_unreachable: true
+      ignore_errors: true
+      any_errors_fatal: false
+      when: copied is unreachable
+
     - name: Check that the files arrived
       ansible.builtin.fail:
         msg:
           - "The files could not be copied to {{ inventory_hostname }}, and nothing was changed."
-          - "{{ (copied.stderr | default(copied.module_stderr) | default(copied.msg, true)).splitlines()[-4:] | join(' ') }}"
+          - "{{ (failure.stderr | default(failure.module_stderr) | default(failure.msg, true)).splitlines()[-4:] | join(' ') }}"
           - "Repair the node, or leave it out with: --limit '!{{ inventory_hostname }}'"
+      vars:
+        failure: "{{ pinged if pinged is unreachable else copied }}"
       when: copied.rc | default(1) != 0

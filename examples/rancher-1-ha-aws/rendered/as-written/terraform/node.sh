@@ -38,7 +38,7 @@ fetch_secrets() {
         if ! value=$(secret "$name" 2>"$HERE/error"); then
             if grep -q ParameterNotFound "$HERE/error"; then
                 problems+="the secret $name is missing. Create it from a file with its value:"$'\n'
-                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --name $SECRETS_PATH/$name --value file://FILE"$'\n'
+                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --tier Intelligent-Tiering --name $SECRETS_PATH/$name --value file://FILE"$'\n'
             else
                 problems+="the parameter $SECRETS_PATH/$name cannot be read: $(tail -n1 "$HERE/error")"$'\n'
             fi

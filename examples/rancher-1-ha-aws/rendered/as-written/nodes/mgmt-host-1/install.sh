@@ -732,8 +732,20 @@ remove_certificates() { # LINES with the name and the link of each certificate t
 
 # --- Docker, where there is none ----------------------------------------------------------------------------------
 
-# It asks nothing, and waits for updates that the system makes by itself.
-APT=(env DEBIAN_FRONTEND=noninteractive apt-get -yq -o DPkg::Lock::Timeout=300)
+# Asks nothing, and waits up to five minutes for another apt, such as the system's daily update.
+# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads. dnf and yum wait by themselves.
+apt_get() { # ARGUMENTS
+    local errors status end=$((SECONDS + 300))
+    while :; do
+        status=0
+        { errors=$(LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -y -o DPkg::Lock::Timeout=300 "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+        if [ "$status" = 0 ] || [[ $errors != *'Could not get lock'* ]] || [ "$SECONDS" -ge "$end" ]; then break; fi
+        sleep 2
+    done
+    if [ -n "$errors" ]; then printf '%s\n' "$errors" >&2; fi
+    return "$status"
+}
+APT=(apt_get -q)
 
 # The newest package version that is the engine of the topology: for 20.10, 20.10.24+dfsg1-1 or 5:20.10.24~3-0~debian.
 apt_version() { # PACKAGE
@@ -1202,6 +1214,22 @@ right_host() {
 
 engine_answers() { has_engine && docker ps -q >/dev/null 2>&1; }
 
+# Without SELinux, getsebool is missing or fails.
+set_selinux_booleans() {
+    local name
+    for name in ${SELINUX_BOOLEANS-}; do
+        if [[ $(getsebool "$name" 2>/dev/null) == *' off' ]]; then run setsebool -P "$name" on; fi
+    done
+}
+
+# A packet has to pass both firewalls. The rules of ufw belong to the administrator and can be right, so this is only a note.
+tell_ufw() {
+    local status
+    status=$(ufw status verbose 2>/dev/null)
+    if [[ $status != 'Status: active'* || $status == *'allow (incoming)'* ]]; then return; fi
+    say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. Compare \`ufw status\` with the rendered docs/nodes/$NODE.md, and add what is missing with \`ufw allow\`"
+}
+
 needed() {
     local program
     for program in sha256sum systemctl flock; do
@@ -1217,6 +1245,7 @@ needed() {
     install_kernel_modules
     install_engine
     install_packages
+    set_selinux_booleans
     # The remaining checks need the packages.
     if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
     processes_can_start
@@ -1708,7 +1737,10 @@ install_all() {
     local target before after new
     prepare
     if [ -n "$DIFF" ]; then show_differences; fi
-    if live; then announce_mode_change; fi
+    if live; then
+        tell_ufw
+        announce_mode_change
+    fi
     if firewall_changes && [ -n "$WAY_BACK" ]; then
         if [ "$ACTION" = confirm ] && [ -z "$DRY" ]; then
             die "the firewall of this folder is not loaded, so it cannot be confirmed. Run $HERE/install.sh first"
