@@ -1,9 +1,12 @@
-//! Mistakes, defaults and edits of the topology file.
+//! Databases and caches: mistakes, defaults and edits of the topology file, and the recorded Terraform state.
 
 use rancher_topology::scalar::WeeklyWindow;
+use serde_json::json;
 
 use crate::support::examples::{file, rendered};
+use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
+use crate::support::terraform_state::{recorded_state, values};
 
 /// Runs the program with [`SHOP`] as old.yaml and `text` as new.yaml. Returns its output in one line.
 fn output(command: &str, text: &str) -> String {
@@ -179,5 +182,44 @@ fn nodes_install_a_client_that_every_release_has_and_wait_for_apt() {
             .lines()
             .filter(|line| line.contains("apt-get -") || line.contains("apt-get update"));
         assert_eq!(calls.count(), 1, "only the function apt_get calls apt-get in {script}");
+    }
+}
+
+#[test]
+fn each_engine_gets_its_own_settings() {
+    let state = recorded_state("databases");
+    for (address, expected) in [
+        (
+            "aws_db_instance.store",
+            json!({"engine_version": "17", "port": 5432, "username": "postgres", "backup_window": "23:00-00:00"}),
+        ),
+        ("aws_db_parameter_group.store", json!({"family": "postgres17", "parameter": []})),
+        ("aws_db_instance.blog", json!({"engine_version": "11.4", "port": 3306, "username": "admin"})),
+        (
+            "aws_elasticache_replication_group.sessions",
+            json!({"port": 6379, "num_cache_clusters": 2, "parameter_group_name": "default.valkey8"}),
+        ),
+    ] {
+        for (key, value) in expected.as_object().unwrap() {
+            assert_eq!(&values(&state, address)[key], value, "{address} {key}");
+        }
+    }
+}
+
+#[test]
+fn audit_compares_the_settings() {
+    let state = recorded_state("databases");
+    let audit = |text: &str| Audited::of(text).audit(&state, &[]);
+    let equal = audit(SHOP);
+    assert_eq!(equal.code, Some(0), "{}{}", equal.out, equal.err);
+    for (from, to, fact) in [
+        ("tls: true", "tls: false", "TLS required"),
+        ("8.2, tls: true", "8.2, tls: false", "TLS required"),
+        ("valkey-8.2", "valkey-9.0", "version"),
+        ("days: 14", "days: 7", "days of backups"),
+        ("Mon:01:30", "mon:02:00", "maintenance window"),
+    ] {
+        let ran = audit(&edited(from, to));
+        assert!(ran.code == Some(1) && ran.out.contains(fact), "{to}: {}", ran.out);
     }
 }

@@ -1,6 +1,4 @@
-//! Applies the rendered Terraform files, and compares the result in an AWS mock with the topology.
-//!
-//! The tests need no registry or cloud: see tests/data/terraform/README.md.
+//! The text of the rendered Terraform files. `tests/tools/terraform.rs` applies them.
 
 use std::path::Path;
 

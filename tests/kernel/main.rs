@@ -10,7 +10,6 @@ mod support {
     pub mod changes;
     pub mod cli;
     pub mod compose;
-    pub mod database_state;
     pub mod engine;
     pub mod examples;
     pub mod fixtures;

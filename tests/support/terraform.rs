@@ -12,17 +12,25 @@ use super::terraform_state::{data, files};
 use super::tools::{program, python, run};
 
 /// A Terraform working directory. Each command starts and stops the stub provider.
-pub struct Folder(tempfile::TempDir);
+pub struct Folder {
+    files: tempfile::TempDir,
+    program: PathBuf,
+}
 
 impl Folder {
     pub fn new(tree: &Tree) -> Self {
-        let folder = Self(tempfile::tempdir().unwrap());
+        Self::with_program(program("terraform").get_program().into(), tree)
+    }
+
+    /// Like `new`, with another version of Terraform or with OpenTofu.
+    pub fn with_program(program: PathBuf, tree: &Tree) -> Self {
+        let folder = Self { files: tempfile::tempdir().unwrap(), program };
         folder.put(tree);
         folder
     }
 
     pub fn path(&self) -> &Path {
-        self.0.path()
+        self.files.path()
     }
 
     /// Replaces the folder's rendered files.
@@ -43,21 +51,22 @@ impl Folder {
         }
     }
 
-    /// Returns a command that runs Terraform subcommands in order, with the stub provider.
+    /// Checks the format of the folder's files.
+    pub fn check_format(&self) {
+        let mut fmt = Command::new(&self.program);
+        run(fmt.args(["fmt", "-check", "-diff"]).env("CHECKPOINT_DISABLE", "1").current_dir(self.path()));
+    }
+
+    /// Returns a command that runs Terraform subcommands in order, with the stub provider. It needs no `init`.
     pub fn terraform(&self, variables: &[(&str, &str)], subcommands: &str) -> Command {
-        let terraform = PathBuf::from(program("terraform").get_program());
-        let mut path = terraform.parent().unwrap().as_os_str().to_owned();
-        path.push(":");
-        path.push(std::env::var_os("PATH").unwrap_or_default());
-        let script = subcommands.split("&&").map(|words| format!("terraform {}", words.trim()));
-        let script: Vec<String> = script.collect();
+        let script: Vec<String> = subcommands.split("&&").map(|words| format!("\"$0\" {words}")).collect();
         let mut command = python();
         command
             .arg(data("schema_provider.py"))
             .arg(data("aws-provider-schema.json"))
             .args(["--", "sh", "-ec", &script.join("\n")])
+            .arg(&self.program)
             .current_dir(self.path())
-            .env("PATH", path)
             .env("TF_IN_AUTOMATION", "1")
             .env("TF_INPUT", "0")
             .env("TF_CLI_ARGS", "-no-color")
@@ -67,21 +76,18 @@ impl Folder {
         command
     }
 
-    /// Validates, plans and applies, checks that the next plan is empty, and returns the state.
+    /// Applies the files, checks that the next plan is empty, and returns the state. `apply` validates first.
     pub fn applied(&self, variables: &[(&str, &str)]) -> Value {
-        run(&mut self.terraform(
-            variables,
-            "init -backend=false && validate && plan -out=first.plan && apply first.plan && plan -detailed-exitcode",
-        ));
-        let state = run(&mut self.terraform(variables, "show -json"));
+        let steps = "apply -auto-approve >&2 && plan -detailed-exitcode >&2 && show -json";
+        let state = run(&mut self.terraform(variables, steps));
         std::fs::write(self.path().join("state.json"), &state).unwrap();
         serde_json::from_str(&state).unwrap()
     }
 
     /// Returns the planned changes by address.
     pub fn changes(&self) -> Value {
-        run(&mut self.terraform(&[], "plan -out=next.plan"));
-        serde_json::from_str(&run(&mut self.terraform(&[], "show -json next.plan"))).unwrap()
+        let plan = run(&mut self.terraform(&[], "plan -out=next.plan >&2 && show -json next.plan"));
+        serde_json::from_str(&plan).unwrap()
     }
 
     /// Replays the state into an AWS mock and returns the mock's description of it.

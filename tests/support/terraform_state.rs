@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use rancher_gen::tree::Tree;
 use serde_json::Value;
+use sha2::{Digest as _, Sha256};
 
 use super::examples::top;
 
@@ -21,10 +22,30 @@ pub fn data(name: &str) -> PathBuf {
     top().join("tests/data/terraform").join(name)
 }
 
+/// Returns the first eight hexadecimal digits of a text's SHA-256.
+pub fn short_digest(text: &str) -> String {
+    format!("{:08x}", u32::from_be_bytes(Sha256::digest(text)[..4].try_into().unwrap()))
+}
+
+/// The command that writes all recorded states and plans again.
+pub const RECORD: &str = "UPDATE=1 cargo test -p rancher-gen --all-features --test tools recorded";
+
+/// Returns a state from `tests/data/terraform/states`.
+pub fn recorded_state(name: &str) -> Value {
+    serde_json::from_slice(&std::fs::read(data(&format!("states/{name}.json"))).unwrap()).unwrap()
+}
+
 /// Returns the resources whose type starts with `kind`.
 pub fn resources<'s>(state: &'s Value, kind: &'s str) -> impl Iterator<Item = &'s Value> {
     let all = state["values"]["root_module"]["resources"].as_array().unwrap();
     all.iter().filter(move |resource| resource["type"].as_str().unwrap().starts_with(kind))
+}
+
+/// Returns the attributes of the resource with this address.
+#[track_caller]
+pub fn values<'s>(state: &'s Value, address: &str) -> &'s Value {
+    let found = resources(state, "").find(|one| one["address"] == address);
+    &found.unwrap_or_else(|| panic!("the state lacks {address}"))["values"]
 }
 
 pub fn addresses(state: &Value) -> Vec<&str> {

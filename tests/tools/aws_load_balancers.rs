@@ -15,7 +15,7 @@ fn the_state_is_audited_and_survives_renames() {
     let folder = Folder::new(&rendered(SITE).tree);
     std::fs::write(folder.path().join("terraform.tfvars"), "site  = \"arn:site\"\nother = \"arn:other\"\n")
         .unwrap();
-    run(program("terraform").args(["fmt", "-check", "-diff"]).current_dir(folder.path()));
+    folder.check_format();
     let state = folder.applied(&[]);
     for (port, expected) in
         [(0, "the state matches"), (8080, "the state matches"), (8081, "8080/http, 8081 on id-")]
@@ -87,7 +87,7 @@ fn a_change_of_kind_is_announced_and_guarded() {
         Effect::Replaced
     );
     let folder = Folder::new(&rendered(&classic).tree);
-    run(&mut folder.terraform(&[], "init -backend=false && apply -auto-approve"));
+    run(&mut folder.terraform(&[], "apply -auto-approve"));
     folder.put(&rendered(&application).tree);
     let refused = folder.terraform(&[], "plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("prevent_destroy"), "{refused:?}");

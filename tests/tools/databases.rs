@@ -1,67 +1,36 @@
-//! The applied configuration: its state, its audit, and the nodes' script.
+//! The Terraform files and the nodes' script for databases and caches.
 
 use std::fs;
 
-use serde_json::json;
-
-use crate::support::cli::rancher_gen;
-use crate::support::database_state::{STATE, values};
-use crate::support::examples::rendered;
+use crate::recordings::assert_recorded_state;
+use crate::support::examples::{file, rendered};
+use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
-use crate::support::tools::run;
+use crate::support::tools::{feed, program, run};
 
 #[test]
-fn each_engine_gets_its_own_settings() {
-    for (address, expected) in [
-        (
-            "aws_db_instance.store",
-            json!({"engine_version": "17", "port": 5432, "username": "postgres", "backup_window": "23:00-00:00"}),
-        ),
-        ("aws_db_parameter_group.store", json!({"family": "postgres17", "parameter": []})),
-        ("aws_db_instance.blog", json!({"engine_version": "11.4", "port": 3306, "username": "admin"})),
-        (
-            "aws_elasticache_replication_group.sessions",
-            json!({"port": 6379, "num_cache_clusters": 2, "parameter_group_name": "default.valkey8"}),
-        ),
-    ] {
-        for (key, value) in expected.as_object().unwrap() {
-            assert_eq!(&values(address)[key], value, "{address} {key}");
-        }
-    }
-    assert_eq!(STATE["values"]["outputs"]["secrets"]["value"], json!([]));
+fn shellcheck_accepts_the_script_that_creates_users() {
+    assert_eq!(feed(program("shellcheck").arg("-"), file(&rendered(SHOP).tree, "terraform/node.sh")), "");
 }
 
 #[test]
-fn audit_compares_the_settings() {
-    let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("state.json"), STATE.to_string()).unwrap();
-    let audit = |text: &str| {
-        fs::write(folder.path().join("shop.yaml"), text).unwrap();
-        rancher_gen(folder.path(), &["audit", "shop.yaml", "state.json"])
-    };
-    let equal = audit(SHOP);
-    assert_eq!(equal.code, Some(0), "{}{}", equal.out, equal.err);
-    for (from, to, fact) in [
-        ("tls: true", "tls: false", "TLS required"),
-        ("8.2, tls: true", "8.2, tls: false", "TLS required"),
-        ("valkey-8.2", "valkey-9.0", "version"),
-        ("days: 14", "days: 7", "days of backups"),
-        ("Mon:01:30", "mon:02:00", "maintenance window"),
-    ] {
-        let ran = audit(&edited(from, to));
-        assert!(ran.code == Some(1) && ran.out.contains(fact), "{to}: {}", ran.out);
-    }
-}
-
-#[test]
-fn a_cache_is_replaced_only_without_its_guard() {
+fn the_databases_have_the_recorded_state_and_the_cache_has_a_guard() {
     let folder = Folder::new(&rendered(SHOP).tree);
-    let cache = "aws_elasticache_replication_group";
-    let replace = format!("plan -target={cache}.sessions -replace={cache}.sessions");
-    let steps = format!("init -backend=false && apply -auto-approve -target={cache}.sessions && {replace}");
-    let refused = folder.terraform(&[], &steps).output().unwrap();
+    folder.check_format();
+    let state = folder.applied(&[]);
+    let ran = Audited::of(SHOP).audit(&state, &[]);
+    assert_eq!(ran.code, Some(0), "{ran:?}");
+    assert_eq!(state["values"]["outputs"]["secrets"]["value"], serde_json::json!([]));
+    assert_recorded_state("databases", &state);
+    a_cache_is_replaced_only_without_its_guard(&folder);
+}
+
+fn a_cache_is_replaced_only_without_its_guard(folder: &Folder) {
+    let cache = "aws_elasticache_replication_group.sessions";
+    let replace = format!("plan -target={cache} -replace={cache}");
+    let refused = folder.terraform(&[], &replace).output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("prevent_destroy"), "{refused:?}");
     let text = fs::read_to_string(folder.path().join("caches.tf")).unwrap();
     assert!(!text.contains("RDS"), "{text}");

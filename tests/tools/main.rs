@@ -9,7 +9,6 @@ mod support {
     pub mod changes;
     pub mod cli;
     pub mod compose;
-    pub mod database_state;
     pub mod examples;
     pub mod fixtures;
     pub mod packets;
@@ -23,7 +22,6 @@ mod support {
 mod ansible;
 mod arbitrary;
 mod audit;
-mod audit_terraform;
 mod aws_load_balancers;
 mod certificates;
 mod cli;
@@ -43,6 +41,7 @@ mod quoting;
 mod rancher;
 mod reach;
 mod readme;
+mod recordings;
 mod released;
 mod routed;
 mod rule_sets;

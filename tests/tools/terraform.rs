@@ -13,7 +13,9 @@ use rancher_topology::scalar::Traffic;
 use rancher_topology::topology::{Listener, LoadBalancerId, Origin, SubnetId};
 use serde_json::{Value, json};
 
+use crate::recordings::assert_recorded_state;
 use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, topology};
+use crate::support::fixtures::audit_terraform::{EVERY_KIND, assert_no_drift};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform::{Folder, lift_guards};
 use crate::support::terraform_state::{addresses, of_kind, resources};
@@ -23,6 +25,8 @@ const CERTIFICATES: [(&str, &str); 2] = [
     ("TF_VAR__version", "arn:aws:iam::123456789012:server-certificate/one"),
     ("TF_VAR_web_dot_cert", "arn:aws:iam::123456789012:server-certificate/two"),
 ];
+
+const PREFIX: (&str, &str) = ("TF_VAR_name_prefix", "staging-");
 
 /// A load balancer without targets.
 const EMPTY: &str = "
@@ -36,25 +40,46 @@ services: {}
 #[test]
 fn output_passes_terraform_fmt() {
     for text in [AS_WRITTEN, HARDENED, ODD, BARE, EMPTY, FLEET] {
-        let folder = Folder::new(&rendered(text).tree);
-        let mut fmt = program("terraform");
-        run(fmt.args(["fmt", "-check", "-diff", "-recursive"]).current_dir(folder.path()));
+        Folder::new(&rendered(text).tree).check_format();
     }
 }
 
 #[test]
-fn the_applied_wiki_cluster_matches_its_topology() {
-    applied_is_what_is_said(AS_WRITTEN, &[]);
+fn the_applied_wiki_cluster_matches_its_topology_and_stays_in_place() {
+    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
+    run(&mut folder.terraform(&[], "init -backend=false && validate"));
+    let state = folder.applied(&[]);
+    let mock = mock_matches_the_topology(AS_WRITTEN, &folder, &state);
+    the_script_creates_the_same_policies_as_terraform(&folder, &mock);
+    the_fifteen_wiki_rules_keep_their_purposes(&state);
+    node_and_database_protections_are_enabled(&state);
+    additions_change_no_other_resource(&folder);
+    folder.put(&rendered(AS_WRITTEN).tree);
+    a_stopped_node_and_a_later_key_pair_replace_nothing(&folder);
 }
 
 #[test]
-fn the_applied_hardened_cluster_matches_its_topology() {
-    applied_is_what_is_said(HARDENED, &[]);
+fn the_applied_hardened_cluster_matches_its_topology_and_the_recorded_state() {
+    let folder = Folder::new(&rendered(HARDENED).tree);
+    let state = folder.applied(&[]);
+    mock_matches_the_topology(HARDENED, &folder, &state);
+    assert_no_drift(HARDENED, &state);
+    assert_recorded_state("hardened", &state);
+}
+
+#[test]
+fn every_kind_of_rule_has_no_drift_and_the_recorded_state() {
+    let certificate = ("TF_VAR_site", "arn:aws:acm:eu-west-1:1:certificate/1");
+    let state = Folder::new(&rendered(EVERY_KIND).tree).applied(&[certificate, PREFIX]);
+    assert_no_drift(EVERY_KIND, &state);
+    assert_recorded_state("every-kind", &state);
 }
 
 #[test]
 fn an_applied_cluster_with_odd_names_and_rules_matches_its_topology() {
-    applied_is_what_is_said(ODD, &CERTIFICATES);
+    let folder = Folder::new(&rendered(ODD).tree);
+    let mock = mock_matches_the_topology(ODD, &folder, &folder.applied(&CERTIFICATES));
+    the_script_creates_the_same_policies_as_terraform(&folder, &mock);
 }
 
 #[test]
@@ -72,11 +97,8 @@ fn a_cluster_without_nodes_is_applied() {
     assert_eq!(resources(&state, "aws_elb").next().unwrap()["values"]["instances"], json!([]));
 }
 
-#[test]
-fn the_fifteen_wiki_rules_keep_their_purposes() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
-    let state = folder.applied(&[]);
-    let mut rules: Vec<String> = resources(&state, "aws_vpc_security_group_ingress_rule")
+fn the_fifteen_wiki_rules_keep_their_purposes(state: &Value) {
+    let mut rules: Vec<String> = resources(state, "aws_vpc_security_group_ingress_rule")
         .filter(|rule| rule["address"].as_str().unwrap().contains(".server-nodes["))
         .map(|rule| {
             let v = &rule["values"];
@@ -115,10 +137,7 @@ udp 4500 172.22.1.0/24 access between nodes"
     assert_eq!(rules, page);
 }
 
-#[test]
-fn additions_change_no_other_resource() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
-    folder.applied(&[]);
+fn additions_change_no_other_resource(folder: &Folder) {
     let inbound = "    inbound:\n";
     for (from, to, created) in [
         (
@@ -156,10 +175,7 @@ fn additions_change_no_other_resource() {
     }
 }
 
-#[test]
-fn a_stopped_node_and_a_later_key_pair_replace_nothing() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
-    folder.applied(&[]);
+fn a_stopped_node_and_a_later_key_pair_replace_nothing(folder: &Folder) {
     // AWS reports a stopped instance without its public address.
     let state = folder.path().join("terraform.tfstate");
     let running = std::fs::read_to_string(&state).unwrap();
@@ -186,7 +202,7 @@ fn hostile_texts_come_back_as_they_were_written() {
         .replace("title: External", &format!("title: {yaml} #"))
         .replacen("title: Setup Rancher HA with AWS", &format!("title: {yaml}"), 1);
     let folder = Folder::new(&rendered(&text).tree);
-    run(program("terraform").args(["fmt", "-check", "-diff"]).current_dir(folder.path()));
+    folder.check_format();
     let state = folder.applied(&[]);
     let tags: BTreeMap<String, Value> = resources(&state, "")
         .map(|resource| {
@@ -205,16 +221,13 @@ fn hostile_texts_come_back_as_they_were_written() {
     }
 }
 
-#[test]
-fn node_and_database_protections_are_enabled() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
-    let state = folder.applied(&[]);
-    for node in resources(&state, "aws_instance").map(|node| &node["values"]) {
+fn node_and_database_protections_are_enabled(state: &Value) {
+    for node in resources(state, "aws_instance").map(|node| &node["values"]) {
         assert_eq!(node["root_block_device"][0]["encrypted"], true);
         assert_eq!(node["metadata_options"][0]["http_tokens"], "required");
         assert_eq!(node["metadata_options"][0]["http_put_response_hop_limit"], 1);
     }
-    let database = &resources(&state, "aws_db_instance").next().unwrap()["values"];
+    let database = &resources(state, "aws_db_instance").next().unwrap()["values"];
     for on in
         ["storage_encrypted", "manage_master_user_password", "deletion_protection", "copy_tags_to_snapshot"]
     {
@@ -247,7 +260,7 @@ fn a_database_can_be_destroyed_on_purpose_and_without_a_snapshot() {
 #[test]
 fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
     let folder = Folder::new(&rendered(ODD).tree);
-    let output = folder.terraform(&[], "init -backend=false && plan").output().unwrap();
+    let output = folder.terraform(&[], "plan").output().unwrap();
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success(), "{told}");
     for variable in ["variable _version", "variable web_dot_cert"] {
@@ -256,9 +269,10 @@ fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
 }
 
 #[test]
-fn a_custom_image_skips_the_lookup() {
+fn a_custom_image_skips_the_lookup_and_a_prefix_is_no_drift() {
     let folder = Folder::new(&rendered(AS_WRITTEN).tree);
-    let state = folder.applied(&[("TF_VAR_image_ids", r#"{"mgmt-host":"ami-0123"}"#)]);
+    let state = folder.applied(&[("TF_VAR_image_ids", r#"{"mgmt-host":"ami-0123"}"#), PREFIX]);
+    assert_no_drift(AS_WRITTEN, &state);
     assert!(resources(&state, "aws_instance").all(|node| node["values"]["ami"] == "ami-0123"));
     assert_eq!(resources(&state, "aws_ami").count(), 0);
     let wrong = [("TF_VAR_image_ids", r#"{"mgmt-hots":"ami-0123"}"#)];
@@ -266,26 +280,20 @@ fn a_custom_image_skips_the_lookup() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("must be the name of a pool"));
 }
 
-#[test]
-fn the_script_creates_the_same_policies_as_terraform() {
-    for (text, variables) in [(AS_WRITTEN, &[][..]), (ODD, &CERTIFICATES[..])] {
-        let folder = Folder::new(&rendered(text).tree);
-        let script = folder.path().join("proxy-protocol.sh");
-        run(program("shellcheck").arg(&script));
-        run(Command::new("bash").arg("-n").arg(&script));
-        folder.applied(variables);
-        let by_terraform = &folder.mock(None)["load_balancers"];
-        assert_eq!(&folder.mock(Some(&script))["load_balancers"], by_terraform);
-    }
+fn the_script_creates_the_same_policies_as_terraform(folder: &Folder, by_terraform: &Value) {
+    let script = folder.path().join("proxy-protocol.sh");
+    run(program("shellcheck").arg(&script));
+    run(Command::new("bash").arg("-n").arg(&script));
+    assert_eq!(folder.mock(Some(&script))["load_balancers"], by_terraform["load_balancers"]);
 }
 
-fn applied_is_what_is_said(text: &str, variables: &[(&str, &str)]) {
-    let folder = Folder::new(&rendered(text).tree);
-    let state = folder.applied(variables);
-    assert!(resources(&state, "aws_vpc_security_group_").all(|rule| rule["values"]["description"] != ""));
-    let topology = topology(text);
-    compare(&topology, &folder.mock(None), true);
-    check_instance_protocols(&topology, &state);
+/// Returns the mock's description of the applied folder.
+fn mock_matches_the_topology(text: &str, folder: &Folder, state: &Value) -> Value {
+    assert!(resources(state, "aws_vpc_security_group_").all(|rule| rule["values"]["description"] != ""));
+    let (topology, mock) = (topology(text), folder.mock(None));
+    compare(&topology, &mock, true);
+    check_instance_protocols(&topology, state);
+    mock
 }
 
 /// Checks the listeners' instance protocols in the state, because the mock drops them.

@@ -14,10 +14,7 @@ use crate::support::tools::{installed, program, python, run};
 
 fn applied(text: &str) -> (Folder, Value) {
     let folder = Folder::new(&rendered(text).tree);
-    run(program("terraform")
-        .args(["fmt", "-check", "-diff"])
-        .env("CHECKPOINT_DISABLE", "1")
-        .current_dir(folder.path()));
+    folder.check_format();
     let state = folder.applied(&[]);
     (folder, state)
 }

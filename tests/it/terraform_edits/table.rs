@@ -1,10 +1,9 @@
-//! The table of edits: the announcements against the recorded plans, and these against the real provider.
+//! The table of edits: the announcements against the recorded plans.
 
 use std::collections::BTreeSet;
-use std::fs;
 
-use crate::support::fixtures::terraform_edits::{Edit, Project, SHOP, edits};
-use crate::support::terraform_state::data;
+use crate::support::fixtures::terraform_edits::{Project, SHOP, edits, recorded_plan};
+use crate::support::terraform_state::RECORD;
 
 /// Resource types that are announced through the resource that they belong to.
 const PARTS: [&str; 6] = [
@@ -23,14 +22,22 @@ fn by_node_name<'a>(changes: BTreeSet<(&'a str, &'a str)>) -> BTreeSet<(&'a str,
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn diff_plan_and_render_announce_what_terraform_plans() {
     let project = Project::new();
-    let plans = fs::read_to_string(data("plans.txt")).unwrap();
-    for Edit { name, text, says, .. } in edits(&project) {
-        let plan = plans.split("\n\n").find(|plan| plan.lines().next() == Some(&name));
-        let plan = plan.unwrap_or_else(|| panic!("plans.txt lacks `{name}`")).lines().skip(1);
-        let planned: BTreeSet<(&str, &str)> = plan.map(|line| line.trim().split_once(' ').unwrap()).collect();
-        let json = project.plan(SHOP, &text);
+    for edit in edits(&project) {
+        let (name, text, says) = (&edit.name, &edit.text, &edit.says);
+        project.render(SHOP, &["--only", "terraform"]);
+        let applied = project.configuration();
+        let rendered = project.render(text, &["--only", "terraform"]);
+        let plan = recorded_plan(&edit.heading(&applied, &project.configuration())).unwrap_or_else(|| {
+            panic!(
+                "plans.txt has no current plan for `{name}`; regenerate it with the real provider: {RECORD}"
+            )
+        });
+        let planned: BTreeSet<(&str, &str)> =
+            plan.lines().map(|line| line.trim().split_once(' ').unwrap()).collect();
+        let json = project.plan(SHOP, text);
         let changes = json["terraform"]["changes"].as_array().unwrap();
         let mut announced = BTreeSet::new();
         for change in changes {
@@ -61,13 +68,11 @@ fn diff_plan_and_render_announce_what_terraform_plans() {
         });
         assert_eq!(by_node_name(announced), by_node_name(lost), "{name}");
 
-        project.render(SHOP, &["--only", "terraform"]);
-        let rendered = project.render(&text, &["--only", "terraform"]);
         for output in
-            [rendered, project.compare(&["diff"], SHOP, &text), project.compare(&["plan"], SHOP, &text)]
+            [rendered, project.compare(&["diff"], SHOP, text), project.compare(&["plan"], SHOP, text)]
         {
             let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
-            for expected in &says {
+            for expected in says {
                 assert!(words.contains(expected), "{name}: `{expected}` is not in\n{output}");
             }
         }

@@ -1,4 +1,4 @@
-//! `examples/web-aws`: its answers, its first apply, and edits.
+//! `examples/web-aws`: its answers, and the steps that `plan` prints for edits.
 
 use crate::support::cli::{assert_says, rancher_gen};
 use crate::support::examples::{top, web_aws};

@@ -23,7 +23,7 @@ nodes:
             .unwrap();
     }
     let folder = Folder::new(&rendered(&text).tree);
-    let refused = folder.terraform(&[], "fmt -check && init -backend=false && plan").output().unwrap();
+    let refused = folder.terraform(&[], "fmt -check && plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("has no public image"), "{refused:?}");
     let state = folder.applied(&[("TF_VAR_image_ids", "{other = \"ami-0123\"}")]);
     assert_eq!(resources(&state, "aws_ami").count(), Os::ALL.len() - 1);

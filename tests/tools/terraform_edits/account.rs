@@ -8,24 +8,9 @@ use std::process::{Child, Command, Stdio};
 use serde_json::Value;
 
 use super::project::CERTIFICATE;
-use crate::support::examples::top;
-use crate::support::fixtures::terraform_edits::Project;
+use crate::support::fixtures::terraform_edits::{PROVIDER, Project};
 use crate::support::terraform_state::data;
-use crate::support::tools::{program, python, run};
-
-/// Returns a program that `tests/install` fetches from conda-forge, if it is there.
-pub(crate) fn optional(name: &str) -> Option<PathBuf> {
-    let found = program("find")
-        .arg(top().join(".tools/conda/"))
-        .args(["-type", "f", "-name", name])
-        .output()
-        .unwrap();
-    let found = String::from_utf8(found.stdout).unwrap().lines().next().map(PathBuf::from);
-    if found.is_none() {
-        eprintln!("skipped: the checks with {name}. tests/install fetches it if micromamba is on PATH");
-    }
-    found
-}
+use crate::support::tools::{installed, program, python, run};
 
 pub(crate) struct Account {
     server: Child,
@@ -34,9 +19,12 @@ pub(crate) struct Account {
 }
 
 impl Account {
-    /// Returns `None` if the provider is not installed.
-    pub(crate) fn start(project: &Project) -> Option<Self> {
-        let provider = optional("terraform-provider-aws_v*")?;
+    pub(crate) fn start(project: &Project) -> Self {
+        Self::with_provider(project, PROVIDER)
+    }
+
+    pub(crate) fn with_provider(project: &Project, version: &str) -> Self {
+        let provider = installed(&format!("conda/terraform-provider-aws-{version}"));
         let mut server = python()
             .arg(data("real_provider.py"))
             .arg(provider)
@@ -46,11 +34,7 @@ impl Account {
             .unwrap();
         let mut line = String::new();
         BufReader::new(server.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
-        Some(Self {
-            server,
-            environment: serde_json::from_str(&line).unwrap(),
-            folder: project.path().to_owned(),
-        })
+        Self { server, environment: serde_json::from_str(&line).unwrap(), folder: project.path().to_owned() }
     }
 
     /// Returns a shell in the project's folder. It inherits no variables, so it cannot find a real account.

@@ -24,9 +24,10 @@ if waits:
 ' "$@"; }"#;
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
     let project = Project::new();
-    let Some(account) = Account::start(&project) else { return };
+    let account = Account::start(&project);
     // The provider waits more than a minute for a database.
     let first = edited(SHOP, &[("databases:\n", "#"), (", traffic-to: [store]", "")]);
     project.render(&first, &[]);

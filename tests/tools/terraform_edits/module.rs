@@ -5,13 +5,12 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::account::optional;
 use super::private::PRIVATE;
 use super::project::RENAMES;
 use crate::support::examples::{HARDENED, onto, rendered, top, web_aws};
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::Folder;
-use crate::support::tools::{program, run};
+use crate::support::tools::{installed, program, run};
 
 const CALLER: &str = r#"
 module "shop" {
@@ -74,8 +73,9 @@ fn released_copies_of_single_templates_give_a_valid_configuration() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn tflint_finds_nothing_with_its_recommended_preset() {
-    let Some(tflint) = optional("tflint") else { return };
+    let tflint = installed("conda/tflint-0.62.1");
     let project = Project::new();
     let settings = project.path().join("tflint.hcl");
     fs::write(&settings, "plugin \"terraform\" {\n  enabled = true\n  preset = \"recommended\"\n}\n")

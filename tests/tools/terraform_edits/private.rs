@@ -26,9 +26,10 @@ fn losses(account: &Account, options: &str) -> BTreeSet<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn a_private_network_is_applied_audited_and_changed_as_announced() {
     let project = Project::new();
-    let Some(account) = Account::start(&project) else { return };
+    let account = Account::start(&project);
     let old = edited(PRIVATE, &[("gate: {", "gate: {count: 2, ")]);
     project.render(&old, &[]);
     account.apply();

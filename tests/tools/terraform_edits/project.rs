@@ -1,4 +1,4 @@
-//! A folder with an old and a new topology file, and the rendered tree.
+//! The certificate and the renames that several tests use.
 
 pub(crate) const CERTIFICATE: (&str, &str) =
     ("TF_VAR_site", "arn:aws:iam::123456789012:server-certificate/site");

@@ -1,4 +1,4 @@
-//! `examples/web-aws`: its answers, its first apply, and edits.
+//! `examples/web-aws`: its first apply, and edits.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -54,6 +54,7 @@ fn losses(project: &Project, account: &Account, command: &str, old: &str, new: &
 }
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_example_is_applied_audited_and_changed_as_announced() {
     // The mock cannot create a cache, so that is only planned.
     let old = edited(
@@ -66,7 +67,7 @@ fn the_example_is_applied_audited_and_changed_as_announced() {
         ],
     );
     let project = project_of(&old);
-    let Some(account) = Account::start(&project) else { return };
+    let account = Account::start(&project);
     account.terraform("apply -parallelism=30");
     account.terraform("plan -no-color -detailed-exitcode");
 
