@@ -8,4 +8,5 @@ mod module;
 mod private;
 mod project;
 mod table;
+mod versions;
 mod web;

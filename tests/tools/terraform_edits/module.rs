@@ -23,7 +23,7 @@ module "shop" {
 output "shop" { value = module.shop }
 "#;
 
-fn as_module() -> String {
+pub(crate) fn as_module() -> String {
     edited(SHOP, &[("provider: aws", "provider: aws\n  terraform-module: true")])
 }
 
