@@ -7,7 +7,7 @@ Port 4566 answers the real AWS CLI for S3, Systems Manager, Secrets Manager and 
 the applied policy of their role. Port 80 is the load balancer: it never tries a second node, so clients notice every fault.
 
 FOLDER has `state.json` (`terraform show -json`), and for each machine a file `ADDRESS.json`: the command that runs a script there.
-The file `IDENTIFIER.password` has the administrator's password of a database.
+The file `IDENTIFIER.password` has the administrator's password of a database. The file `calls` gets the client and the kind of each request.
 """
 import base64
 import fnmatch
@@ -116,7 +116,12 @@ class Api(Handler):
     def body(self):
         return self.rfile.read(int(self.headers.get("Content-Length", 0)))
 
+    def record(self, kind):
+        with writing, open(FOLDER / "calls", "a") as calls:
+            print(self.headers["User-Agent"].split("/")[0], kind, file=calls)
+
     def s3(self):
+        self.record(self.command)
         _, name, key = self.path.split("/", 2)
         body, (bucket,) = self.body(), applied("aws_s3_bucket")
         action = {"PUT": "s3:PutObject", "DELETE": "s3:DeleteObject"}.get(self.command, "s3:GetObject")
@@ -134,11 +139,13 @@ class Api(Handler):
 
     def do_POST(self):
         if "X-Amz-Target" in self.headers:
+            self.record(self.headers["X-Amz-Target"])
             result = getattr(self, self.headers["X-Amz-Target"].split(".")[1])(json.loads(self.body()))
             return self.answer(400 if "__type" in result else 200, json.dumps(result).encode())
         form = dict(urllib.parse.parse_qsl(self.body().decode()))
         assert form["LoadBalancerName"] == applied("aws_elb")[0]["name"]
         action, instance = form["Action"], form.get("Instances.member.1.InstanceId")
+        self.record(action)
         if action == "DeregisterInstancesFromLoadBalancer":
             deregistered.add(instance)
         elif instance in deregistered:

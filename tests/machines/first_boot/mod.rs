@@ -1,12 +1,12 @@
 //! Nodes on AWS install themselves, and update.py changes them: with real Terraform, cloud-init, AWS CLI, systemd and Docker, and a
 //! stand-in for AWS.
 //!
-//! `tests/run` runs this after the other tests, and `tests/run --quick` does not.
+//! The real AWS CLI starts slowly. It serves the first boot and one update, and a stub serves the other runs.
 
 mod web;
 
+use std::collections::BTreeSet;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
@@ -27,12 +27,19 @@ const LOAD_BALANCER: &str = "10.50.1.70:80";
 
 const PASSWORD: &str = r#"a $ecret "with" `all` \ it's #1"#;
 
+#[derive(Clone, Copy)]
+enum Cli {
+    Real,
+    Stub,
+}
+
 struct Site {
     cluster: Cluster,
     folder: Folder,
     topology: String,
     state: Value,
     aws: Option<Child>,
+    cli: Cli,
 }
 
 impl Drop for Site {
@@ -43,12 +50,19 @@ impl Drop for Site {
     }
 }
 
-/// A script that runs the AWS CLI against the stand-in.
-fn cli(program: &str) -> String {
-    format!(
-        "#!/bin/sh\nexport AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_EC2_METADATA_DISABLED=true no_proxy='*'\n\
+impl Cli {
+    /// Returns a script that runs this CLI against the stand-in.
+    fn script(self, real: &str) -> String {
+        let stub = include_str!("../../data/first_boot/cli_stub.py").replace('\'', r"'\''");
+        let program = match self {
+            Self::Real => real.to_owned(),
+            Self::Stub => format!("/usr/bin/python3 -ISc '{stub}'"),
+        };
+        format!(
+            "#!/bin/sh\nexport AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_EC2_METADATA_DISABLED=true no_proxy='*'\n\
          unset AWS_CA_BUNDLE AWS_PROFILE\nexec {program} --endpoint-url http://{AWS}:4566 \"$@\"\n"
-    )
+        )
+    }
 }
 
 impl Site {
@@ -60,17 +74,49 @@ impl Site {
             topology: topology.to_owned(),
             state: Value::Null,
             aws: None,
+            cli: Cli::Real,
         };
-        let aws = site.folder.path().join("aws");
-        fs::write(&aws, cli(&format!("chroot {} /usr/bin/aws", installed("debian-12/root").display())))
-            .unwrap();
-        fs::set_permissions(&aws, fs::Permissions::from_mode(0o755)).unwrap();
+        site.use_cli(Cli::Real);
         site.render();
         site.apply();
         let mut server = site.cluster.operator.command("python3");
         server.arg(top().join("tests/data/first_boot/aws.py")).arg(AWS).arg(site.folder.path());
         site.aws = Some(server.spawn().unwrap());
         site
+    }
+
+    /// Installs a CLI as `aws` for the operator and on the nodes. Later nodes get it too.
+    fn use_cli(&mut self, cli: Cli) {
+        self.cli = cli;
+        let real = format!("chroot {} /usr/bin/aws", installed("debian-12/root").display());
+        feed(program("install").arg("/dev/stdin").arg(self.folder.path().join("aws")), &cli.script(&real));
+        for node in self.cluster.machines.keys() {
+            self.install_cli(node);
+        }
+    }
+
+    fn install_cli(&self, node: &str) {
+        let install = "mv -n /usr/bin/aws /root/aws; install /dev/stdin /usr/bin/aws";
+        feed(&mut self.cluster.machines[node].command(install), &self.cli.script("/root/aws"));
+    }
+
+    /// Returns the kinds of calls that the stand-in has received from a client, named as in its `User-Agent`.
+    fn calls_of(&self, client: &str) -> BTreeSet<String> {
+        let calls = fs::read_to_string(self.folder.path().join("calls")).unwrap();
+        calls.lines().filter_map(|line| line.strip_prefix(client)).map(str::to_owned).collect()
+    }
+
+    /// Renders the topology so that install.sh gives up on a broken service after 10 seconds.
+    fn render_impatient(&self) {
+        let mut tree = Tree::new();
+        for (path, file) in rendered(&self.topology).tree.iter() {
+            let mut file = file.clone();
+            if path.as_str().ends_with("/node.conf") {
+                file.contents = format!("{}PATIENCE=10\n", file.contents).into();
+            }
+            tree.insert(path.clone(), file).unwrap();
+        }
+        onto(&tree, &self.folder.path().join("rendered"));
     }
 
     fn render(&self) {
@@ -86,14 +132,10 @@ impl Site {
 
     fn apply(&mut self) {
         let folder = self.folder.path();
-        let terraform = |words| {
-            run(self
-                .folder
-                .terraform(&[("TF_VAR_site_certificate", "arn:site")], words)
-                .current_dir(folder.join("rendered/terraform")))
-        };
-        terraform("init -backend=false && apply -auto-approve");
-        let state = terraform("show -json");
+        let state = run(self
+            .folder
+            .terraform(&[("TF_VAR_site_certificate", "arn:site")], "apply -auto-approve >&2 && show -json")
+            .current_dir(folder.join("rendered/terraform")));
         fs::write(folder.join("new.json"), &state).unwrap();
         fs::rename(folder.join("new.json"), folder.join("state.json")).unwrap();
         self.state = serde_json::from_str(&state).unwrap();
@@ -120,10 +162,7 @@ impl Site {
         fs::write(self.folder.path().join(format!("{address}.json")), words.to_string()).unwrap();
 
         feed(&mut machine.command("bash"), include_str!("../../data/first_boot/image.sh"));
-        feed(
-            &mut machine.command("mv /usr/bin/aws /root/aws && install /dev/stdin /usr/bin/aws"),
-            &cli("/root/aws"),
-        );
+        self.install_cli(node);
         let start = "cd /var/lib/cloud/seed/nocloud && cat >user-data && cloud-init schema --config-file user-data && \
                      cloud-init init && cloud-init modules --mode config && cloud-init modules --mode final";
         feed(&mut machine.command(start), user_data);
@@ -159,6 +198,7 @@ impl Site {
 
     /// Runs update.py, and checks its exit code and a part of its output.
     #[track_caller]
+    #[allow(clippy::print_stdout, reason = "the output of each update helps to explain a later failure")]
     fn update(&self, options: &str, code: i32, expected: &str) {
         let output =
             self.as_operator(&format!("rendered/terraform/update.py {options} 2>&1")).output().unwrap();
@@ -181,9 +221,13 @@ impl Site {
 fn nodes_install_themselves_and_follow_later_changes() {
     let mut site = Site::new(include_str!("../../data/first_boot/site.yaml"));
     comes_up_without_a_login(&mut site);
+    site.use_cli(Cli::Stub);
     an_existing_node_joins_without_a_restart(&site);
     stops_at_a_broken_node_and_loses_no_request(&mut site);
     a_new_node_waits_for_the_data_of_its_service(&mut site);
+
+    let (stub, real) = (site.calls_of("stub "), site.calls_of("aws-cli "));
+    assert!(!stub.is_empty() && stub.is_subset(&real), "the real CLI missed a call:\n{stub:?}\n{real:?}");
 }
 
 fn comes_up_without_a_login(site: &mut Site) {
@@ -217,6 +261,7 @@ fn an_existing_node_joins_without_a_restart(site: &Site) {
 fn stops_at_a_broken_node_and_loses_no_request(site: &mut Site) {
     let before = site.started("n-2");
     site.edit("http.server", "no.server");
+    site.render_impatient();
     site.update("", 1, "Run `terraform apply` first");
     site.apply();
     let visitor = Visitor::new(&site.cluster.operator, LOAD_BALANCER);
@@ -241,6 +286,8 @@ fn a_new_node_waits_for_the_data_of_its_service(site: &mut Site) {
     site.update("", 1, "--move db");
     assert_eq!(site.cluster.run("n-3", "docker ps -aq"), "");
 
+    // This update makes every kind of call.
+    site.use_cli(Cli::Real);
     site.update("--move db", 0, "Done: 3 of 3 nodes");
     assert_eq!(site.cluster.run("n-3", "xargs </srv/db/log"), "started started");
     assert_eq!(site.cluster.run("n-3", "docker exec db cat /journal/log | xargs"), "started started");
