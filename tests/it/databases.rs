@@ -156,9 +156,10 @@ fn the_default_connection_limit_grows_with_a_large_class() {
             "{class}"
         );
     }
-    let warning = "the lower limit applies at once";
+    let warning = "the new limit applies at once";
     assert!(output("diff new.yaml old.yaml", &with("m7g.large")).contains(warning));
-    assert!(!output("diff old.yaml new.yaml", &with("m7g.large")).contains(warning));
+    assert!(output("diff old.yaml new.yaml", &with("m7g.large")).contains(warning));
+    assert!(!output("diff old.yaml new.yaml", &with("t4g.medium")).contains(warning));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use As::{Bounded, Exact, Noted};
 use rancher_gen::read::iptables;
 use rancher_topology::packet::Family;
 
-use crate::support::fixtures::iptables_options::{As, conditions, made, on_input};
+use crate::support::fixtures::iptables_options::{As, made};
 
 /// Saved rules for extensions that this kernel or iptables lacks.
 const PRINTED: &[(As, Family, &str)] = &[
@@ -57,23 +57,4 @@ fn rules_from_other_versions_are_read_or_reported() {
         let text = format!("*filter\n:INPUT ACCEPT [0:0]\n{rule}\nCOMMIT\n");
         assert_eq!(made(&text, *family), *expected, "{rule}");
     }
-}
-
-#[test]
-fn a_protocol_is_the_same_by_name_and_number() {
-    let protocols = std::fs::read_to_string("/etc/protocols").unwrap();
-    let mut seen = 0;
-    for line in protocols.lines() {
-        let mut words = line.split('#').next().unwrap().split_whitespace();
-        let (Some(name), Some(number)) = (words.next(), words.next()) else { continue };
-        if number.parse::<u8>().is_err() {
-            continue;
-        }
-        for name in words.chain([name]) {
-            seen += 1;
-            let of = |word: &str| conditions(&on_input(&format!("-p {word}")), Family::V4);
-            assert_eq!(of(name), of(number), "{name}");
-        }
-    }
-    assert!(seen > 50);
 }

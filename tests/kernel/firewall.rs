@@ -92,7 +92,7 @@ fn five_thousand_nodes_become_one_complete_set() {
 }
 
 #[test]
-fn a_set_of_five_thousand_addresses_loads_quickly() {
+fn a_set_of_five_thousand_addresses_loads() {
     // Every second address, so that no ranges can be merged.
     let namespace = Namespace::new("large");
     let mut pools = String::new();

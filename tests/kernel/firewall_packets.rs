@@ -3,11 +3,12 @@
 use std::net::TcpStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::support::lab::{Lab, document, with_peers};
 use crate::support::netns::{BackEnd, answered, ask_for, exchange};
 use crate::support::tools::run;
+use crate::support::wait::eventually;
 
 /// Runs each test with both back ends.
 macro_rules! with_both_back_ends {
@@ -154,10 +155,9 @@ fn proxy_ndp_for_a_container_works(back_end: BackEnd) {
     // The neighbour rechecks a cached address with a unicast solicitation.
     let before = lab.drops();
     lab.friend.ip(&format!("neighbour change {address} dev eth0 nud probe"));
-    let end = Instant::now() + Duration::from_secs(5);
-    while !lab.friend.ip(&format!("neighbour show {address}")).contains("REACHABLE") {
-        assert!(Instant::now() < end, "{}", lab.friend.ip(&format!("neighbour show {address}")));
-    }
+    eventually("a reachable neighbour", || {
+        lab.friend.ip(&format!("neighbour show {address}")).contains("REACHABLE")
+    });
     assert_eq!(lab.drops(), before);
     lab.dropped(|time| lab.friend.ask_tcp(&format!("[{address}]:6379"), time));
 }
@@ -183,10 +183,9 @@ fn ipv6_works_with_an_empty_neighbour_cache_and_is_closed_too(back_end: BackEnd)
     answered(|time| lab.node.ask_tcp("[fd00:22::211]:9000", time));
     let before = lab.drops();
     lab.friend.ip("neighbour change fd00:22::210 dev eth0 nud probe");
-    let end = Instant::now() + Duration::from_secs(5);
-    while !lab.friend.ip("neighbour show fd00:22::210").contains("REACHABLE") {
-        assert!(Instant::now() < end, "{}", lab.friend.ip("neighbour show fd00:22::210"));
-    }
+    eventually("a reachable neighbour", || {
+        lab.friend.ip("neighbour show fd00:22::210").contains("REACHABLE")
+    });
     assert_eq!(lab.drops(), before);
 }
 

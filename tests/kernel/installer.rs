@@ -374,6 +374,8 @@ fn the_firewall_is_rolled_back_unless_confirmed() {
     let node = rendered(HARDENED, &[], None, &machine.out());
     let loaded = machine.lab.loaded();
     machine.done(&node, &["--way-back", "1"]);
+    let timer = machine.log().into_iter().find(|line| line.starts_with("systemd-run")).unwrap();
+    assert!(timer.contains(" way-back 1 "), "{timer}");
     eventually("the earlier rules", || machine.lab.loaded() == loaded);
     assert!(machine.refused(&node, &["--confirm"]).contains("too late"));
     // The files are unchanged, but the loaded rules differ.

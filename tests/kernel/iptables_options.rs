@@ -544,3 +544,22 @@ fn a_port_is_the_same_by_name_and_number() {
         assert_eq!(translated(name), translated(number));
     }
 }
+
+#[test]
+fn a_protocol_is_the_same_by_name_and_number() {
+    let protocols = std::fs::read_to_string("/etc/protocols").unwrap();
+    let mut seen = 0;
+    for line in protocols.lines() {
+        let mut words = line.split('#').next().unwrap().split_whitespace();
+        let (Some(name), Some(number)) = (words.next(), words.next()) else { continue };
+        if number.parse::<u8>().is_err() {
+            continue;
+        }
+        for name in words.chain([name]) {
+            seen += 1;
+            let of = |word: &str| conditions(&on_input(&format!("-p {word}")), Family::V4);
+            assert_eq!(of(name), of(number), "{name}");
+        }
+    }
+    assert!(seen > 50);
+}

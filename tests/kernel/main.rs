@@ -24,6 +24,7 @@ mod support {
     pub mod terraform_state;
     pub mod tools;
     pub mod tree;
+    pub mod tunnels;
     pub mod visitor;
     pub mod wait;
 }
@@ -51,4 +52,5 @@ mod quoting;
 mod readers;
 mod systemd;
 mod tree;
+mod tunnels;
 mod volumes;

@@ -2,8 +2,7 @@
 # Functions for the recipes in this folder. tests/install runs a recipe in an empty working folder, with $TOP for the
 # repository and $OUT for the folder to fill. It links $OUT as .tools/NAME, and the files in $OUT/commands into .tools/bin.
 #
-# A recipe runs again when it changes, or one of the files in its `# inputs:` line. It exits with $UNAVAILABLE if its
-# tool is optional and cannot be had.
+# A recipe runs again when it changes, or one of the files in its `# inputs:` line.
 set -euo pipefail
 
 # Prints the address of the Debian mirror that this machine uses.

@@ -7,9 +7,10 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::tools::{program, run};
+use super::wait::eventually;
 
 /// A network namespace. Dropping it deletes the namespace and kills its processes.
 #[derive(Debug)]
@@ -184,16 +185,15 @@ pub fn ask_for(stream: &mut TcpStream, byte: [u8; 1]) -> Option<String> {
     Some(String::from_utf8_lossy(&answer).into_owned())
 }
 
-/// Retries until there is a reply. Fails the test after five seconds.
+/// Retries until there is a reply.
 #[track_caller]
 pub fn answered(ask: impl Fn(Duration) -> Option<String>) -> String {
-    let end = Instant::now() + Duration::from_secs(5);
-    loop {
-        if let Some(answer) = ask(Duration::from_secs(1)) {
-            return answer.trim_end().to_owned();
-        }
-        assert!(Instant::now() < end, "no reply within five seconds");
-    }
+    let mut answer = None;
+    eventually("a reply", || {
+        answer = ask(Duration::from_secs(1));
+        answer.is_some()
+    });
+    answer.unwrap().trim_end().to_owned()
 }
 
 /// A back end of iptables.

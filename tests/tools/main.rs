@@ -17,6 +17,7 @@ mod support {
     pub mod terraform_state;
     pub mod tools;
     pub mod tree;
+    pub mod tunnels;
 }
 
 mod ansible;

@@ -207,9 +207,9 @@ pub struct Database {
     /// The storage size in GiB; not for caches. Default: 20.
     #[serde(default)]
     pub storage: Option<Spanned<u32>>,
-    /// The connection limit; not for caches. Default: 50 per node, but at least 151 and at most 100,000. With more
-    /// than 4 GiB of memory, it is at least one per 24 MiB, up to 12,000. For PostgreSQL, RDS derives the default
-    /// from the memory.
+    /// The connection limit; not for caches. Default: 50 per node, but at least 151 and at most 100,000. In the
+    /// families t, m and r with more than 4 GiB of memory, it is at least one per 24 MiB, up to 12,000. For
+    /// PostgreSQL, RDS derives the default from the memory.
     #[serde(default)]
     pub max_connections: Option<Spanned<u32>>,
     /// The character set for new databases of MySQL and MariaDB.

@@ -8,7 +8,7 @@
 #   answer    an extended regular expression for the start of the response. Non-printable bytes appear as dots
 #   sources   where the facts come from
 #
-# To add a protocol, add its row and try it: `cargo test -p rancher-gen --test probe`.
+# To add a protocol, add its row and try it: `cargo test --features root-tests probe::`.
 
 - name: SSH
   ports: [22]

@@ -16,7 +16,7 @@ case $node in
     *) echo "$node is in no target group" && exit ;;
 esac
 
-value() { echo "$1" | terraform -chdir="$(dirname "$0")/../terraform" console | tr -d '"' | grep -E '^(i-|arn:)'; }
+value() { echo "$1" | "$(command -v terraform || echo tofu)" -chdir="$(dirname "$0")/../terraform" console | tr -d '"' | grep -E '^(i-|arn:)'; }
 elb() { aws elbv2 "$@" --region eu-west-1 --target-group-arn "$arn"; }
 state() { elb describe-target-health --output text --query "TargetHealthDescriptions[?Target.Id$1'$id'].TargetHealth.State"; }
 

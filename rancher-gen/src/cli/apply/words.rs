@@ -330,7 +330,7 @@ const fn for_database(effect: Effect, cause: &Cause) -> &'static str {
             "the update stops at a newly generated password. First copy the present one to the new name in Parameter Store"
         }
         (Effect::Endangered, Cause::Changed(Setting::MaxConnections, ..)) => {
-            "the lower limit applies at once. Check that the clients need no more connections, or write `max-connections`"
+            "the new limit applies at once, before the class changes. Check that it suits the clients and the present instance"
         }
         (_, Cause::Changed(Setting::MaxConnections, ..)) => {
             "after the apply, choose a time for `aws rds reboot-db-instance`"

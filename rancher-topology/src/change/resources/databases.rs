@@ -77,9 +77,7 @@ impl Comparison<'_> {
                     .map_or_else(|| "the default".to_owned(), |limit| limit.value.to_string())
             };
             self.add(&database, Effect::Deferred, changed(Setting::MaxConnections, &limit(was), &limit(is)));
-        } else if was.instance_type.value != is.instance_type.value
-            && *is.max_connections < *was.max_connections
-        {
+        } else if was.instance_type.value != is.instance_type.value {
             // The default limit follows the class, but changes at once.
             let limit = changed(Setting::MaxConnections, &*was.max_connections, &*is.max_connections);
             self.add(&database, Effect::Endangered, limit);

@@ -105,10 +105,11 @@ if ! live; then SYSTEMCTL+=("--root=$ROOT"); fi
 
 # Descriptor 8 is the lock. A program that runs on in the background must not keep it.
 run() { # COMMAND: it has to succeed
-    local told
-    say "  $*"
+    local told shown="$*"
+    shown=${shown/#apt_get/apt-get}
+    say "  $shown"
     if [ -n "$DRY" ]; then return; fi
-    told=$("$@" 2>&1 8>&-) || die "this failed: $*${told:+: $told}"
+    told=$("$@" 2>&1 8>&-) || die "this failed: $shown${told:+: $told}"
 }
 
 attempt() { # COMMAND: its failure means that there was nothing to do
