@@ -89,8 +89,12 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     eventually("the page", is_served);
     assert_eq!(page("10.20.1.10:8080"), None);
 
-    // An update without secrets keeps their values.
-    assert_eq!(deploy("").matches("changed=0").count(), 2);
+    // An update without secrets keeps their values. It ends with a warning about ufw.
+    cluster.run("web-2", "apt-get -qy install ufw && ufw allow ssh && ufw allow from 10.20.1.10 && ufw allow 80 && ufw --force enable");
+    let printed = deploy("");
+    assert_eq!(printed.matches("changed=0").count(), 2);
+    assert_says(printed.split_once("WARNING: ufw").unwrap().1, "[web-2] => msg: 'note: ufw is enabled");
+    cluster.run("web-2", "ufw disable");
     assert_says(&cluster.run("web-1", "docker exec app /busybox env"), "SESSION_KEY=from the vault");
     cluster.run("web-1", "! grep None /etc/rancher-gen/secrets.env");
 

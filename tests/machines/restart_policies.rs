@@ -1,6 +1,7 @@
 //! Containers come back with Docker and with the machine, whatever their restart policy and their kind of unit.
 
 use crate::pair::{PAIR, Pair};
+use crate::support::cli::assert_says;
 
 /// In managed mode, `boss` starts `late` after a health check, in a unit of its own. In static mode, a supervising unit
 /// runs `owner` and `guest`.
@@ -30,7 +31,12 @@ fn every_policy_survives_a_stop_a_restart_and_a_reboot() {
             "[ -z \"$(systemctl list-jobs --no-legend)\" ] && systemctl is-active rancher-gen-{mode}.target && \
              [ \"$(docker ps --format '{{{{.Names}}}}' | sort | xargs)\" = '{names}' ] && pgrep -f '^/bin/sleep infinity'"
         );
-        for event in ["systemctl stop docker && systemctl start docker", "systemctl restart docker"] {
+        cluster.run("n-1", "systemctl stop docker");
+        for check in [format!("{install} --health"), "bash /etc/rancher-gen/health.sh".to_owned()] {
+            assert_says(&cluster.run("n-1", &format!("! {check} 2>&1")), "Docker is stopped");
+        }
+        cluster.run("n-1", "! systemctl is-active docker");
+        for event in ["systemctl start docker", "systemctl restart docker"] {
             cluster.run("n-1", event);
             cluster.wait_for("n-1", &running);
         }

@@ -40,7 +40,7 @@ fn secrets_rotate_and_volumes_move_and_stay() {
     let refused =
         on_first(&pair, &format!("printf 'PULL=wrong\\nTOKEN=x\\n' >s; ! {install} --secrets s 2>&1"));
     assert_says(&refused, "and the password in PULL");
-    assert_says(&refused, "nothing was changed");
+    assert_says(&refused, "no service was changed");
     pair.cluster.update(
         &out,
         &["-e", &serde_json::json!({"secrets": {"PULL": PASSWORD, "TOKEN": PASSWORD}}).to_string()],

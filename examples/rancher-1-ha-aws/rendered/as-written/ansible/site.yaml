@@ -259,6 +259,13 @@
       ansible.builtin.debug: {var: probe.stdout_lines}
       when: probe.rc == 1
 
+    # The probe does not try the connections of clients outside the cluster.
+    - name: "WARNING: ufw can block clients of this node"
+      ansible.builtin.debug: {msg: "{{ notes | first | trim }}"}
+      vars:
+        notes: "{{ dry_run.stdout_lines | select('match', '  note: ufw ') | list }}"
+      when: notes | length > 0
+
     - name: Nodes that left the topology
       ansible.builtin.debug:
         msg: "{{ item }} runs on until you run there: {{ state_folder }}/folder/install.sh --uninstall"

@@ -82,6 +82,15 @@ watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
     if [ "$count" -lt 0 ]; then echo "failed $((-count)) of $3 times: $1 ($REASON)"; fi
 }
 
+# A call of `docker` would start it again through its socket, although an administrator has stopped it.
+docker_is_stopped() {
+    [ -z "${DOCKER_HOST-}" ] && systemctl -q is-active docker.socket && ! systemctl -q is-active docker.service
+} 2>/dev/null
+
+if [ $# = 0 ] && docker_is_stopped; then
+    echo "health.sh: Docker is stopped" >&2
+    exit 1
+fi
 if [ $# = 0 ] && ! docker ps -q >/dev/null; then
     echo "health.sh: Docker does not answer" >&2
     exit 1

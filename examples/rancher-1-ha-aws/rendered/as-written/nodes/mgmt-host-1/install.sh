@@ -616,7 +616,7 @@ pull_private_images() {
             for row in ${SECRETS[@]+"${SECRETS[@]}"}; do set -- "$@" "${row#* }=$(value_of_secret "${row#* }")"; done
             export "${@:2}"
             bash "$1" --pull 8>&-
-        ) || die "an image cannot be pulled, and nothing was changed"
+        ) || die "an image cannot be pulled, and no service was changed"
     done
 }
 
@@ -1228,7 +1228,7 @@ tell_ufw() {
     local status
     status=$(ufw status verbose 2>/dev/null)
     if [[ $status != 'Status: active'* || $status == *'allow (incoming)'* ]]; then return; fi
-    say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. Compare \`ufw status\` with the rendered docs/nodes/$NODE.md, and add what is missing with \`ufw allow\`"
+    say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. The rendered docs/nodes/$NODE.md lists the ports. Once the rendered firewall is loaded, \`ufw disable\` leaves the filtering to it"
 }
 
 needed() {
@@ -1303,7 +1303,7 @@ images_are_there() {
         say "  docker pull $image"
         if [ -n "$DRY" ]; then continue; fi
         HOME=/root docker pull "$image" 8>&- >/dev/null ||
-            die "the image $image cannot be pulled, and nothing was changed. Check its name, and whether this host reaches the registry and may read there"
+            die "the image $image cannot be pulled, and no service was changed. Check its name, and whether this host reaches the registry and may read there"
     done
 }
 
@@ -1600,6 +1600,11 @@ record_restarts() {
 STEADY=5
 # The seconds after which a new quorum is taken to wait for members on other nodes.
 QUORUM_PATIENCE=10
+
+# A call of `docker` would start it again through its socket, although an administrator has stopped it.
+docker_is_stopped() {
+    [ -z "${DOCKER_HOST-}" ] && systemctl -q is-active docker.socket && ! systemctl -q is-active docker.service
+} 2>/dev/null
 
 is_supervised() { # CONTAINER
     supervises "$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')"
@@ -1907,16 +1912,21 @@ restart_all() {
 
 # Programs read the lines `healthy: CONTAINER` and `not healthy: CONTAINER: REASON`.
 health_all() {
-    local name failed=''
+    local name failed='' stopped=''
     if ! live; then die "--health is for the running host, without --root"; fi
     if [ -z "$(installed_mode)" ] && [ ! -e "$STATE/node" ]; then
         say "$NODE: nothing is installed here"
         exit 3
     fi
+    if has_engine && docker_is_stopped; then stopped=yes; fi
     for name in $(installed_processes) $(installed_containers | cut -d' ' -f2); do
         WHY=''
-        if is_well "$name"; then say "healthy: $name" && continue; fi
-        is_process "$name" || docker ps -q >/dev/null 2>&1 || WHY='Docker does not answer'
+        if [ -n "$stopped" ] && ! is_process "$name"; then
+            WHY='Docker is stopped. To start it: systemctl start docker'
+        else
+            if is_well "$name"; then say "healthy: $name" && continue; fi
+            is_process "$name" || docker ps -q >/dev/null 2>&1 || WHY='Docker does not answer'
+        fi
         say "not healthy: $name: $WHY"
         failed=yes
     done
