@@ -8,19 +8,19 @@ use rancher_topology::netfilter::{
 };
 use rancher_topology::packet::{Field, Intervals};
 
-use crate::support::cases::cases;
 use crate::support::changes::{edited, example, has, read};
 use crate::support::packets::{Family, known};
 use crate::support::rule_sets;
 
 /// The reported differences must hold however the unknown matches turn out.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn differences_hold_for_any_outcome_of_unknown_matches() {
     let facts = HostFacts::default();
     let space =
         Known::from([Field::Mark, Field::ConnectionMark].map(|field| (field, Intervals::from_to(0, 0))));
     let mut seen: BTreeMap<(Verdict, Verdict), u32> = BTreeMap::new();
-    for seed in 0..u64::from(cases(600)) {
+    for seed in 0..600 {
         let mut rng = fastrand::Rng::with_seed(seed);
         let random = rule_sets::rule_set(&mut rng, Family::V4);
         if !random.uncertain {
@@ -69,7 +69,7 @@ fn differences_hold_for_any_outcome_of_unknown_matches() {
     }
     let certain = [Verdict::Admitted, Verdict::Refused];
     for pair in certain.into_iter().flat_map(|was| certain.map(|is| (was, is))) {
-        assert!(seen.get(&pair).is_some_and(|count| *count > cases(10)), "{seen:?}");
+        assert!(seen.get(&pair).is_some_and(|count| *count > 10), "{seen:?}");
     }
 }
 

@@ -9,14 +9,13 @@ use rancher_topology::netfilter::{
 use rancher_topology::packet;
 use rancher_topology::packet::{Field, Intervals, State};
 
-use crate::support::cases::cases;
 use crate::support::cli::rancher_gen;
 use crate::support::fixtures::rule_sets::{RULES, folder};
 use crate::support::packets::Family;
 use crate::support::rule_sets;
 use crate::support::rule_sets::INTERFACES;
 
-const RULE_SETS: u32 = 60;
+const RULE_SETS: u64 = 60;
 
 fn random(seed: u64, family: Family) -> RuleSet {
     let random = rule_sets::rule_set(&mut fastrand::Rng::with_seed(seed), family);
@@ -28,7 +27,7 @@ fn random(seed: u64, family: Family) -> RuleSet {
 #[test]
 fn a_filter_is_two_sets_of_packets() {
     let mut seen = std::collections::BTreeSet::new();
-    for seed in 0..u64::from(cases(RULE_SETS)) {
+    for seed in 0..RULE_SETS {
         let rules = random(seed, Family::V4);
         let mut filter = Filter::new(&rules, &HostFacts::default(), Hook::Input, &Known::new());
         let [least, most] = filter.bounds();
@@ -71,8 +70,9 @@ fn opening(source: IpAddr, destination: IpAddr) -> Packet {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_class_verdict_holds_for_each_of_its_addresses() {
-    for seed in 0..u64::from(cases(RULE_SETS)) {
+    for seed in 0..RULE_SETS {
         for family in [Family::V4, Family::V6] {
             let rules = random(seed, family);
             let mut rng = fastrand::Rng::with_seed(seed);
@@ -100,9 +100,10 @@ fn a_class_verdict_holds_for_each_of_its_addresses() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_diff_agrees_with_the_verdict_for_each_packet() {
     let mut seen = [0; 4];
-    for seed in 0..u64::from(cases(RULE_SETS)) {
+    for seed in 0..RULE_SETS {
         for family in [Family::V4, Family::V6] {
             let (before, after) = (random(seed, family), random(seed + 1000, family));
             let facts = HostFacts::default();
@@ -154,12 +155,12 @@ fn a_diff_agrees_with_the_verdict_for_each_packet() {
             }
         }
     }
-    assert!(seen.iter().all(|count| *count > cases(20)), "{seen:?}");
+    assert!(seen.iter().all(|count| *count > 20), "{seen:?}");
 }
 
 #[test]
 fn a_rule_set_is_equal_to_itself() {
-    for seed in 0..u64::from(cases(RULE_SETS)) {
+    for seed in 0..RULE_SETS {
         let rules = random(seed, Family::V4);
         let facts = HostFacts::default();
         let change = Change::of((&rules, &facts), (&rules, &facts), Hook::Input);

@@ -94,6 +94,7 @@ fn a_plain_network_has_no_terraform() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_pool_has_a_file_with_one_line_per_node() {
     let setup = file(&rendered(FLEET).tree, "terraform/setup.tf").lines().count();
     assert!((5_000..5_400).contains(&setup), "{setup} lines");

@@ -57,6 +57,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "mixed-image-versions",
             "engine-too-old",
             "engine-version",
+            "engine-package",
             "rancher-1-no-tls-on-444",
             "rancher-1-database-version",
             "rancher-1-unsupported",
@@ -182,6 +183,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
         &[
             "database-connections",
             "aws-database-memory",
+            "aws-database-class",
             "aws-instance-type",
             "aws-root-volume",
             "aws-idle-timeout",

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
+use crate::scalar::{Engine, Os};
 
 pub(super) const LINT: Lint = Lint {
     id: "engine-package",
@@ -36,15 +37,19 @@ nodes:
     found: Found::Whole(check),
 };
 
+/// Returns whether the installer would look in vain for a package. It does not install engines that predate the Compose plugin.
+pub(super) fn lacks_package(os: Os, engine: &Engine) -> bool {
+    let (platform, wanted) = (os.platform(), engine.version.numbers());
+    let in_repository = compare(wanted, platform.first_docker).is_ge()
+        && platform.last_docker.is_none_or(|last| compare(wanted, last).is_le());
+    engine.has_compose_plugin()
+        && !in_repository
+        && !platform.own_docker.is_some_and(|own| own.starts_with(wanted))
+}
+
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    // The installer does not install engines that predate the Compose plugin.
-    for pool in cx.document.nodes.values().filter(|pool| pool.engine.has_compose_plugin()) {
-        let (platform, wanted) = (pool.os.platform(), pool.engine.version.numbers());
-        let in_repository = compare(wanted, platform.first_docker).is_ge()
-            && platform.last_docker.is_none_or(|last| compare(wanted, last).is_le());
-        if in_repository || platform.own_docker.is_some_and(|own| own.starts_with(wanted)) {
-            continue;
-        }
+    for pool in cx.document.nodes.values().filter(|pool| lacks_package(pool.os.value, &pool.engine)) {
+        let platform = pool.os.platform();
         let last = platform.last_docker.map_or("or later".to_owned(), |last| format!("to {}", word(last)));
         let own = platform.own_docker.map(|own| format!(", or the system's own {}", word(own)));
         findings.push(

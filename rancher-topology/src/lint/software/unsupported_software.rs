@@ -2,8 +2,9 @@
 
 use std::collections::HashSet;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
+use super::engine_package::lacks_package;
 use crate::diagnostic::{Edit, MOST_PLACES, Severity, Span};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::{Engine, NEWEST_DOCKER, Platform};
@@ -57,16 +58,37 @@ pub(crate) struct Unsupported {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for Unsupported { version, since, as_of, key, successor, places } in unsupported(cx) {
-        let edits = places.iter().map(|span| Edit::replace(*span, &successor)).collect();
+        let mut changes: IndexMap<Span, (&str, String)> =
+            places.iter().map(|span| (*span, (key, successor.clone()))).collect();
+        add_companions(cx, &mut changes);
+        let edits = changes.iter().map(|(span, (_, value))| Edit::replace(*span, value)).collect();
+        let lines: IndexSet<String> =
+            changes.values().map(|(key, value)| format!("`{key}: {value}`")).collect();
         let finding = LINT
             .finding(format!("the support for {version} ended on {since}"), places[0])
             .why(format!(
                 "new vulnerabilities may stay open (as of {as_of}, the last update of the program's table)"
             ))
-            .help(format!("upgrade or replace the nodes one by one, then write `{key}: {successor}`"))
+            .help(format!(
+                "upgrade or replace the nodes one by one, then write {}",
+                Vec::from_iter(lines).join(" and ")
+            ))
             .suggest(edits);
         let others = places[1..].iter().map(|span| (*span, "the same version".to_owned()));
         findings.push(finding.also_up_to(MOST_PLACES, others));
+    }
+}
+
+/// Upgrades both the system and the engine of a pool, if Docker would have no package after the change of only one.
+fn add_companions(cx: &Context<'_>, changes: &mut IndexMap<Span, (&str, String)>) {
+    let Ok(newest) = format!("docker-{NEWEST_DOCKER}").parse::<Engine>() else { return };
+    for pool in cx.document.nodes.values() {
+        let Some(next) = pool.os.platform().successor else { continue };
+        if changes.contains_key(&pool.os.span) && lacks_package(next, &pool.engine) {
+            changes.insert(pool.engine.span, ("engine", newest.to_string()));
+        } else if changes.contains_key(&pool.engine.span) && lacks_package(pool.os.value, &newest) {
+            changes.insert(pool.os.span, ("os", next.to_string()));
+        }
     }
 }
 
