@@ -5,7 +5,9 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
 use proptest::prelude::*;
-use rancher_gen::tree::{ConflictKind, File, Mode, Options, Tree, TreeError, check, diff, write};
+use rancher_gen::tree::{
+    ConflictKind, File, Mode, Options, Tree, TreeError, check, diff, keep_source, source, write,
+};
 
 use crate::support::tree::{contents, on_disk, put, tree};
 
@@ -133,6 +135,55 @@ fn an_untrusted_journal_cannot_remove_files_outside_the_tree() {
         assert!(matches!(refused, TreeError::Manifest { .. }), "{path}: {refused}");
         assert_eq!(fs::read_to_string(&victim).unwrap(), "mine");
     }
+}
+
+#[test]
+fn a_link_in_the_own_folder_is_refused() {
+    let targets = [
+        ("", ""),
+        ("/stage", ""),
+        ("/stage/files", ""),
+        ("/lock", "new"),
+        ("/manifest.json", "stage/notes"),
+        ("/topology.new", "stage/notes"),
+    ];
+    for (link, target) in targets {
+        let folder = tempfile::tempdir().unwrap();
+        let (out, other) = (folder.path().join("out"), folder.path().join("other"));
+        let link = out.join(format!(".rancher-gen{link}"));
+        fs::create_dir_all(other.join("stage")).unwrap();
+        fs::write(other.join("stage/notes"), "mine").unwrap();
+        fs::create_dir_all(link.parent().unwrap()).unwrap();
+        symlink(other.join(target), &link).unwrap();
+        let (new, before) = (tree(&[("a", "1")]), on_disk(&other));
+        for result in [
+            put(&new, &out).map(drop),
+            check(&new, &out, &|_, _| true).map(drop),
+            keep_source(&out, "name: x"),
+            source(&out).map(drop),
+        ] {
+            let Err(TreeError::Conflicts(conflicts)) = result else {
+                panic!("{}: {result:?}", link.display())
+            };
+            assert_eq!((out.join(&conflicts[0].path), conflicts[0].kind), (link.clone(), ConflictKind::Link));
+        }
+        assert_eq!(on_disk(&other), before);
+    }
+}
+
+#[test]
+fn an_untrusted_journal_cannot_move_files_through_a_link() {
+    let folder = tempfile::tempdir().unwrap();
+    let (out, other) = (folder.path().join("out"), folder.path().join("other"));
+    let staged = out.join(".rancher-gen/stage/files/link");
+    for folder in [&staged, &other] {
+        fs::create_dir_all(folder).unwrap();
+    }
+    fs::write(staged.join("planted"), "theirs").unwrap();
+    fs::write(out.join(".rancher-gen/journal.json"), r#"{"remove": []}"#).unwrap();
+    symlink(&other, out.join("link")).unwrap();
+    assert!(put(&tree(&[("a", "1")]), &out).is_err());
+    assert!(on_disk(&other).is_empty());
 }
 
 #[test]

@@ -57,7 +57,7 @@ pub fn check(
     out: &Path,
     scope: &dyn Fn(&str, &Entry) -> bool,
 ) -> Result<Vec<Difference>, TreeError> {
-    let own = Own::of(out);
+    let own = Own::of(out)?;
     let mut disk = Disk::new(out);
     let mut differences = Vec::new();
     let mut differs = |path: &str, kind| differences.push(Difference { path: path.to_owned(), kind });

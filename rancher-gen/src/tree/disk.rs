@@ -115,3 +115,30 @@ impl<'o> Disk<'o> {
         Ok(folder_state)
     }
 }
+
+/// Returns the symbolic links at and below `top`, sorted and relative to `root`.
+pub(super) fn links_in(root: &Path, top: &str) -> Result<Vec<PathBuf>, TreeError> {
+    let (mut links, mut open) = (Vec::new(), vec![PathBuf::from(top)]);
+    while let Some(path) = open.pop() {
+        let full = root.join(&path);
+        let visited = fs::symlink_metadata(&full).and_then(|meta| {
+            if meta.is_symlink() {
+                links.push(path);
+            } else if meta.is_dir() {
+                for entry in fs::read_dir(&full)? {
+                    open.push(path.join(entry?.file_name()));
+                }
+            }
+            Ok(())
+        });
+        // Another run can remove its staged files meanwhile.
+        match visited {
+            Err(source) if source.kind() != io::ErrorKind::NotFound => {
+                return Err(TreeError::Io { path: full, source });
+            }
+            _ => {}
+        }
+    }
+    links.sort();
+    Ok(links)
+}

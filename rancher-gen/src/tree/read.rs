@@ -6,19 +6,19 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::TreeError;
 use super::disk::{Disk, Found};
 use super::manifest::Manifest;
 use super::write::Own;
-use super::{OWN_FOLDER, TreeError};
 
 /// Returns the path of the topology copy in a rendered folder.
-fn source_path(out: &Path) -> PathBuf {
-    out.join(OWN_FOLDER).join("topology.yaml")
+fn source_path(out: &Path) -> Result<PathBuf, TreeError> {
+    Ok(Own::of(out)?.folder.join("topology.yaml"))
 }
 
 /// Returns the path of a second copy, which exists if Terraform was rendered later than the other outputs.
-fn terraform_source_path(out: &Path) -> PathBuf {
-    out.join(OWN_FOLDER).join("terraform-topology.yaml")
+fn terraform_source_path(out: &Path) -> Result<PathBuf, TreeError> {
+    Ok(Own::of(out)?.folder.join("terraform-topology.yaml"))
 }
 
 /// Saves the topology that a folder was rendered from, for later comparisons.
@@ -26,8 +26,8 @@ fn terraform_source_path(out: &Path) -> PathBuf {
 /// # Errors
 /// When the file cannot be written.
 pub fn keep_source(out: &Path, text: &str) -> Result<(), TreeError> {
-    keep(&source_path(out), text)?;
-    let path = terraform_source_path(out);
+    keep(&source_path(out)?, text)?;
+    let path = terraform_source_path(out)?;
     match fs::remove_file(&path) {
         Err(source) if source.kind() != io::ErrorKind::NotFound => Err(TreeError::Io { path, source }),
         _ => Ok(()),
@@ -39,7 +39,7 @@ pub fn keep_source(out: &Path, text: &str) -> Result<(), TreeError> {
 /// # Errors
 /// When the file cannot be written.
 pub fn keep_terraform_source(out: &Path, text: &str) -> Result<(), TreeError> {
-    keep(&terraform_source_path(out), text)
+    keep(&terraform_source_path(out)?, text)
 }
 
 fn keep(path: &Path, text: &str) -> Result<(), TreeError> {
@@ -54,7 +54,7 @@ fn keep(path: &Path, text: &str) -> Result<(), TreeError> {
 /// # Errors
 /// When the file cannot be read.
 pub fn source(out: &Path) -> Result<Option<String>, TreeError> {
-    kept(source_path(out))
+    kept(source_path(out)?)
 }
 
 /// Returns the text of the topology that the Terraform files were rendered from, if the folder has it.
@@ -62,7 +62,7 @@ pub fn source(out: &Path) -> Result<Option<String>, TreeError> {
 /// # Errors
 /// When the file cannot be read.
 pub fn terraform_source(out: &Path) -> Result<Option<String>, TreeError> {
-    kept(terraform_source_path(out))?.map_or_else(|| source(out), |text| Ok(Some(text)))
+    kept(terraform_source_path(out)?)?.map_or_else(|| source(out), |text| Ok(Some(text)))
 }
 
 fn kept(path: PathBuf) -> Result<Option<String>, TreeError> {
@@ -78,7 +78,7 @@ fn kept(path: PathBuf) -> Result<Option<String>, TreeError> {
 /// # Errors
 /// When a file cannot be read.
 pub fn read(out: &Path) -> Result<BTreeMap<String, Arc<str>>, TreeError> {
-    let manifest = Manifest::read(&Own::of(out).manifest)?;
+    let manifest = Manifest::read(&Own::of(out)?.manifest)?;
     let mut disk = Disk::new(out);
     let mut all = BTreeMap::new();
     for path in manifest.files.into_keys() {

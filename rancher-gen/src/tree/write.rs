@@ -16,9 +16,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::disk::{Disk, Found};
+use super::disk::{Disk, Found, links_in};
 use super::manifest::{Manifest, digest};
-use super::plan::{Plan, plan};
+use super::plan::{Conflict, ConflictKind, Plan, plan};
 use super::{Entry, File, Mode, OWN_FOLDER, Tree, TreeError, TreePath};
 
 /// Options for writing a tree.
@@ -49,7 +49,7 @@ struct Journal {
 
 /// The paths inside `.rancher-gen`.
 pub(super) struct Own {
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
     pub(super) manifest: PathBuf,
     pub(super) journal: PathBuf,
     stage: PathBuf,
@@ -58,17 +58,23 @@ pub(super) struct Own {
 }
 
 impl Own {
-    pub(super) fn of(out: &Path) -> Self {
+    /// Fails if the folder is a symbolic link or contains one. It is often committed, so anyone can have changed it.
+    pub(super) fn of(out: &Path) -> Result<Self, TreeError> {
+        let links = links_in(out, OWN_FOLDER)?;
+        if !links.is_empty() {
+            let conflict = |path| Conflict { path, kind: ConflictKind::Link };
+            return Err(TreeError::Conflicts(links.into_iter().map(conflict).collect()));
+        }
         let folder = out.join(OWN_FOLDER);
         let stage = folder.join("stage");
-        Self {
+        Ok(Self {
             manifest: folder.join("manifest.json"),
             journal: folder.join("journal.json"),
             staged_files: stage.join("files"),
             staged_manifest: stage.join("manifest.json"),
             stage,
             folder,
-        }
+        })
     }
 }
 
@@ -78,7 +84,7 @@ impl Own {
 /// Fails on a conflict with the user's files, if another run holds the lock, or on an I/O error. The folder then keeps
 /// its previous contents, unless the error is [`TreeError::Unfinished`].
 pub fn write(tree: &Tree, out: &Path, options: &Options<'_>) -> Result<Written, TreeError> {
-    let own = Own::of(out);
+    let own = Own::of(out)?;
     let (fresh, first) = (!out.exists(), !own.folder.exists());
     make_folder(&own.folder)?;
     let lock = lock(&own.folder, out)?;
@@ -242,7 +248,8 @@ fn move_into(from: &Path, to: &Path) -> Result<(), TreeError> {
         let entry = entry.map_err(failed(from))?;
         let (source, target) = (entry.path(), to.join(entry.file_name()));
         let is_folder = entry.file_type().map_err(failed(&source))?.is_dir();
-        if is_folder && target.is_dir() {
+        // A journal can be untrusted, and `Path::is_dir` would follow a link.
+        if is_folder && fs::symlink_metadata(&target).is_ok_and(|meta| meta.is_dir()) {
             move_into(&source, &target)?;
         } else {
             fs::rename(&source, &target).map_err(failed(&target))?;
