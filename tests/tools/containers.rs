@@ -66,7 +66,7 @@ services:
         .map(|text| yaml(&[file(&rendered(text).tree, "nodes/n-1/compose.yaml")], None).remove(0));
     assert_eq!(one, other);
     assert_eq!(one["services"]["x-ray"]["environment"]["B"], "c");
-    for (from, to) in [("{<<: *base}", "{<<: base}"), ("count: 2", "<<: {count: 2}")] {
+    for (from, to) in [("{<<: *base}", "{<<: base}"), ("network: {", "network: {<<: {provider: plain}, ")] {
         assert!(findings(&text.replace(from, to)).contains("merges only mappings"), "{to}");
     }
     let keys = ["services", "small", "command"].map(str::to_owned).to_vec();

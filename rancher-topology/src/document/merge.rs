@@ -1,4 +1,4 @@
-//! Shared settings of services, as compose files write them: `x-NAME: &NAME {…}` and `<<: *NAME`.
+//! Shared settings of services and pools, as compose files write them: `x-NAME: &NAME {…}` and `<<: *NAME`.
 //!
 //! Other sections have no merge keys, because `tighten` needs each rule to have its own text.
 //! Source: YAML 1.1, "Merge Key Language-Independent Type"; Compose Specification, "Extensions".
@@ -13,15 +13,17 @@ pub(super) const MERGE: &str = "<<";
 type Entry = (NodeId, NodeId);
 
 impl Tree {
-    /// Expands the merge keys under `services`, and drops the `x-` keys of the file and of each service.
+    /// Expands the merge keys under `services` and `nodes`, and drops the `x-` keys of the file and of each service.
     pub(super) fn expand_shared(&mut self) {
         self.drop_extensions(self.root);
-        let Some(services) = self.value_of(self.root, "services") else { return };
-        for id in self.subtree(services) {
-            if let Some(entries) = self.merged(id) {
-                self.nodes[id].kind = Kind::Mapping(entries);
+        for section in ["nodes", "services"] {
+            for id in self.value_of(self.root, section).map(|top| self.subtree(top)).unwrap_or_default() {
+                if let Some(entries) = self.merged(id) {
+                    self.nodes[id].kind = Kind::Mapping(entries);
+                }
             }
         }
+        let Some(services) = self.value_of(self.root, "services") else { return };
         for (_, service) in self.entries(services).unwrap_or_default().to_vec() {
             self.drop_extensions(service);
         }

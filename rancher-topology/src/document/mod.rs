@@ -26,6 +26,7 @@ mod security;
 mod services;
 pub(crate) mod source;
 mod spanned;
+mod syntax;
 mod vpc;
 
 use indexmap::IndexMap;

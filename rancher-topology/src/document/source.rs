@@ -3,7 +3,9 @@
 use std::collections::HashMap;
 
 use saphyr_parser::{Event, Parser, ScalarStyle};
+use serde::de::IgnoredAny;
 
+use super::syntax::syntax_error;
 use crate::diagnostic::{Diagnostic, Span};
 
 /// An index into [`Tree::nodes`].
@@ -53,6 +55,36 @@ impl Tree {
         self.nodes.push(Node { span, kind, flow: false, size: 1 });
         self.nodes.len() - 1
     }
+
+    /// Reads the text of each string from the file again.
+    fn read_json_strings(&mut self, json: &str) -> Result<(), Diagnostic> {
+        for node in &mut self.nodes {
+            if let Kind::Scalar { text, plain: false } = &mut node.kind {
+                *text = serde_json::from_str(json.get(node.span.start..node.span.end).unwrap_or_default())
+                    .map_err(|_| {
+                        Diagnostic::error(
+                            "yaml-syntax",
+                            "this text has only one half of a surrogate pair",
+                            node.span,
+                        )
+                        .help("write the character itself, or both of its escapes")
+                    })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the file with a space in place of each tab after a colon, except within scalars.
+    fn without_tabs_after_keys(&self, file: &str) -> String {
+        let mut result = String::with_capacity(file.len());
+        for node in self.nodes.iter().filter(|node| matches!(node.kind, Kind::Scalar { .. })) {
+            let between = file.get(result.len()..node.span.start).unwrap_or_default();
+            result += &between.replace(":\t", ": ");
+            result += file.get(result.len()..node.span.end).unwrap_or_default();
+        }
+        result += &file[result.len()..].replace(":\t", ": ");
+        result
+    }
 }
 
 /// A collection that is still being parsed.
@@ -70,7 +102,26 @@ struct Open {
 /// Parses YAML 1.2, which includes JSON. Skips a leading byte order mark.
 pub(crate) fn parse(text: &str) -> Result<Tree, Diagnostic> {
     let bare = text.strip_prefix('\u{FEFF}').unwrap_or(text);
-    Builder::new(bare, text.len() - bare.len()).build()
+    let before = text.len() - bare.len();
+    let build = |parsed: &str| Builder::new(bare, before).build(parsed);
+    // The parser refuses two valid forms. It gets a copy without them, in which each character keeps its place.
+    build(bare).or_else(|error| {
+        if serde_json::from_str::<IgnoredAny>(bare).is_ok() {
+            let mut tree = build(&without_unicode_escapes(bare))?;
+            tree.read_json_strings(text)?;
+            Ok(tree)
+        } else if bare.contains(":\t") {
+            let tree = build(&bare.replace(":\t", ": "))?;
+            build(&tree.without_tabs_after_keys(text)[before..])
+        } else {
+            Err(error)
+        }
+    })
+}
+
+/// JSON writes an emoji as two escapes, a surrogate pair.
+fn without_unicode_escapes(json: &str) -> String {
+    json.replace("\\u", "\\n")
 }
 
 struct Builder<'t> {
@@ -123,16 +174,23 @@ impl<'t> Builder<'t> {
         Span { start: span.start, end: span.start + length }
     }
 
-    fn build(mut self) -> Result<Tree, Diagnostic> {
+    /// Parses `parsed`, which has the same length as the text.
+    fn build(mut self, parsed: &str) -> Result<Tree, Diagnostic> {
         let mut documents = 0;
-        for event in Parser::new_from_str(self.text) {
-            let (event, span) =
-                event.map_err(|error| self.syntax_error(error.marker().index(), error.info()))?;
+        for event in Parser::new_from_str(parsed) {
+            let (event, span) = event.map_err(|error| {
+                let at = self.byte(error.marker().index()) - self.before;
+                let open = self.open.last().filter(|open| open.flow).map(|open| open.start - self.before);
+                syntax_error(parsed, self.before, at, open, error.info())
+            })?;
             let span = Span { start: self.byte(span.start.index()), end: self.byte(span.end.index()) };
             match event {
                 Event::DocumentStart(_) => {
                     documents += 1;
                     if documents > 1 {
+                        if is_only_separators(&self.text[span.start - self.before..]) {
+                            break;
+                        }
                         return Err(Diagnostic::error(
                             "two-documents",
                             "the file contains a second YAML document",
@@ -169,41 +227,6 @@ impl<'t> Builder<'t> {
             Some(root) => Ok(Tree { nodes: self.nodes, root }),
             None => Err(empty()),
         }
-    }
-
-    /// Returns the syntax error at character `index`, with the most likely remedy.
-    fn syntax_error(&self, index: usize, info: &str) -> Diagnostic {
-        let at = self.byte(index) - self.before;
-        let place = |at: usize| {
-            let length = self.text.get(at..).and_then(|rest| rest.chars().next()).map_or(0, char::len_utf8);
-            Span { start: self.before + at, end: self.before + at + length }
-        };
-        let error = |at: usize| Diagnostic::error("yaml-syntax", info.to_owned(), place(at));
-        if let Some(tab) = tab_near(self.text, at) {
-            return error(tab).help("replace this tab with spaces");
-        }
-        let line = line_around(self.text, at);
-        if let Some(blank) = no_break_space(self.text, at) {
-            return error(blank).help("replace this no-break space with a normal space");
-        }
-        if info.contains("simple key expect") {
-            return error(at).help("write `:` after the key on the previous line");
-        }
-        if line.trim_start().strip_prefix('-').is_some_and(|rest| rest.starts_with(['{', '['])) {
-            return error(at).help("write a space after `-`");
-        }
-        // An error on a line below an open bracket usually means that the closing bracket is missing.
-        let open = self.open.last().filter(|open| open.flow).map(|open| open.start - self.before);
-        let open = open.or_else(|| unclosed(self.text, at));
-        if let Some(open) =
-            open.filter(|open| self.text.get(*open..at).is_some_and(|text| text.contains('\n')))
-        {
-            let bracket = if self.text[open..].starts_with('[') { ']' } else { '}' };
-            return error(at)
-                .also(place(open), "this bracket is not closed")
-                .help(format!("add the closing `{bracket}`"));
-        }
-        error(at).help(remedy(line, info))
     }
 
     fn begin(&mut self, span: Span, anchor: usize, mapping: bool) {
@@ -319,90 +342,59 @@ fn quoted(text: &str, quote: char) -> usize {
     text.len()
 }
 
+/// Returns whether a text has only `---`, `...`, comments and empty lines. Some tools end a file with `---`.
+fn is_only_separators(text: &str) -> bool {
+    text.lines().all(|line| matches!(line.split('#').next().unwrap_or_default().trim(), "" | "---" | "..."))
+}
+
 fn empty() -> Diagnostic {
     Diagnostic::error("missing-key", "the topology file is empty", Span::default())
         .help("`rancher-gen init` prints a commented file to start from")
 }
 
-/// Finds a tab next to `at`, or in the indentation of that line or the next one.
-fn tab_near(text: &str, at: usize) -> Option<usize> {
-    let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
-    let next = text[at..].find('\n').map(|end| at + end + 1);
-    let indents = |start: usize| {
-        let blanks = text[start..].bytes().take_while(|byte| *byte == b' ').count();
-        text[start + blanks..].starts_with('\t').then_some(start + blanks)
-    };
-    let separates = || text[..at].ends_with('\t').then(|| at - 1);
-    text[at..]
-        .starts_with('\t')
-        .then_some(at)
-        .or_else(separates)
-        .or_else(|| indents(start))
-        .or_else(|| indents(next?))
-}
-
-/// Finds the last bracket that is still open at `at`, on that line or the three lines above. The parser cannot supply
-/// it: it reports a bracket only once it is certain that the bracket does not start a key.
-fn unclosed(text: &str, at: usize) -> Option<usize> {
-    let before = text.get(..at)?;
-    let start = before.rmatch_indices('\n').nth(3).map_or(0, |(end, _)| end + 1);
-    let mut open = Vec::new();
-    let mut line = start;
-    for part in before[start..].split_inclusive('\n') {
-        // ` #` starts a comment.
-        let code = part.split(" #").next().unwrap_or_default();
-        for (place, c) in code.char_indices() {
-            match c {
-                '{' | '[' => open.push(line + place),
-                '}' | ']' => drop(open.pop()),
-                _ => {}
-            }
-        }
-        line += part.len();
-    }
-    open.pop()
-}
-
-/// Finds a no-break space on the line of `at` or the line above. It looks like a space, but YAML reads it as text.
-fn no_break_space(text: &str, at: usize) -> Option<usize> {
-    let start = text.get(..at)?.rfind('\n').unwrap_or_default();
-    let start = text[..start].rfind('\n').map_or(0, |end| end + 1);
-    let end = text[at..].find('\n').map_or(text.len(), |end| at + end);
-    text[start..end].find('\u{a0}').map(|found| start + found)
-}
-
-fn line_around(text: &str, at: usize) -> &str {
-    let start = text.get(..at).and_then(|before| before.rfind('\n')).map_or(0, |end| end + 1);
-    text.get(start..).and_then(|rest| rest.lines().next()).unwrap_or_default()
-}
-
-/// Returns the most likely remedy for a YAML syntax error.
-fn remedy(line: &str, info: &str) -> &'static str {
-    if info.contains("recursion") {
-        "nothing in a topology is nested this deeply"
-    } else if line.trim_start().starts_with("```") {
-        "remove this line: it is a Markdown code fence, not YAML"
-    } else if line.contains("${{") {
-        "put the whole value with its reference in quotes: `'${{ address }}:80'`"
-    } else if line.contains("{{") {
-        "templates are not supported: write the value itself, in quotes if it begins with `{`"
-    } else if info.contains("misplaced bracket") {
-        "this bracket has no opening bracket: remove it, or put the text in quotes"
-    } else if info.contains("quoted scalar") {
-        "add the closing quote at the end of the text"
-    } else if info.contains("anchor") {
-        "the alias `*NAME` needs an earlier anchor `&NAME`; a text that begins with `*` needs quotes"
-    } else if info.contains("did not find expected") {
-        "indent all keys of a mapping equally; a value that begins with a quote or a bracket must \
-         end with one"
-    } else {
-        "a text that contains `: ` or ` #`, or begins with one of `*&!|>%@{[`, needs quotes"
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::parse;
+    use super::{Kind, parse};
+
+    fn scalars(text: &str) -> Vec<String> {
+        let text_of = |kind| if let Kind::Scalar { text, .. } = kind { Some(text) } else { None };
+        parse(text).unwrap().nodes.into_iter().filter_map(|node| text_of(node.kind)).collect()
+    }
+
+    #[test]
+    fn valid_forms_of_other_tools_are_read() {
+        for (text, expected) in [
+            (r#"{"\u00e9": ["\ud83d\uDED2", "\\ud83d\n", 1]}"#, &["é", "🛒", "\\ud83d\n", "1"][..]),
+            ("\u{FEFF}[\"\\ud83d\\uded2\"]", &["🛒"]),
+            ("\u{FEFF}é:\tb\nc:\t\t[d]\n", &["é", "b", "c", "d"]),
+            (
+                "a:\tb\nc: |\n  all:\tbuild\nd:\t'e:\tf'\ng:\t1",
+                &["a", "b", "c", "all:\tbuild\n", "d", "e:\tf", "g", "1"],
+            ),
+            ("---\na: b\n---\n", &["a", "b"]),
+            ("a: b\r\n--- # end\r\n\r\n...\r\n", &["a", "b"]),
+        ] {
+            assert_eq!(scalars(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_advice_fits_the_mistake() {
+        for (text, advice) in [
+            ("a:\n  b: [\n  x,\n  y\n  ]\n", "indent the lines"),
+            ("a:\n  b: {x: [1],\n  y: 2}\n", "indent the lines"),
+            ("a:\n  b: [x,\n  c: [d] # ]\n", "add the closing `]`"),
+            ("a:\n  b: \"x\n  y\"\n", "indent the following lines"),
+            (r#"a: "C:\data""#, "for a backslash"),
+            (r#"a: "C:\Users""#, "for a backslash"),
+            (r#"{"a": "\ud83d"}"#, "both of its escapes"),
+            ("a:\tb\nc: 'd\n", "add the closing quote"),
+            ("a: b\n---\nc: d\n", "a separate file"),
+        ] {
+            let help = parse(text).unwrap_err().help.unwrap();
+            assert!(help.contains(advice), "{text}: {help}");
+        }
+    }
 
     #[test]
     fn spans_exclude_trailing_whitespace_and_comments() {

@@ -82,9 +82,13 @@ pub(super) fn is_windows_script(text: &str) -> bool {
 }
 
 fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
-    let bytes = read.map_err(Unread::Refused)?;
+    let mut bytes = read.map_err(Unread::Refused)?;
     if bytes.len() > Topology::MOST_OF_A_FILE {
         return Err(Unread::TooLarge);
+    }
+    // Linux runs a script only if it starts with `#!`. Other files keep a byte order mark.
+    if bytes.starts_with("\u{FEFF}#!".as_bytes()) {
+        bytes.drain(..'\u{FEFF}'.len_utf8());
     }
     match String::from_utf8(bytes) {
         Ok(text) if is_windows_script(&text) => Err(Unread::WindowsScript),

@@ -1,4 +1,4 @@
-//! Ports and volumes in Compose's long forms, as `docker compose config` prints them.
+//! Ports and volumes in Compose's long forms, as `docker compose config` prints them, and its merge keys.
 
 use rancher_topology::document::{Document, read};
 
@@ -56,4 +56,16 @@ fn a_long_form_volume_equals_its_short_form() {
         let help = service(&format!("volumes: [{wrong}]")).unwrap_err();
         assert!(help.len() == 1 && help[0].contains("`/on/the/node:/in/the/container`"), "{wrong}: {help:?}");
     }
+}
+
+#[test]
+fn pools_share_settings_like_services() {
+    let pools = "x-box: &box {os: debian-13, engine: docker-29, count: 2}
+nodes:
+  app: {<<: *box, first-address: 10.0.1.10}
+  db: {<<: *box, first-address: 10.0.1.20, count: 1, engine: none}
+";
+    let topology = rancher_topology::load(&format!("{REST}{pools}")).unwrap();
+    let engines: Vec<bool> = topology.node_ids().map(|node| topology.pool_of(node).has_engine()).collect();
+    assert_eq!(engines, [true, true, false]);
 }

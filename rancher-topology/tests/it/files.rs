@@ -100,6 +100,12 @@ fn sources_are_read_once_and_their_errors_have_locations() {
         topology.services[0].files.iter().filter_map(|file| file.text.as_deref()).collect();
     assert_eq!(texts, ["one\r\n", "one\r\n", "two\r\n", "text"]);
 
+    // Only a script loses its byte order mark.
+    for (saved, expected) in [("\u{FEFF}#!/bin/sh\n", "#!/bin/sh\n"), ("\u{FEFF}a=b\n", "\u{FEFF}a=b\n")] {
+        assert_eq!(topology.read_sources(|_| Ok(saved.into())), []);
+        assert_eq!(topology.services[0].files[0].text.as_deref(), Some(expected));
+    }
+
     let too_large = vec![b'a'; Topology::MOST_OF_A_FILE + 1];
     for (contents, message) in [
         (Err(io::ErrorKind::NotFound.into()), "there is no file `two`"),
@@ -108,6 +114,7 @@ fn sources_are_read_once_and_their_errors_have_locations() {
         (Ok(vec![0xFF]), "the file `two` is not UTF-8 text"),
         (Ok(vec![b'a', 0]), "the file `two` is not UTF-8 text"),
         (Ok(b"#!/bin/sh\r\n".to_vec()), "the script `two` has Windows line endings"),
+        (Ok("\u{FEFF}#!/bin/sh\r\n".into()), "the script `two` has Windows line endings"),
     ] {
         let mut contents = Some(contents);
         let mut report = validate(&text);

@@ -318,7 +318,7 @@ fn yaml_syntax_errors_have_a_remedy() {
     for (text, place, remedy) in [
         // The tab follows a scalar and indents the next line.
         ("name: x\nnetwork:\n  name: y\n\tcidr: 10.0.0.0/16\n", "4:1 ", "replace this tab with spaces"),
-        ("name:\tx\nnodes:\n\t- a\n", "1:6 ", "replace this tab with spaces"),
+        ("name:\tx\nnodes:\n\t- a\n", "3:1 ", "replace this tab with spaces"),
         ("network: {name: y, subnets: {a: {}}\nnodes: {}\n", "2:", "add the closing `}`"),
         ("nodes: [a,\nservices: {}\n", "2:", "add the closing `]`"),
         (

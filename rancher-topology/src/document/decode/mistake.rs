@@ -68,7 +68,8 @@ impl Key {
 
     fn help(&self) -> String {
         if self.name == MERGE {
-            return "`<<` merges only mappings, and only under `services`: write the entries out".to_owned();
+            return "`<<` merges only mappings, and only under `services` and `nodes`: write the entries out"
+                .to_owned();
         }
         match (foreign::of(self.of, &self.name), self.own()) {
             (Some(Foreign::Help(help)), _) => help.to_owned(),
