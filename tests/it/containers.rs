@@ -22,7 +22,7 @@ fn mistakes_name_their_remedy() {
         ("cpus: 0", "from 0.01"),
         ("ulimits: {nofile: {soft: 2, hard: 1}}", "above its hard limit"),
         ("ulimits: {nofile: -1}", "`nofile: 1048576`"),
-        ("sysctls: {vm.max_map_count: 1}", "/etc/sysctl.d"),
+        ("sysctls: {vm.max_map_count: 1}", "of the pool"),
         ("sysctls: {net.core.somaxconn: 1}", "needs Docker 1.12"),
         ("sysctls: {net.core.somaxconn: 1}, network: host", "in the host network"),
         ("extra-hosts: 'a:host-gateway'", "needs Docker 20.10"),

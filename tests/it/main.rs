@@ -40,6 +40,7 @@ mod golden;
 mod haproxy;
 mod health;
 mod iptables_options;
+mod node_settings;
 mod open_ports;
 mod outputs;
 mod plan;

@@ -131,6 +131,37 @@ fn the_script_accepts_good_answers() {
 }
 
 #[test]
+fn a_check_with_tls_needs_a_server_with_tls() {
+    let folder = tempfile::tempdir().unwrap();
+    let openssl = |arguments: &str| {
+        let mut command = Command::new("openssl");
+        command.args(arguments.split(' ')).current_dir(folder.path());
+        command
+    };
+    run(&mut openssl("req -x509 -newkey ed25519 -nodes -subj /CN=web -keyout server.pem -out server.pem"));
+    std::fs::write(folder.path().join("open"), "HTTP/1.0 200 OK\r\n\r\n").unwrap();
+    std::fs::write(folder.path().join("sealed"), "HTTP/1.0 503 Sealed\r\n\r\n").unwrap();
+    let (port, plain) = (closed(), server(Some("HTTP/1.0 200 OK\r\n\r\n")));
+    let mut secure = openssl(&format!("s_server -quiet -HTTP -accept 127.0.0.1:{port}")).spawn().unwrap();
+    crate::support::wait::eventually("the server listens", || {
+        std::net::TcpStream::connect(("127.0.0.1", port)).is_ok()
+    });
+    let check = |port: u16, path: &str| {
+        check_all(&[("web", format!("probe: {{http: {{port: {port}, path: {path}, tls: true}}}}"))])
+            .1
+            .concat()
+    };
+    let answers = [check(port, "/open"), check(port, "/sealed"), check(plain.port, "/open")];
+    secure.kill().unwrap();
+    secure.wait().unwrap();
+    assert_eq!(
+        answers[..2],
+        [String::new(), format!("web (port {port} answers GET /sealed over TLS with 503)")]
+    );
+    assert!(answers[2].starts_with("web (port"), "{answers:?}");
+}
+
+#[test]
 fn the_script_names_unhealthy_containers_and_the_reason() {
     let (one, two) = (closed(), closed());
     let refuses = |name: &str, port: u16| format!("{name} (port {port} refuses connections)");

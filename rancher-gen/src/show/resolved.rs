@@ -211,6 +211,7 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
         );
     }
     own.list("routed", pool.routed.iter().map(text));
+    own.named("sysctls", pool.sysctls.iter().map(|(key, value)| (key.to_string(), known(value, text))));
     own.truth("bastion", pool.bastion.is_some());
     // In a plain network, the machines already exist.
     if *topology.network.provider == Provider::Aws {
@@ -483,6 +484,7 @@ fn service(topology: &Topology, id: ServiceId) -> Shown {
     let variables = service.environment.iter();
     own.named("environment", variables.map(|(name, value)| (name.to_string(), environment(topology, value))));
     own.list("volumes", service.volumes.iter().map(text));
+    own.maybe("volume-owner", service.options.volume_owner.as_ref().map(|owner| known(owner, text)));
     own.list("files", service.files.iter().map(file));
     own.maybe("certificate", service.certificate.as_ref().map(certificate));
     own.list("tmpfs", service.tmpfs.iter().map(text));
@@ -596,6 +598,9 @@ fn health(health: &Health) -> Shown {
         Probe::Tcp { port } => own.add("tcp", number(port)),
         Probe::Http { port, path } => own.add("http", text(&format!(":{port}{path}"))),
         Probe::Command { arguments } => own.list("command", arguments.iter().map(text)),
+    }
+    if health.tls {
+        own.truth("tls", true);
     }
     own.add("interval", known(&health.interval, text));
     own.add("timeout", known(&health.timeout, text));

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::network::Cidr;
 use super::{Access, Allow, OneOrMany, RenamedFrom, Spanned, TrafficTo};
-use crate::scalar::{Engine, Name, Os, Text};
+use crate::scalar::{Engine, Key, Name, Os, Text};
 
 /// A pool of identical nodes.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -47,6 +47,10 @@ pub struct Pool {
     #[serde(default)]
     #[schemars(with = "OneOrMany<Cidr>")]
     pub routed: OneOrMany<Spanned<Ipv4Net>>,
+    /// Kernel parameters of the nodes, which `install.sh` sets now and for each boot: `sysctls: {vm.swappiness: 1}`.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::labels")]
+    pub sysctls: IndexMap<Spanned<Key>, String>,
     /// The EC2 instance type. Default: `m5.large`.
     #[serde(default)]
     pub instance_type: Option<Spanned<Name>>,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{Allow, Certificate, ConfigFile, Logging, OneOrMany, SecretFile, Spanned};
 use crate::scalar::{
-    Connection, Cpus, Duration, Key, Memory, Name, PortNumber, Ports, Publish, Text, Ulimit,
+    Connection, Cpus, Duration, FileOwner, Key, Memory, Name, PortNumber, Ports, Publish, Text, Ulimit,
 };
 
 /// A service: its image, the nodes that run it, its ports and its connections.
@@ -126,6 +126,10 @@ pub struct Service {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::volumes")]
     pub volumes: OneOrMany<Spanned<String>>,
+    /// The ids of the user and group that write to the node's folders in `volumes`: `volume-owner: "65534:65534"`.
+    /// `install.sh` creates the folders for them. Default: `user`, if it is numeric.
+    #[serde(default)]
+    pub volume_owner: Option<Spanned<FileOwner>>,
     /// Configuration files that are rendered and mounted into the containers. Write a list, or a mapping from paths:
     /// `files: {/etc/app.conf: {source: app.conf}}`. A container sees a changed file after a restart.
     #[serde(default)]
@@ -169,7 +173,7 @@ pub struct Service {
     /// If `true`, the containers can write only to `volumes` and `tmpfs`.
     #[serde(default)]
     pub read_only: Option<Spanned<bool>>,
-    /// The memory limit of each container: `mem-limit: 512m`.
+    /// The memory limit of each container or process: `mem-limit: 512m`.
     #[serde(default)]
     pub mem_limit: Option<Spanned<Memory>>,
     /// The memory that each container keeps when the node runs short: `mem-reservation: 256m`.
@@ -178,7 +182,7 @@ pub struct Service {
     /// The size of `/dev/shm`: `shm-size: 256m`.
     #[serde(default)]
     pub shm_size: Option<Spanned<Memory>>,
-    /// The processor time that each container may use: `cpus: 1.5`.
+    /// The processor time that each container or process may use: `cpus: 1.5`.
     #[serde(default)]
     pub cpus: Option<Spanned<Cpus>>,
     /// Process limits: `ulimits: {memlock: -1, nofile: {soft: 1024, hard: 65536}}`.
@@ -193,10 +197,10 @@ pub struct Service {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::hosts")]
     pub extra_hosts: OneOrMany<Spanned<String>>,
-    /// The signal that stops a container: `stop-signal: SIGINT`. Default: the signal of the image.
+    /// The signal that stops a container or process: `stop-signal: SIGINT`. Default: that of the image or unit.
     #[serde(default)]
     pub stop_signal: Option<Spanned<String>>,
-    /// The time after which Docker kills a container that does not stop. Default: `10s`.
+    /// The time after which a container or process that does not stop is killed. Default: `10s` for a container.
     #[serde(default)]
     pub stop_grace_period: Option<Spanned<Duration>>,
     /// The platform of the image: `platform: linux/amd64`. Default: the node's platform.
@@ -424,6 +428,9 @@ pub struct HttpProbe {
     pub port: u16,
     /// The path: `/ping`.
     pub path: Text,
+    /// If `true`, the request uses HTTPS. The node sends it with OpenSSL, and presents the service's `certificate`.
+    #[serde(default)]
+    pub tls: bool,
 }
 
 /// The value of an environment variable: literal text, or a value derived from the topology.

@@ -47,7 +47,7 @@ pub struct Question {
 /// Returns the probe request for a container port of `service`, or for a host process if `service` is `None`.
 pub(crate) fn question(topology: &Topology, service: Option<ServiceId>, port: u16) -> Option<Question> {
     let Some(id) = service else { return usual(port) };
-    let health = topology[id].health.as_ref().map(|health| &health.probe);
+    let health = topology[id].health.as_ref().filter(|health| !health.tls).map(|health| &health.probe);
     if let Some(Probe::Http { port: own, path }) = health
         && *own == port
     {

@@ -13,6 +13,10 @@ const ENDINGS: [&str; 12] =
 /// Extensions of keys, certificates and password files. These files do not belong in a topology.
 const SECRETS: [&str; 9] = ["cer", "crt", "env", "htpasswd", "jks", "key", "p12", "pem", "pfx"];
 
+/// Folders that the system provides for many programs. They can be empty, and still belong to root.
+const SHARED: [&str; 8] =
+    ["", "/home", "/media", "/mnt", "/opt", "/srv", "/var/log/journal", "/var/log/private"];
+
 /// A file of the node that a container mounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
@@ -37,6 +41,19 @@ impl Service {
             let (on_node, in_container, mode) = (parts.next()?, parts.next()?, parts.next());
             let file = MountedFile { on_node, in_container, is_read_only: mode == Some("ro"), volume };
             (on_node.starts_with('/') && (is_file(on_node) || is_file(in_container))).then_some(file)
+        })
+    }
+
+    /// Returns the node's folders that the containers can write to, except those of the operating system.
+    pub fn writable_folders(&self) -> impl Iterator<Item = &str> {
+        self.volumes.iter().filter_map(|text| {
+            let mut parts = text.split(':');
+            let (on_node, in_container, mode) = (parts.next()?, parts.next()?, parts.next());
+            let is_folder = on_node.starts_with('/') && !is_file(on_node) && !is_file(in_container);
+            let folder = on_node.trim_end_matches('/');
+            let is_log = folder.starts_with("/var/log/");
+            let is_own = (is_log || !is_of_system(folder)) && !SHARED.contains(&folder);
+            (is_folder && is_own && mode != Some("ro")).then_some(on_node)
         })
     }
 }

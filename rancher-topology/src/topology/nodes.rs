@@ -6,7 +6,7 @@ use ipnet::Ipv4Net;
 
 use super::{GroupId, Known, NodeId, PoolId, SubnetId, Traffic};
 use crate::diagnostic::Span;
-use crate::scalar::{Engine, Name, Os, Platform, Text};
+use crate::scalar::{Engine, Key, Name, Os, Platform, Text};
 
 /// A pool of identical nodes.
 #[derive(Debug, Clone)]
@@ -32,6 +32,8 @@ pub struct Pool {
     pub container_networks: Known<Vec<Ipv4Net>>,
     /// Address ranges that may connect directly to container addresses.
     pub routed: Vec<Ipv4Net>,
+    /// The kernel parameters that the installer sets, in file order.
+    pub sysctls: Vec<(Key, Known<String>)>,
     /// The EC2 instance type.
     pub instance_type: Known<Name>,
     /// The root volume in GiB.

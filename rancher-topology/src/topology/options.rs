@@ -46,6 +46,8 @@ pub struct ContainerOptions {
     pub runtime: Option<String>,
     /// The secrets that are mounted as files.
     pub secrets: Vec<SecretFile>,
+    /// The owner for whom the installer creates [`Service::writable_folders`]. Otherwise Docker creates them for root.
+    pub volume_owner: Option<Known<FileOwner>>,
 }
 
 /// A secret that containers read from a file.
@@ -86,7 +88,7 @@ impl OptionValue {
 }
 
 impl ContainerOptions {
-    /// Returns the options that are set, except `secrets`, by their keys in the topology file.
+    /// Returns the options that are set, except `secrets` and `volume-owner`, by their keys in the topology file.
     #[must_use]
     pub fn stated(&self) -> Vec<(&'static str, OptionValue)> {
         fn one(value: Option<impl ToString>) -> Option<OptionValue> {

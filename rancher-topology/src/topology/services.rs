@@ -255,6 +255,8 @@ pub enum TrafficTarget {
 pub struct Health {
     /// The test to run.
     pub probe: Probe,
+    /// `true` if a [`Probe::Http`] uses TLS.
+    pub tls: bool,
     /// The time between two checks.
     pub interval: Known<Duration>,
     /// The time limit of one check.

@@ -15,12 +15,13 @@ const SHORTEST_PERIOD: u64 = 10;
 
 /// Returns whether Docker runs the service's health check inside the container.
 ///
-/// A port check needs bash. Alpine and BusyBox have none, and other images have no shell at all.
+/// A port check needs bash. Alpine and BusyBox have none, and other images have no shell at all. TLS needs OpenSSL.
 pub(super) fn runs_in_container(service: &Service, dialect: Dialect) -> bool {
     let Some(health) = &service.health else { return false };
     // `start_period` needs format 2.3.
     service.is_container()
         && dialect.has_health_checks()
+        && !health.tls
         && (health.start_period.is_none() || dialect == Dialect::Specification)
         && (health.probe.port().is_none() || service.has_bash())
 }
@@ -39,7 +40,7 @@ pub(super) fn arguments(
 
 /// Returns the check as a bash command to run inside the container.
 ///
-/// It needs no other program, because bash has `/dev/tcp`. Its read has a timeout, so a server that never responds
+/// Without TLS it needs no other program, because bash has `/dev/tcp`. Its read has a timeout, so a server that never responds
 /// leaves no process behind.
 ///
 /// # Errors
@@ -51,6 +52,9 @@ pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Res
             words.iter().map(|word| quote::sh(word)).collect::<Result<Vec<_>, _>>()?.join(" ")
         }
         Probe::Tcp { port } => format!("exec 3<>/dev/tcp/127.0.0.1/{port}"),
+        Probe::Http { port, path } if health.tls => {
+            format!("curl -fksS -o /dev/null {}", quote::sh(&format!("https://127.0.0.1:{port}{path}"))?)
+        }
         Probe::Http { port, path } => format!(
             "exec 3<>/dev/tcp/127.0.0.1/{port} && printf 'GET %s HTTP/1.0\\r\\n\\r\\n' {} >&3 \
              && read -r -t {} _ status _ <&3 && [[ $status == 2?? ]]",
@@ -120,6 +124,7 @@ struct Check {
     port: Option<u16>,
     arguments: Vec<String>,
     path: Option<String>,
+    tls: bool,
     seconds: String,
     /// The check as a command inside the container. Users' copies of the released template still need it.
     command: String,
@@ -158,7 +163,16 @@ pub(super) fn script(topology: &Topology, node: NodeId) -> Result<Option<Script>
         let (port, arguments) = (health.probe.port(), arguments(topology, node, health)?);
         let (seconds, command) = (seconds(*health.timeout), command(topology, node, health)?);
         let unit = topology[topology[instance].service].process.as_ref().map(|process| process.unit.clone());
-        Ok(Check { container: name(instance), unit, port, arguments, path, seconds, command })
+        Ok(Check {
+            container: name(instance),
+            unit,
+            port,
+            arguments,
+            path,
+            tls: health.tls,
+            seconds,
+            command,
+        })
     };
     let watch = |(instance, health): (InstanceId, &Health)| Watched {
         name: name(instance),
@@ -185,6 +199,9 @@ pub(super) fn notes(topology: &Topology, node: NodeId) -> Vec<String> {
             watched(topology, node).iter().any(|(_, health)| health.start_period.is_some());
         let because = if has_start_period && dialect == Dialect::Format2_1 {
             format!("the compose files for {engine} have no start period")
+        } else if dialect.has_health_checks() && watched(topology, node).iter().all(|(_, health)| health.tls)
+        {
+            "health checks with TLS need OpenSSL".to_owned()
         } else if dialect.has_health_checks() {
             "images without bash cannot run health checks".to_owned()
         } else {

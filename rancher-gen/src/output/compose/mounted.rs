@@ -1,4 +1,4 @@
-//! Files that the operator must put on a node before its containers start. The installer checks the list.
+//! Lists for the installer: the files and folders that a node needs before its containers start.
 
 use std::fmt::Write as _;
 
@@ -7,20 +7,29 @@ use rancher_topology::topology::{NodeId, Topology};
 use crate::output::{RenderError, Rendering};
 use crate::tree::Mode;
 
-/// Renders the list `mounted`. Each line has a path on the node and a container name, separated by a tab.
+/// Renders two lists with tabs between their columns:
+///
+/// - `mounted`, the files that the operator provides: a path on the node, and a container.
+/// - `folders`, the folders that the installer creates: an owner, a path on the node, and a container.
 pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
-    let mut list = String::new();
+    let (mut files, mut folders) = (String::new(), String::new());
     for stack in super::stacks(topology, node).iter().filter(|stack| stack.startable) {
         for instance in &stack.instances {
             let service = &topology[topology[*instance].service];
             let mounted = service.mounted_files().map(|file| file.on_node);
             for path in mounted.chain(service.options.env_files.iter().map(String::as_str)) {
-                let _ = writeln!(list, "{path}\t{}", topology.container_name(*instance));
+                let _ = writeln!(files, "{path}\t{}", topology.container_name(*instance));
+            }
+            let Some(owner) = &service.options.volume_owner else { continue };
+            for path in service.writable_folders() {
+                let _ = writeln!(folders, "{}\t{path}\t{}", **owner, topology.container_name(*instance));
             }
         }
     }
-    if !list.is_empty() {
-        out.file(&format!("nodes/{}/mounted", topology[node].name), list, Mode::Plain)?;
+    for (name, list) in [("mounted", files), ("folders", folders)] {
+        if !list.is_empty() {
+            out.file(&format!("nodes/{}/{name}", topology[node].name), list, Mode::Plain)?;
+        }
     }
     Ok(())
 }

@@ -25,6 +25,8 @@ pub struct Install;
 /// The settings of an engine that lets other hosts reach containers at their own addresses.
 const DAEMON: &str = "{\n  \"allow-direct-routing\": true\n}\n";
 
+const SYSCTL_HEADING: &str = "# The kernel parameters of this node. Rendered by rancher-gen.\n";
+
 #[derive(Serialize)]
 struct Conf {
     node: String,
@@ -135,6 +137,12 @@ impl Output for Install {
         out.template(cx, &format!("{folder}/node.conf"), "install/node.conf.j2", &conf)?;
         if needs_direct_routing(topology, topology[node].pool) {
             out.file(&format!("{folder}/docker/daemon.json"), DAEMON, Mode::Plain)?;
+        }
+        let sysctls = &topology.pool_of(node).sysctls;
+        if !sysctls.is_empty() {
+            let lines = sysctls.iter().map(|(name, value)| format!("{name} = {}\n", value.value));
+            let text: String = std::iter::once(SYSCTL_HEADING.to_owned()).chain(lines).collect();
+            out.file(&format!("{folder}/sysctl.conf"), text, Mode::Plain)?;
         }
         certificates::render_list(topology, node, out)?;
         let data: String = data(topology, node).map(|line| line + "\n").collect();

@@ -14,7 +14,7 @@ use rancher_topology::rollout::stored_data;
 use rancher_topology::scalar::{FileMode, FileOwner};
 use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, ServiceId, Topology};
 
-use crate::output::{Context, RenderError, Rendering, compose, haproxy};
+use crate::output::{Context, RenderError, Rendering, compose, haproxy, systemd};
 use crate::quote::systemd_variable;
 use crate::tree::{Mode, Tree, digest};
 
@@ -84,6 +84,7 @@ pub(super) fn render(
     // These are sets, so that another order of variables or files restarts nothing.
     let user = service.user.as_deref().unwrap_or_default();
     let mut definition = BTreeSet::from([format!("{} {user} {}", process.unit, service.command.join("\0"))]);
+    definition.extend(systemd::limits(service, topology.pool_of(node).systemd));
     let mut contents = BTreeSet::from([topology.command_of(instance).join("\0")]);
     let mut environment = String::new();
     let mut variables: Vec<_> = service.environment.iter().collect();

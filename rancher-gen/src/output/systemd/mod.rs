@@ -9,7 +9,10 @@
 //! network namespace.
 
 mod directives;
+mod limits;
 mod process;
+
+pub(super) use limits::limits;
 
 use rancher_topology::topology::{NodeId, StartedBy, Topology};
 use serde::Serialize;

@@ -8,6 +8,8 @@ use serde::Serialize;
 
 use crate::output::compose::Stack;
 use crate::output::{Context, RenderError, Rendering};
+use crate::quote::Format;
+use crate::template::{Piece, Raw};
 
 #[derive(Serialize)]
 #[allow(clippy::struct_excessive_bools, reason = "each one is a condition in the template")]
@@ -25,6 +27,7 @@ struct Unit<'t> {
     secrets: bool,
     reloads: bool,
     restart: &'static str,
+    limits: Vec<Raw>,
     since_230: bool,
 }
 
@@ -73,6 +76,10 @@ pub(super) fn render(
             secrets: secrets > 0,
             reloads: *process.on_change == OnChange::Reload,
             restart: service.restart.in_systemd(),
+            limits: super::limits(service, version)
+                .iter()
+                .map(|line| Raw::quoted(Format::Systemd, &[Piece::Checked(line)]))
+                .collect::<Result<_, _>>()?,
             since_230: version >= 230,
         };
         let drop_in = if process.is_packaged { Process::DROP_IN } else { "" };

@@ -48,6 +48,9 @@ pub(super) fn unfold(tree: &mut Tree) -> Vec<Diagnostic> {
         forms.each(group, INBOUND, Forms::rules);
         forms.each(group, OUTBOUND, Forms::rules);
     }
+    for pool in forms.values("nodes") {
+        forms.each(pool, &["sysctls"], |forms, value| forms.pairs(value, false));
+    }
     if let Some(subnet) = forms.only_subnet() {
         for pool in forms.values("nodes") {
             forms.each(pool, &["first-address"], |forms, value| forms.address(value, subnet));

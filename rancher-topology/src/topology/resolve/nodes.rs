@@ -235,6 +235,7 @@ impl Resolver<'_> {
                 )
             },
             routed: spec.routed.iter().map(|net| self.without_host_bits(net)).collect(),
+            sysctls: self.node_sysctls(spec),
             instance_type: Known::or(
                 spec.instance_type.as_ref().map(|kind| kind.value.clone()),
                 || word("m5.large"),

@@ -360,6 +360,7 @@ impl Resolver<'_> {
         let stated = |count: &Option<Spanned<u16>>| count.as_ref().map(|count| count.value);
         Health {
             probe,
+            tls: matches!(&spec.probe, document::Probe::Http(http) if http.tls),
             interval: Known::or(spec.interval, || seconds(30), "frequent enough to alert an operator"),
             timeout: Known::or(spec.timeout, || seconds(5), "a healthy service answers sooner"),
             unhealthy: Known::or(stated(&spec.unhealthy), || 3, "one failed check is not an outage"),

@@ -2,6 +2,7 @@
 
 mod places;
 mod secrets;
+mod sysctls;
 mod words;
 
 pub(super) use words::is_volume_name;
@@ -9,8 +10,8 @@ pub(super) use words::is_volume_name;
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{self, Spanned};
-use crate::scalar::{Duration, Key, Memory, Name, Ulimit};
-use crate::topology::ContainerOptions;
+use crate::scalar::{Duration, FileOwner, Memory, Name, Ulimit};
+use crate::topology::{ContainerOptions, Known};
 
 /// The smallest memory limit that Docker accepts.
 const LEAST_MEMORY: Memory = Memory { bytes: 6 << 20 };
@@ -66,7 +67,18 @@ impl Resolver<'_> {
                 )
                 .pop(),
             secrets: self.secret_files(spec),
+            volume_owner: self.volume_owner(spec),
         }
+    }
+
+    fn volume_owner(&mut self, spec: &document::Service) -> Option<Known<FileOwner>> {
+        if spec.volume_owner.is_some() {
+            return Some(self.owner(spec.volume_owner.as_ref(), spec));
+        }
+        let user = spec.user.as_ref()?.trim().parse::<FileOwner>().ok()?;
+        let has_folder = spec.volumes.iter().any(|volume| volume.starts_with('/'));
+        (has_folder && user.name().is_none() && user != FileOwner::default())
+            .then(|| Known::or(None, || user, "the user of the containers has to write to the folders"))
     }
 
     fn wrong_option(&mut self, span: Span, message: impl Into<String>, help: impl Into<String>) {
@@ -194,22 +206,6 @@ impl Resolver<'_> {
             all.push((name, *limit));
         }
         all
-    }
-
-    fn sysctls(&mut self, spec: &document::Service) -> Vec<(Key, String)> {
-        for (key, value) in &spec.sysctls {
-            if !words::is_namespaced(key) {
-                let message = format!("a container cannot set `{}`", key.value);
-                self.wrong_option(key.span, message, "set it for the whole node, in `/etc/sysctl.d`");
-            } else if value.trim().is_empty() || value.contains(char::is_control) {
-                self.wrong_option(
-                    key.span,
-                    format!("`{}` has no valid value", key.value),
-                    "write `NAME: VALUE` on one line",
-                );
-            }
-        }
-        spec.sysctls.iter().map(|(key, value)| (key.value.clone(), value.trim().to_owned())).collect()
     }
 
     fn extra_hosts(&mut self, written: &[Spanned<String>]) -> Vec<(String, String)> {

@@ -7,7 +7,7 @@ use crate::topology::{Service, ServiceNetwork, Topology};
 
 /// The options that Compose file format 1 lacks, or that need the rendered units. Source: `config_schema_v1.json` of
 /// docker-compose 1.26.2.
-const NOT_FOR_STARTERS: [&str; 9] = [
+const NOT_FOR_STARTERS: [&str; 11] = [
     "env-file",
     "mem-reservation",
     "sysctls",
@@ -17,7 +17,15 @@ const NOT_FOR_STARTERS: [&str; 9] = [
     "secrets",
     COMMAND,
     START,
+    TLS,
+    "volume-owner",
 ];
+
+/// The options that also have a meaning for a host process.
+const FOR_PROCESSES: [&str; 8] =
+    ["ulimits", "mem-limit", "cpus", "stop-signal", "stop-grace-period", COMMAND, START, TLS];
+
+const TLS: &str = "health.probe.http.tls";
 const COMMAND: &str = "health.probe.command";
 const START: &str = "health.start-period";
 
@@ -47,6 +55,8 @@ fn written(spec: &document::Service) -> impl Iterator<Item = (&'static str, Span
         ("runtime", at(&spec.runtime)),
         ("secrets", at(spec.secrets.iter().map(|file| &file.source))),
         (COMMAND, at(spec.health.iter().filter(|health| matches!(health.probe, Probe::Command(_))))),
+        ("volume-owner", at(&spec.volume_owner)),
+        (TLS, at(spec.health.iter().filter(|health| matches!(&health.probe, Probe::Http(http) if http.tls)))),
         (START, at(spec.health.iter().filter(|health| health.start_period.is_some()))),
     ];
     all.into_iter().filter_map(|(key, span)| Some((key, span?)))
@@ -60,10 +70,16 @@ fn conflict(topology: &Topology, service: &Service, key: &str) -> Option<(String
         ServiceNetwork::Of(owner) if matches!(key, "hostname" | "extra-hosts") => {
             return Some(("with `network-of`".into(), format!("move the key to `{}`", topology[owner].name)));
         }
+        _ if key == "volume-owner" && service.writable_folders().next().is_none() => {
+            return Some((
+                "without a writable folder of the node in `volumes`".into(),
+                "remove the key: a named volume gets its owner from the image, and a system folder keeps its own".into(),
+            ));
+        }
         ServiceNetwork::Host if sets_network => {
             return Some((
                 "in the host network".into(),
-                "set `net.*` on the node, in `/etc/sysctl.d`".into(),
+                "move `net.*` to the `sysctls` of the pool, under `nodes`".into(),
             ));
         }
         _ => {}
@@ -95,8 +111,14 @@ impl Resolver<'_> {
         for (spec, service) in document.services.values().zip(&topology.services) {
             for (key, span) in written(spec) {
                 let conflict = if !service.is_container() {
-                    let help = "remove the key: it is an option of containers";
-                    (![COMMAND, START].contains(&key)).then(|| ("for a host process".into(), help.into()))
+                    let help = match key {
+                        "sysctls" => "move the key to the pool, under `nodes`",
+                        _ => {
+                            "remove the key: it is an option of containers. For other settings of systemd, add a \
+                              drop-in to `files`: `/etc/systemd/system/UNIT.d/60-own.conf`"
+                        }
+                    };
+                    (!FOR_PROCESSES.contains(&key)).then(|| ("for a host process".into(), help.into()))
                 } else if !self.can_be_started(spec) && NOT_FOR_STARTERS.contains(&key) {
                     Some((
                         "if only a starter starts the containers".into(),

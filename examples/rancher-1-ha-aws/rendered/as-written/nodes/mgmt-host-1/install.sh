@@ -161,6 +161,7 @@ files() {
         while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
     fi
     process_files
+    goes "$HERE/sysctl.conf" /etc/sysctl.d/90-rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
     goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
     if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
@@ -549,6 +550,25 @@ announce_mode_change() {
     done
 }
 
+# Docker would create a missing folder for root. A folder that has data keeps its owner.
+create_folders() {
+    local owner path name
+    if [ ! -e "$HERE/folders" ]; then return; fi
+    while IFS=$TAB read -r owner path name; do
+        if [ -e "$path" ]; then
+            if [ ! -d "$path" ] || [ "$(stat -Lc %u "$path")" != 0 ] || [ "$(stat -Lc %u:%g "$path")" = "$owner" ]; then continue; fi
+            if [ -n "$(find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit)" ]; then
+                say "  note: $path has data and belongs to root, so it stays as it is. If $name cannot write there: chown -R $owner $path"
+                continue
+            fi
+        else
+            run mkdir -p "$path"
+        fi
+        run chown "$owner" "$path"
+        STILL=''
+    done <"$HERE/folders"
+}
+
 # --- secrets ------------------------------------------------------------------------------------------------------
 
 # Prints the node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
@@ -829,6 +849,39 @@ install_engine() {
     if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
     run systemctl enable docker
     run systemctl start docker
+}
+
+# --- kernel parameters ----------------------------------------------------------------------------------------------
+
+sysctls() { # NAME and VALUE, a line each
+    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
+}
+
+# systemd skips an unknown name at boot without an error.
+sysctls_exist() {
+    local name
+    while read -r name _; do
+        [ -e "/proc/sys/${name//.//}" ] ||
+            die "this kernel has no parameter $name, and no service was changed. Correct \`sysctls\`, or load its module, also in /etc/modules-load.d"
+    done < <(sysctls)
+}
+
+has_sysctl() { # NAME VALUE
+    [ "$(tr -s '\t' ' ' <"/proc/sys/${1//.//}")" = "$(tr -s ' ' <<<"$2")" ]
+}
+
+# systemd's own program reads all files in their order, so the node gets the value that it has after the next boot.
+set_sysctls() {
+    local name value
+    while read -r name value; do
+        if has_sysctl "$name" "$value"; then continue; fi
+        run /lib/systemd/systemd-sysctl "--prefix=/${name//.//}"
+        if [ -n "$DRY" ] || has_sysctl "$name" "$value"; then
+            STILL=''
+        else
+            say "  note: $name is $(cat "/proc/sys/${name//.//}"), and not $value. A later file can set it: grep -rF $name /etc/sysctl.conf /etc/sysctl.d"
+        fi
+    done < <(sysctls)
 }
 
 # --- host processes -----------------------------------------------------------------------------------------------
@@ -1250,6 +1303,10 @@ needed() {
     # The remaining checks need the packages.
     if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
     processes_can_start
+    sysctls_exist
+    if grep -qs 'openssl s_client' "$HERE/health.sh" && ! command -v openssl >/dev/null; then
+        die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
+    fi
     # Without Docker, this is a dry run.
     if [ -n "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! $COMPOSE version >/dev/null 2>&1; then
         die "\`$COMPOSE\` does not work here, and nothing was changed. $(compose_package)"
@@ -1777,6 +1834,8 @@ install_all() {
         return
     fi
     if [ -z "$DRY" ]; then before=$(snapshot); fi
+    set_sysctls
+    create_folders
     install_certificates
     if [ -z "$STILL" ]; then say "$NODE: $KIND"; fi
     change_containers

@@ -1,0 +1,24 @@
+//! The limits of a host process as directives of its unit.
+
+use rancher_topology::topology::Service;
+
+/// Returns a line `DIRECTIVE=VALUE` for each limit. Sources: systemd.exec(5), systemd.kill(5),
+/// systemd.resource-control(5), and systemd's NEWS for the versions.
+pub(crate) fn limits(service: &Service, version: u16) -> Vec<String> {
+    let options = &service.options;
+    let amount = |limit: i64| if limit < 0 { "infinity".to_owned() } else { limit.to_string() };
+    let ulimits = options.ulimits.iter().map(|(name, limit)| {
+        let has_both = limit.soft != limit.hard && version >= 229;
+        let soft = if has_both { amount(limit.soft) + ":" } else { String::new() };
+        format!("Limit{}={soft}{}", name.to_ascii_uppercase(), amount(limit.hard))
+    });
+    let memory = if version >= 231 { "MemoryMax" } else { "MemoryLimit" };
+    let others = [
+        options.mem_limit.map(|limit| format!("{memory}={}", limit.bytes)),
+        options.cpus.map(|cpus| format!("CPUQuota={}%", cpus.thousandths.div_ceil(10))),
+        options.stop_signal.as_ref().map(|signal| format!("KillSignal={signal}")),
+        // 0 would turn the timeout off.
+        options.stop_grace_period.map(|time| format!("TimeoutStopSec={}ms", time.milliseconds.max(1))),
+    ];
+    ulimits.chain(others.into_iter().flatten()).collect()
+}
