@@ -40,8 +40,8 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! If a service takes a configuration file from a `source`, call [`rancher_topology::Topology::read_sources`] before
-//! rendering.
+//! If a service takes a configuration file from a `source`, use [`rancher_topology::validate::validate_with`], or call
+//! [`rancher_topology::Topology::read_sources`] before rendering.
 //!
 //! # Printing findings
 //!

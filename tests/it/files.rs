@@ -88,3 +88,136 @@ fn logs_have_a_limit_and_mounted_files_are_listed_for_the_installer() {
     assert!(!engine_decides.contains("logging"), "{engine_decides}");
     assert!(stderr.contains("will recreate containers: web on n-2"), "{stderr}");
 }
+
+/// A work tree `project` with the topology in `project/deploy`, and a private file beside the work tree.
+struct Runner(tempfile::TempDir);
+
+impl Runner {
+    const MARK: &str = "for-no-log";
+
+    fn new() -> Self {
+        let runner = Self(tempfile::tempdir().unwrap());
+        for folder in ["project/.git", "project/deploy", "project-2"] {
+            fs::create_dir_all(runner.path(folder)).unwrap();
+        }
+        for private in ["private", "project/.git/config", "project-2/private"] {
+            fs::write(runner.path(private), Self::MARK).unwrap();
+        }
+        fs::write(runner.path("project/public"), "for-all").unwrap();
+        for (link, target) in [("out", "../../private"), ("up", "../.."), ("in", "../public")] {
+            std::os::unix::fs::symlink(target, runner.path("project/deploy").join(link)).unwrap();
+        }
+        runner
+    }
+
+    fn path(&self, path: &str) -> std::path::PathBuf {
+        self.0.path().join(path)
+    }
+
+    /// Writes a topology in which a container and a host process have the same `source`.
+    fn write(&self, name: &str, source: &str, rest: &str) {
+        let head = SHOP.split("services:").next().unwrap();
+        let files = format!("placement: n, files: {{/etc/a.conf: {{source: '{source}'}}}}");
+        let text =
+            format!("{head}services:\n  a: {{image: 'a:1', {files}}}\n  b: {{run: b, {files}}}\n{rest}");
+        fs::write(self.path("project/deploy").join(name), text).unwrap();
+    }
+
+    /// Runs a command, checks that it prints nothing private, and returns its exit code and output.
+    fn run(&self, command: &str) -> (i32, String) {
+        let ran = rancher_gen(&self.path("project/deploy"), &Vec::from_iter(command.split(' ')));
+        let printed = ran.out + &ran.err;
+        assert!(!printed.contains(Self::MARK), "{command}: {printed}");
+        (ran.code.unwrap(), printed)
+    }
+}
+
+#[test]
+fn a_source_outside_the_project_is_a_warning() {
+    let runner = Runner::new();
+    let absolute = |path: &str| runner.path(path).display().to_string();
+    let outside = [
+        &absolute("private"),
+        "../../private",
+        "../../project-2/private",
+        "out",
+        "up/private",
+        "../.git/config",
+    ];
+    let inside = [&absolute("project/public"), "../public", "in", "up/project/public"];
+    for (sources, is_outside) in [(&outside[..], true), (&inside, false)] {
+        for source in sources {
+            runner.write("t.yaml", source, "");
+            let (code, printed) = runner.run("validate t.yaml");
+            assert_eq!(
+                (code, printed.contains("warning[source-outside]")),
+                (0, is_outside),
+                "{source}: {printed}"
+            );
+        }
+    }
+    fs::remove_dir_all(runner.path("project/.git")).unwrap();
+    assert!(runner.run("validate t.yaml").1.contains("source-outside"));
+}
+
+#[test]
+fn allow_accepts_an_outside_source_unless_the_caller_refuses_it() {
+    let runner = Runner::new();
+    runner.write("t.yaml", "out", "allow: {source-outside: shared with another team}\n");
+    runner.write("old.yaml", "in", "");
+    for command in ["validate t.yaml --fix", "validate t.yaml"] {
+        let printed = runner.run(command).1;
+        assert!(printed.contains("; 2 allowed") && !printed.contains("unused-allow"), "{printed}");
+    }
+    for command in
+        ["validate t.yaml", "render t.yaml --out r", "diff t.yaml old.yaml", "plan old.yaml t.yaml"]
+    {
+        let (code, printed) = runner.run(&format!("{command} --refuse-outside-sources"));
+        assert!(code == 3 && printed.contains("it is outside the project"), "{command}: {printed}");
+    }
+    assert_eq!(runner.run("validate old.yaml --refuse-outside-sources").0, 0);
+    // The answer does not tell whether a file exists.
+    runner.write("t.yaml", "up/missing", "");
+    assert!(runner.run("validate t.yaml --refuse-outside-sources").1.contains("it is outside the project"));
+    runner.write("t.yaml", "in", "allow: {source-outside: no longer needed}\n");
+    assert!(runner.run("validate t.yaml").1.contains("unused-allow"));
+}
+
+#[test]
+fn text_from_outside_the_project_is_rendered_but_never_printed() {
+    let runner = Runner::new();
+    runner.write("t.yaml", "out", "");
+    runner.write("public.yaml", "in", "");
+    fs::write(runner.path("project/deploy/none.yaml"), SHOP.split("services:").next().unwrap()).unwrap();
+    assert!(runner.run("render public.yaml --out r --diff").1.contains("+for-all"));
+    assert!(runner.run("render t.yaml --out r --diff").1.contains("is not shown"));
+    assert_eq!(runner.run("render t.yaml --out r").0, 0);
+    let rendered = fs::read_to_string(runner.path("project/deploy/r/nodes/n-1/files/a/etc/a.conf"));
+    assert_eq!(rendered.unwrap(), Runner::MARK);
+    for command in ["show t.yaml", "diff t.yaml public.yaml --format json", "plan r public.yaml"] {
+        runner.run(command);
+    }
+    let as_old_side = || {
+        for new in ["public", "none"] {
+            assert_eq!(runner.run(&format!("render {new}.yaml --out r --diff")).0, 1);
+        }
+    };
+    // A folder from 0.1.1 has only the copy of its topology.
+    let manifest = runner.path("project/deploy/r/.rancher-gen/manifest.json");
+    let written = fs::read_to_string(&manifest).unwrap();
+    let mut released: serde_json::Value = serde_json::from_str(&written).unwrap();
+    released.as_object_mut().unwrap().remove("withheld").unwrap();
+    fs::write(&manifest, released.to_string()).unwrap();
+    as_old_side();
+    // The manifest still knows after a partial render, and without the link.
+    fs::write(&manifest, written).unwrap();
+    fs::remove_file(runner.path("project/deploy/out")).unwrap();
+    assert_eq!(runner.run("render public.yaml --out r --only docs").0, 0);
+    as_old_side();
+
+    fs::write(runner.path("private"), format!("${{{{ members {} }}}}", Runner::MARK)).unwrap();
+    runner.write("t.yaml", "../../private", "");
+    for format in ["human", "json", "sarif", "github"] {
+        assert_eq!(runner.run(&format!("validate t.yaml --format {format}")).0, 3);
+    }
+}

@@ -4,9 +4,11 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use rancher_topology::lint::Report;
+use rancher_topology::validate::validate_with;
 use rancher_topology::{Diagnostic, Span, Topology, validate};
 
 use super::Failure;
+use super::project::Project;
 use rancher_gen::report::Source;
 use rancher_gen::text::{Decoded, Encoding, decode};
 
@@ -38,14 +40,6 @@ impl Input {
         Some(self.path.as_path()).filter(|path| *path != Path::new("-"))
     }
 
-    /// Loads the contents of configuration files. Paths are relative to the folder of the topology file.
-    ///
-    /// For standard input, they are relative to the current folder.
-    pub(super) fn read_sources(&self, report: &mut Report) {
-        let folder = self.file().and_then(Path::parent).unwrap_or(Path::new(""));
-        report.read_sources(|path| contents(&folder.join(path)));
-    }
-
     /// Reads and resolves the topology.
     pub(super) fn topology(&self) -> Result<Topology, Failure> {
         let Text { source, broken, .. } = self.text()?;
@@ -55,10 +49,10 @@ impl Input {
         rancher_topology::load(&source.text).map_err(|diagnostics| Failure::Topology(source, diagnostics))
     }
 
-    /// Reads the topology and runs all lints.
-    pub(super) fn report(&self) -> Result<(Source, Report), Failure> {
+    /// Reads the topology and runs all lints. With a project, it also reads the configuration files.
+    pub(super) fn report(&self, project: Option<&Project>) -> Result<(Source, Report), Failure> {
         let Text { source, broken, .. } = self.text()?;
-        let report = look(&source, broken);
+        let report = look(&source, broken, project);
         Ok((source, report))
     }
 
@@ -97,18 +91,6 @@ fn bytes(path: &Path) -> Result<(String, Vec<u8>), Failure> {
     Ok((name, bytes))
 }
 
-/// Reads a configuration file, up to one byte past the size limit.
-fn contents(path: &Path) -> std::io::Result<Vec<u8>> {
-    let mut contents = Vec::new();
-    // Opening a named pipe would block until it has a writer.
-    if !std::fs::metadata(path)?.is_file() {
-        return Err(std::io::Error::other("it is not a file"));
-    }
-    let most = Topology::MOST_OF_A_FILE as u64 + 1;
-    std::fs::File::open(path)?.take(most).read_to_end(&mut contents)?;
-    Ok(contents)
-}
-
 /// Reads a topology.
 pub(super) fn text(path: &Path) -> Result<Text, Failure> {
     let (name, bytes) = bytes(path)?;
@@ -124,9 +106,11 @@ pub(super) fn text(path: &Path) -> Result<Text, Failure> {
 }
 
 /// Runs all lints, or reports only the decoding error `broken`.
-pub(super) fn look(source: &Source, broken: Option<Diagnostic>) -> Report {
+pub(super) fn look(source: &Source, broken: Option<Diagnostic>, project: Option<&Project>) -> Report {
     match broken {
-        None => validate(&source.text),
+        None => {
+            project.map_or_else(|| validate(&source.text), |project| validate_with(&source.text, project))
+        }
         Some(broken) => {
             // An undecodable file leaves the same lints unchecked as an empty one.
             let mut report = validate("");

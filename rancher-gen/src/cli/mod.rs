@@ -16,6 +16,7 @@ mod matrix;
 mod plan;
 mod probe;
 mod products;
+mod project;
 mod reach;
 mod render;
 mod rules;

@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use clap::builder::PossibleValuesParser;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::rollout::data_changes;
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{NodeId, Sources as _};
 use rancher_topology::{Severity, Topology};
 
 use super::Failure;
 use super::apply::Apply;
 use super::diff::{data, restart};
 use super::input::Input;
+use super::project::{Project, SourceArgs};
 use super::validate::Deny;
 use rancher_gen::exit::Exit;
 use rancher_gen::output::compose::{outdated, recreated};
@@ -62,6 +63,8 @@ pub(super) struct Args {
     /// A folder of templates that override the built-in ones
     #[arg(long, value_name = "DIR")]
     templates: Option<PathBuf>,
+    #[command(flatten)]
+    sources: SourceArgs,
 }
 
 fn outputs() -> PossibleValuesParser {
@@ -85,8 +88,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         Some(folder) => own_templates(folder)?,
         None => Templates::embedded(),
     };
-    let (source, mut report) = args.input.report()?;
-    args.input.read_sources(&mut report);
+    let project = args.sources.project(&args.input);
+    let (source, report) = args.input.report(Some(&project))?;
     let Some(topology) = &report.topology else {
         return Err(Failure::Topology(source, report.findings));
     };
@@ -97,7 +100,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Ok(Exit::No);
     }
     super::tell(&report::human_summary(&source, &report, true));
-    let Some(Rendered { tree, notes, .. }) = output::render_report(&report, &templates, &selection)? else {
+    let Some(Rendered { mut tree, notes, .. }) = output::render_report(&report, &templates, &selection)?
+    else {
         return Err(Failure::Topology(source, report.findings));
     };
     if tree.is_empty() && selection.node.is_some() {
@@ -130,6 +134,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         restarts += &next_apply(&args.out, topology, &tree)?;
     }
     if args.diff {
+        withhold_earlier(&args.out, &project, &mut tree)?;
         let diff = tree::diff(&tree, &args.out, &scope)?;
         super::tell(&super::changed_files::summary(&tree::check(&tree, &args.out, &scope)?));
         super::print(&super::coloured(&diff))?;
@@ -163,6 +168,16 @@ pub(super) fn node(name: &str, topology: &Topology) -> Result<NodeId, Failure> {
             None => failure.and("rancher-gen show FILE lists the nodes"),
         }
     })
+}
+
+/// Withholds the files that the previous render took from outside the project. Manifests of 0.1.1 do not list them.
+fn withhold_earlier(out: &Path, project: &Project, tree: &mut tree::Tree) -> Result<(), Failure> {
+    if let Some(old) = tree::source(out)?.and_then(|text| rancher_topology::load(&text).ok()) {
+        output::withhold(&old, tree, |file| {
+            file.source.as_ref().is_some_and(|path| project.is_outside(path))
+        });
+    }
+    Ok(())
 }
 
 /// Returns notes about stored data that services can no longer find since the previous render.

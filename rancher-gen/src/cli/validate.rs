@@ -3,9 +3,10 @@
 use clap::ValueEnum;
 use rancher_topology::Severity;
 use rancher_topology::lint::Report;
-use rancher_topology::validate::mend;
+use rancher_topology::validate::mend_with;
 
 use super::input::{Input, Text, look};
+use super::project::SourceArgs;
 use super::{Failure, fix};
 use rancher_gen::exit::Exit;
 use rancher_gen::report::{self, Source};
@@ -39,6 +40,8 @@ pub(super) struct Args {
     /// topology still cannot be read or resolved, report the errors and exit 3
     #[arg(long, requires = "fix")]
     diff: bool,
+    #[command(flatten)]
+    sources: SourceArgs,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
@@ -86,15 +89,13 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return fixed(args, &text);
     }
     let Text { source, broken, .. } = text;
-    let mut report = look(&source, broken);
-    args.input.read_sources(&mut report);
+    let report = look(&source, broken, Some(&args.sources.project(&args.input)));
     super::print(&format_report(args.format, &source, &report)?)?;
     Ok(exit(args, &report))
 }
 
 fn fixed(args: &Args, text: &Text) -> Result<Exit, Failure> {
-    let mut fixed = mend(&text.source.text);
-    args.input.read_sources(&mut fixed.report);
+    let fixed = mend_with(&text.source.text, &args.sources.project(&args.input));
     if args.diff {
         super::print(&super::coloured(&fix::diff(&text.source, &fixed.text)))?;
         super::tell(&fix::told(&fixed, &text.source.name, "would be fixed"));

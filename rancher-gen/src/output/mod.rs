@@ -26,7 +26,7 @@ use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::lint::{Allowed, Report};
 use rancher_topology::policy::{HostPolicy, SecurityPolicy, host_policies};
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{ConfigFile, NodeId};
 use serde::Serialize;
 use thiserror::Error;
 
@@ -298,7 +298,23 @@ fn render_all(
         whole.tree.extend(part.tree)?;
         whole.notes.extend(part.notes);
     }
+    withhold(topology, &mut whole.tree, |file| file.is_outside);
     Ok(Rendered { tree: whole.tree, notes: whole.notes.into_iter().collect() })
+}
+
+/// Keeps the text of the chosen configuration files out of the diffs of a tree.
+pub fn withhold(topology: &Topology, tree: &mut Tree, is_chosen: impl Fn(&ConfigFile) -> bool) {
+    for id in topology.service_ids() {
+        let service = &topology[id];
+        for file in service.files.iter().filter(|file| is_chosen(file)) {
+            for instance in topology.instances_of(id) {
+                tree.withhold(match service.process {
+                    Some(_) => install::file_path(topology, instance, &file.path),
+                    None => compose::file_path(topology, instance, file),
+                });
+            }
+        }
+    }
 }
 
 fn render_nodes(

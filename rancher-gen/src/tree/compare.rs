@@ -84,13 +84,14 @@ pub fn check(
     Ok(differences)
 }
 
-/// Returns a unified diff from the files on disk to the tree.
+/// Returns a unified diff from the files on disk to the tree. A file from outside the project is only named.
 ///
 /// # Errors
 /// As [`check`].
 pub fn diff(tree: &Tree, out: &Path, scope: &dyn Fn(&str, &Entry) -> bool) -> Result<String, TreeError> {
     let mut disk = Disk::new(out);
     let mut text = String::new();
+    let on_disk = Manifest::read(&Own::of(out)?.manifest)?.withheld;
     for Difference { path, kind } in check(tree, out, scope)? {
         let before = match disk.at(&path)? {
             Found::File { contents, .. } => Some(String::from_utf8_lossy(&contents).into_owned()),
@@ -104,6 +105,9 @@ pub fn diff(tree: &Tree, out: &Path, scope: &dyn Fn(&str, &Entry) -> bool) -> Re
             }
             DifferenceKind::Mode => {
                 let _ = writeln!(text, "# {path}: its mode differs");
+            }
+            _ if tree.withheld.contains(&path) || on_disk.contains(&path) => {
+                let _ = writeln!(text, "# {path}: it differs; text from outside the project is not shown");
             }
             _ => {
                 let side = |there: bool, prefix: &str| {

@@ -1,7 +1,7 @@
 //! The manifest lists the written files with their digests. It distinguishes generated files from the user's files and
 //! edits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -27,11 +27,14 @@ pub struct Entry {
 pub(super) struct Manifest {
     form: u32,
     pub(super) files: BTreeMap<String, Entry>,
+    /// The files whose text no diff shows.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) withheld: BTreeSet<String>,
 }
 
 impl Manifest {
     pub(super) fn new(files: BTreeMap<String, Entry>) -> Self {
-        Self { form: FORM, files }
+        Self { form: FORM, files, withheld: BTreeSet::new() }
     }
 
     /// Reads a manifest. A missing file counts as empty.

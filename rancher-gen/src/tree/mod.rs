@@ -11,7 +11,7 @@ mod plan;
 mod read;
 mod write;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Bound;
 use std::path::PathBuf;
@@ -54,6 +54,8 @@ pub struct File {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Tree {
     files: BTreeMap<TreePath, File>,
+    /// The paths whose text no diff shows.
+    withheld: BTreeSet<String>,
 }
 
 /// A path collision between two rendered files.
@@ -90,11 +92,17 @@ impl Tree {
     /// # Errors
     /// As [`Tree::insert`].
     pub fn extend(&mut self, other: Self) -> Result<(), Taken> {
+        self.withheld.extend(other.withheld);
         if self.files.is_empty() {
-            *self = other;
+            self.files = other.files;
             return Ok(());
         }
         other.files.into_iter().try_for_each(|(path, file)| self.insert(path, file))
+    }
+
+    /// Keeps the text at `path` out of diffs, both in this tree and on disk.
+    pub(crate) fn withhold(&mut self, path: String) {
+        self.withheld.insert(path);
     }
 
     /// Returns the file at `path`.

@@ -106,7 +106,7 @@ fn locked(tree: &Tree, out: &Path, own: &Own, options: &Options<'_>) -> Result<W
     let old = Manifest::read(&own.manifest)?;
     let plan = plan(tree, &old, &mut Disk::new(out), options.force, options.scope)?;
     let summary = Written { placed: plan.place.len(), unchanged: plan.unchanged, removed: plan.remove.len() };
-    let new = new_manifest(tree, &plan);
+    let new = new_manifest(tree, &plan, &old);
     if plan.place.is_empty() && plan.remove.is_empty() && new == old {
         return Ok(summary);
     }
@@ -155,7 +155,7 @@ fn recover(out: &Path, own: &Own) -> Result<(), TreeError> {
     }
 }
 
-fn new_manifest(tree: &Tree, plan: &Plan<'_>) -> Manifest {
+fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
     let mut known: HashMap<*const u8, String> = HashMap::new();
     let mut files: BTreeMap<String, Entry> = plan.kept.iter().cloned().collect();
     for (path, file) in tree.iter() {
@@ -166,7 +166,11 @@ fn new_manifest(tree: &Tree, plan: &Plan<'_>) -> Manifest {
             .clone();
         files.insert(path.to_string(), Entry { sha256, output: file.output.to_owned() });
     }
-    Manifest::new(files)
+    let mut new = Manifest::new(files);
+    let rendered = tree.withheld.iter().filter(|path| tree.get(path).is_some());
+    let kept = plan.kept.iter().map(|(path, _)| path).filter(|path| old.withheld.contains(*path));
+    new.withheld = rendered.chain(kept).cloned().collect();
+    new
 }
 
 /// Stages the new files and manifest, then creates the journal atomically.

@@ -20,12 +20,27 @@ pub struct ConfigFile {
     pub text: Option<Arc<str>>,
     /// The file with the contents, relative to the folder of the topology file.
     pub source: Option<String>,
+    /// `true` if `source` is outside the project. The contents are rendered, but no message or diff may show them.
+    /// Only [`validate_with`](crate::validate::validate_with) follows `..` and links; otherwise, absolute paths count.
+    pub is_outside: bool,
     /// The permissions.
     pub mode: Known<FileMode>,
     /// The owner and the group.
     pub owner: Known<FileOwner>,
     /// The location of `text` or `source` in the topology file.
     pub span: Span,
+}
+
+/// The caller's access to the files that `source` names. Paths are relative to the folder of the topology file.
+pub trait Sources {
+    /// Returns whether a path leads out of the project.
+    fn is_outside(&self, path: &str) -> bool;
+
+    /// Returns the contents of a file.
+    ///
+    /// # Errors
+    /// If the file cannot or must not be read.
+    fn read(&self, path: &str) -> io::Result<Vec<u8>>;
 }
 
 impl Topology {
@@ -55,16 +70,39 @@ impl Topology {
     pub fn read_sources(&mut self, mut read: impl FnMut(&str) -> io::Result<Vec<u8>>) -> Vec<Diagnostic> {
         let mut known: BTreeMap<String, Result<Arc<str>, Unread>> = BTreeMap::new();
         let mut errors = Vec::new();
-        for file in self.services.iter_mut().flat_map(|service| &mut service.files) {
+        for file in self.files_mut() {
             let Some(source) = &file.source else { continue };
             let contents = known.entry(source.clone()).or_insert_with(|| contents(read(source)));
             match contents {
                 Ok(text) => file.text = Some(Arc::clone(text)),
-                Err(unread) => errors.push(unread.at(source, file.span)),
+                Err(unread) => errors.push(unread.at(source, file)),
             }
         }
         errors.extend(Checker::new(self, true).sources());
         errors
+    }
+
+    /// Like [`Self::read_sources`], and also marks the files that are outside the project.
+    pub(crate) fn read_from(&mut self, sources: &dyn Sources) -> Vec<Diagnostic> {
+        for file in self.files_mut() {
+            file.is_outside = file.source.as_ref().is_some_and(|path| sources.is_outside(path));
+        }
+        self.read_sources(|path| sources.read(path))
+    }
+
+    /// Calls `look` without the contents of files from outside the project, so that it cannot quote them.
+    pub(crate) fn without_outside_texts<R>(&mut self, look: impl FnOnce(&Self) -> R) -> R {
+        let outside = self.files_mut().filter(|file| file.is_outside);
+        let texts: Vec<_> = outside.map(|file| file.text.take()).collect();
+        let result = look(self);
+        for (file, text) in self.files_mut().filter(|file| file.is_outside).zip(texts) {
+            file.text = text;
+        }
+        result
+    }
+
+    fn files_mut(&mut self) -> impl Iterator<Item = &mut ConfigFile> {
+        self.services.iter_mut().flat_map(|service| &mut service.files)
     }
 }
 
@@ -98,10 +136,10 @@ fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
 }
 
 impl Unread {
-    fn at(&self, source: &str, span: Span) -> Diagnostic {
+    fn at(&self, source: &str, file: &ConfigFile) -> Diagnostic {
         let source = source.escape_debug();
         let on_the_node = "put the file on the node yourself, and mount it with `volumes`";
-        let error = |message| Diagnostic::error("file-contents", message, span);
+        let error = |message| Diagnostic::error("file-contents", message, file.span);
         match self {
             Self::Refused(reason) if reason.kind() == io::ErrorKind::NotFound => {
                 error(format!("there is no file `{source}`"))
@@ -109,7 +147,7 @@ impl Unread {
                     .help("create the file, or correct the path")
             }
             Self::Refused(reason) => error(format!("the file `{source}` cannot be read: {reason}"))
-                .help("set `source` to a readable file"),
+                .help("set `source` to a readable file in the project"),
             Self::TooLarge => error(format!("the file `{source}` is larger than 1 MiB"))
                 .why("each node that runs the service gets a copy of its configuration files")
                 .help(on_the_node),

@@ -35,7 +35,7 @@ pub use certificate::Certificate;
 pub use database::DatabaseUser;
 pub use endpoint::{Endpoint, EndpointError};
 pub use external::External;
-pub use files::ConfigFile;
+pub use files::{ConfigFile, Sources};
 pub use haproxy::Haproxy;
 pub use host_names::{HostName, HostTarget};
 pub use instances::{Instance, Namespace};

@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{lint, validate};
+use super::{lint, validate, validate_with};
 use crate::diagnostic::{Applicability, Diagnostic, Fix, Severity};
 use crate::fix::Editor;
 use crate::lint::{Found, Lint, Report};
+use crate::topology::Sources;
 
 /// The limit on rounds, in case fixes undo each other. No real topology reaches it.
 ///
@@ -39,6 +40,12 @@ pub struct Mended {
 #[must_use]
 pub fn mend(text: &str) -> Mended {
     mend_by(text, validate)
+}
+
+/// Like [`mend`], and also reads and checks the configuration files that have a `source`.
+#[must_use]
+pub fn mend_with(text: &str, sources: &dyn Sources) -> Mended {
+    mend_by(text, |text| validate_with(text, sources))
 }
 
 fn mend_by(text: &str, check: impl Fn(&str) -> Report) -> Mended {

@@ -10,13 +10,13 @@ use std::collections::BTreeMap;
 
 pub use example::complete;
 pub(crate) use mend::largest;
-pub use mend::{Mended, mend};
+pub use mend::{Mended, mend, mend_with};
 
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{Allowance, Document};
 use crate::lint::allow::{unknown_lint, unused_allow};
 use crate::lint::{Allowed, Context, Findings, Found, Lint, Report, Rest, SETS, Set};
-use crate::topology::{Topology, references};
+use crate::topology::{Sources, Topology, references};
 use crate::{Resolved, rancher, resolved};
 
 /// All sets of lints, the general one first.
@@ -54,31 +54,54 @@ pub fn lint(id: &str) -> Option<&'static Lint> {
 /// ```
 #[must_use]
 pub fn validate(text: &str) -> Report {
-    let Resolved { document, topology, refused } = resolved(text);
+    checked(text, None)
+}
+
+/// Like [`validate()`], and also reads and checks the configuration files that have a `source`.
+#[must_use]
+pub fn validate_with(text: &str, sources: &dyn Sources) -> Report {
+    checked(text, Some(sources))
+}
+
+fn checked(text: &str, sources: Option<&dyn Sources>) -> Report {
+    let Resolved { document, mut topology, mut refused } = resolved(text);
     let Some(document) = document else { return unreadable(refused) };
+    if let Some((topology, sources)) = topology.as_mut().zip(sources).filter(|_| refused.is_empty()) {
+        refused = topology.read_from(sources);
+    }
     let mut findings = Findings::default();
     let active = || lints_of(sets().filter(|set| (set.applies)(&document)));
-    let context = topology.as_ref().map(|topology| Context::new(&document, topology));
-    for lint in active() {
-        match (lint.found, &context) {
-            (Found::Whole(check) | Found::WholeOrParts(check, _), Some(context)) => {
-                check(context, &mut findings);
-            }
-            (Found::Parts(check), _) | (Found::WholeOrParts(_, check), None) => {
-                check(&document, &mut findings);
-            }
-            (Found::Whole(_), None) | (Found::Refused | Found::Afterwards, _) => {}
-        }
-    }
-    references::locate(text, &mut findings.found);
-    if topology.is_none() {
+    let known = if let Some(topology) = &mut topology {
+        topology.without_outside_texts(|topology| {
+            let context = Context::new(&document, topology);
+            run(active(), &document, Some(&context), &mut findings);
+            refused.is_empty().then_some((context.flows, context.policy))
+        })
+    } else {
+        run(active(), &document, None, &mut findings);
         mark_unchecked(&mut findings, active(), false);
-    }
-    let known = context.map(|context| (context.flows, context.policy)).filter(|_| refused.is_empty());
+        None
+    };
+    references::locate(text, &mut findings.found);
     let topology = topology.filter(|_| refused.is_empty());
     let mut report = report(&document, topology, refused, findings);
     (report.flows, report.policy) = known.unzip();
     report
+}
+
+fn run(
+    lints: impl Iterator<Item = &'static Lint>,
+    document: &Document,
+    context: Option<&Context<'_>>,
+    findings: &mut Findings,
+) {
+    for lint in lints {
+        match (lint.found, context) {
+            (Found::Whole(check) | Found::WholeOrParts(check, _), Some(context)) => check(context, findings),
+            (Found::Parts(check), _) | (Found::WholeOrParts(_, check), None) => check(document, findings),
+            (Found::Whole(_), None) | (Found::Refused | Found::Afterwards, _) => {}
+        }
+    }
 }
 
 fn unreadable(refused: Vec<Diagnostic>) -> Report {
@@ -125,7 +148,13 @@ fn report(
         }
     }
     let unused = allowances.iter().zip(used).filter(|(_, used)| !used).map(|(allow, _)| allow);
-    report.findings.extend(unused.filter_map(|allow| check_unused_allow(allow, topology.is_some())));
+    // An entry can be meant for a file that was not read.
+    let files = topology.iter().flat_map(|topology| &topology.services).flat_map(|service| &service.files);
+    let unread: Vec<Span> =
+        files.filter(|file| file.source.is_some() && file.text.is_none()).map(|file| file.span).collect();
+    report.findings.extend(unused.filter_map(|allow| {
+        check_unused_allow(allow, topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)))
+    }));
     report.findings.sort_by_key(place);
     report.allowed.sort_by_key(|allowed| place(&allowed.finding));
     unchecked.sort();

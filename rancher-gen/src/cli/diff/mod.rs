@@ -10,6 +10,7 @@ use rancher_gen::exit::Exit;
 
 use super::Failure;
 use super::input::Input;
+use super::project::SourceArgs;
 use super::rules::{self, ChainName, Host};
 
 pub(super) use topologies::{read, restart, schema};
@@ -55,6 +56,8 @@ pub(super) struct Args {
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     format: Format,
+    #[command(flatten)]
+    sources: SourceArgs,
 }
 
 /// The output format of `diff`.
@@ -71,5 +74,5 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if args.rules {
         return rules::diff::run(&args.old, &args.new, &args.host, args.chain, args.format);
     }
-    topologies::run(&Input::new(args.old.clone()), &Input::new(args.new.clone()), args.format)
+    topologies::run(&Input::new(args.old.clone()), &Input::new(args.new.clone()), args.sources, args.format)
 }

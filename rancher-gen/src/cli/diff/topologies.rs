@@ -25,6 +25,7 @@ use super::sections::{self, Section};
 use crate::cli::apply::{self, Apply};
 use crate::cli::ends::{addresses_of, all_names, names, services};
 use crate::cli::input::Input;
+use crate::cli::project::SourceArgs;
 use crate::cli::{Compared, Failure};
 
 /// The maximum number of names per list in text output.
@@ -164,9 +165,10 @@ pub(in crate::cli) fn schema() -> Schema {
 }
 
 /// Prints the differences between two topologies.
-pub(super) fn run(old: &Input, new: &Input, format: Format) -> Result<Exit, Failure> {
+pub(super) fn run(old: &Input, new: &Input, sources: SourceArgs, format: Format) -> Result<Exit, Failure> {
     let templates = Templates::embedded();
-    let ((old, before, _), (new, after, _)) = (read(old, new, &templates)?, read(new, old, &templates)?);
+    let ((old, before, _), (new, after, _)) =
+        (read(old, new, sources, &templates)?, read(new, old, sources, &templates)?);
     let contents = |path: &str| before.get(path).map(|file| file.contents.to_string());
     let shown = Shown {
         apply: Apply::between(&old, &new, apply::FOLDER),
@@ -197,10 +199,10 @@ pub(super) fn run(old: &Input, new: &Input, format: Format) -> Result<Exit, Fail
 pub(in crate::cli) fn read(
     input: &Input,
     other: &Input,
+    sources: SourceArgs,
     templates: &Templates,
 ) -> Result<(Topology, Tree, Vec<rancher_topology::Diagnostic>), Failure> {
-    let (source, mut report) = input.report()?;
-    input.file().map_or(other, |_| input).read_sources(&mut report);
+    let (source, mut report) = input.report(Some(&sources.project(input.file().map_or(other, |_| input))))?;
     let rendered = output::render_report(&report, templates, &Selection::default())?;
     match (report.topology.take(), rendered) {
         (Some(topology), Some(rendered)) => Ok((topology, rendered.tree, report.findings)),

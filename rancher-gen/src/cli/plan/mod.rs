@@ -23,6 +23,7 @@ use rancher_topology::{Diagnostic, Severity, Topology};
 use super::apply::Apply;
 use super::diff::read;
 use super::input::Input;
+use super::project::SourceArgs;
 use super::{Failure, Format};
 
 pub(super) use json::schema;
@@ -58,6 +59,8 @@ pub(super) struct Args {
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     format: Format,
+    #[command(flatten)]
+    sources: SourceArgs,
 }
 
 /// Both topologies and the update between them.
@@ -87,8 +90,8 @@ type Files = BTreeMap<String, Arc<str>>;
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let templates = Templates::embedded();
     let new = Input::new(args.new.clone());
-    let (old, before, known) = earlier(&args.old, &new, &templates)?;
-    let (new, after, mut errors) = read(&new, &Input::new(args.old.clone()), &templates)?;
+    let (old, before, known) = earlier(&args.old, &new, args.sources, &templates)?;
+    let (new, after, mut errors) = read(&new, &Input::new(args.old.clone()), args.sources, &templates)?;
     errors.retain(|one| {
         one.severity == Severity::Error
             && !known.iter().any(|own| own.severity == one.severity && own.message == one.message)
@@ -129,6 +132,7 @@ impl Planned<'_> {
 fn earlier(
     path: &Path,
     new: &Input,
+    sources: SourceArgs,
     templates: &Templates,
 ) -> Result<(Topology, Files, Vec<Diagnostic>), Failure> {
     if !path.is_dir() {
@@ -138,7 +142,7 @@ fn earlier(
                 .and("OLD is the deployed topology: pass its file or its rendered folder")
                 .and("a new cluster needs no plan: rancher-gen render FILE --out rendered"));
         }
-        let (topology, tree, findings) = read(&old, new, templates)?;
+        let (topology, tree, findings) = read(&old, new, sources, templates)?;
         let files = tree.iter().map(|(path, file)| (path.to_string(), Arc::clone(&file.contents)));
         return Ok((topology, files.collect(), findings));
     }

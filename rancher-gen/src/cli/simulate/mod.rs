@@ -44,7 +44,7 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let (source, report) = args.input.report()?;
+    let (source, report) = args.input.report(None)?;
     let Some(topology) = &report.topology else {
         return Err(Failure::Topology(source, report.findings));
     };

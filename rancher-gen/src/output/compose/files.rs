@@ -12,6 +12,11 @@ fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String
     format!("files/{}{}", topology.container_name(instance), file.path)
 }
 
+/// Returns a configuration file's path in the rendered tree.
+pub(crate) fn path(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
+    format!("nodes/{}/{}", topology[topology[instance].node].name, place(topology, instance, file))
+}
+
 /// Returns the paths of a container's configuration files relative to the node's folder.
 pub(super) fn places(topology: &Topology, instance: InstanceId) -> impl Iterator<Item = String> + '_ {
     let files = &topology[topology[instance].service].files;
@@ -43,7 +48,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
             })?;
             let place = place(topology, instance, file);
             let mode = if file.mode.is_executable() { Mode::Executable } else { Mode::Plain };
-            out.file(&format!("{folder}/{place}"), text, mode)?;
+            out.file(&path(topology, instance, file), text, mode)?;
             let _ = writeln!(list, "{}\t{}\t{place}", *file.mode, *file.owner);
         }
     }

@@ -23,7 +23,7 @@ use rancher_topology::topology::{
 };
 
 pub use dialect::Dialect;
-pub(crate) use files::volumes as file_volumes;
+pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub use health::{period, probes};
 pub(crate) use options::lines as option_lines;
 pub(super) use recreated::on_nodes;

@@ -16,6 +16,7 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering, compose, systemd};
 use crate::tree::Mode;
 
+pub(crate) use process::file_path;
 pub use process::restarted;
 
 /// The `install` output.

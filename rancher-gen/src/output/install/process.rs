@@ -56,6 +56,11 @@ fn folder(topology: &Topology, instance: InstanceId) -> String {
     format!("nodes/{}/processes/{}", topology[own.node].name, topology[own.service].name)
 }
 
+/// Returns the place in the rendered tree of the file that a process has at `path`.
+pub(crate) fn file_path(topology: &Topology, instance: InstanceId, path: &str) -> String {
+    format!("{}/files{path}", folder(topology, instance))
+}
+
 pub(super) fn render(
     cx: &Context<'_>,
     instance: InstanceId,
@@ -114,7 +119,7 @@ pub(super) fn render(
             definition.insert(format!("{path}\0{written}"));
         }
         let mode = if mode.is_executable() { Mode::Executable } else { Mode::Plain };
-        out.file(&format!("{folder}/files{path}"), text, mode)?;
+        out.file(&file_path(topology, instance, &path), text, mode)?;
     }
     let earlier = earlier(topology, instance);
     set("starts", if earlier.iter().any(|first| topology[*first].is_container()) { "late" } else { "early" });

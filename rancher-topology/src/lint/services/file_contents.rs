@@ -7,8 +7,8 @@ pub(super) const LINT: Lint = Lint {
     id: "file-contents",
     severity: Severity::Error,
     summary: "The contents of a configuration file are missing or cannot be rendered.",
-    reason: "A file needs either `text` or `source`. A `source` is a UTF-8 text file of at most 1 MiB next to the \
-             topology file. Each node that runs the service gets a copy. A script needs Unix line endings, or Linux \
+    reason: "A file needs either `text` or `source`. A `source` is a UTF-8 text file of at most 1 MiB in the \
+             project. Each node that runs the service gets a copy. A script needs Unix line endings, or Linux \
              cannot run it.",
     source: "The limits of this program; execve(2), \"Interpreter scripts\".",
     bad: "\
@@ -19,6 +19,6 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, files: [{path: /etc/nginx/nginx.conf, source: nginx.conf}]}
 ",
-    instead_of: &[],
+    instead_of: &["source-outside"],
     found: Found::Refused,
 };

@@ -22,6 +22,7 @@ mod publish_in_shared_namespace;
 mod required_pool;
 mod requires_circle;
 mod service_kind;
+mod source_outside;
 mod start_circle;
 mod tmpfs;
 mod two_networks;
@@ -50,6 +51,7 @@ pub const FAMILY: Family = Family {
         &tmpfs::LINT,
         &file_path::LINT,
         &file_contents::LINT,
+        &source_outside::LINT,
         &file_mount::LINT,
         &file_secret::LINT,
         &mounted_file::LINT,

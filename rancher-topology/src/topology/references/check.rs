@@ -140,7 +140,12 @@ impl<'t> Checker<'t> {
         }
     }
 
-    fn refuse(&mut self, written: &Written<'_>, (reference, line): (&str, usize), invalid: Invalid) {
+    fn refuse(&mut self, written: &Written<'_>, (mut reference, line): (&str, usize), mut invalid: Invalid) {
+        if written.file.is_some_and(|file| file.is_outside) {
+            reference = "${{ … }}";
+            let help = "move the file into the project to see the reason";
+            invalid = Invalid::new("a reference in a file outside the project cannot be expanded", help);
+        }
         let reference: String = reference.chars().take_while(|c| !c.is_control()).take(120).collect();
         let label = match written.file.and_then(|file| file.source.as_ref()) {
             Some(source) => format!("{}:{line}: {reference}", source.escape_debug()),

@@ -235,6 +235,7 @@ fn process(
         path: path.to_owned(),
         text: None,
         source: None,
+        is_outside: false,
         mode: Known::stated(FileMode::READABLE),
         owner: Known::stated(FileOwner::default()),
         span,

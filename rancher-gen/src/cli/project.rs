@@ -1,0 +1,63 @@
+//! The files that `source` names, and the boundary of the project.
+
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+
+use rancher_topology::Topology;
+use rancher_topology::topology::Sources;
+
+use super::input::Input;
+
+/// The option of the commands that read configuration files.
+#[derive(Debug, Clone, Copy, clap::Args)]
+pub(super) struct SourceArgs {
+    /// Fail if a `source` is outside the project (the Git work tree, or else the topology's folder), without reading
+    /// it. Use this for changes that you have not reviewed
+    #[arg(long)]
+    refuse_outside_sources: bool,
+}
+
+impl SourceArgs {
+    /// Returns the project of a topology file. For standard input, paths start in the current folder.
+    pub(super) fn project(self, input: &Input) -> Project {
+        let folder = Path::new(".").join(input.file().and_then(Path::parent).unwrap_or(Path::new("")));
+        let folder = folder.canonicalize().unwrap_or(folder);
+        let root = folder.ancestors().find(|above| above.join(".git").exists()).unwrap_or(&folder).to_owned();
+        Project { folder, root, refuses_outside: self.refuse_outside_sources }
+    }
+}
+
+/// The surroundings of a topology file.
+pub(super) struct Project {
+    /// The folder of the topology file.
+    folder: PathBuf,
+    /// The Git work tree, or else `folder`.
+    root: PathBuf,
+    refuses_outside: bool,
+}
+
+impl Sources for Project {
+    fn is_outside(&self, path: &str) -> bool {
+        // A missing file belongs to the last folder on its path that exists.
+        let real = self.folder.join(path).ancestors().find_map(|part| part.canonicalize().ok());
+        // CI systems keep their token in `.git/config`.
+        let is_tracked = |inner: &Path| !inner.iter().any(|name| name.eq_ignore_ascii_case(".git"));
+        !real.is_some_and(|real| real.strip_prefix(&self.root).is_ok_and(is_tracked))
+    }
+
+    /// Reads up to one byte past the size limit.
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        if self.refuses_outside && self.is_outside(path) {
+            return Err(io::Error::other("it is outside the project, and `--refuse-outside-sources` is set"));
+        }
+        let path = self.folder.join(path);
+        // Opening a named pipe would block until it has a writer.
+        if !std::fs::metadata(&path)?.is_file() {
+            return Err(io::Error::other("it is not a file"));
+        }
+        let mut contents = Vec::new();
+        let most = Topology::MOST_OF_A_FILE as u64 + 1;
+        std::fs::File::open(path)?.take(most).read_to_end(&mut contents)?;
+        Ok(contents)
+    }
+}
