@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_topology::lint::{Family, Found, Lint};
+use rancher_topology::lint::{Family, Lint};
 use rancher_topology::validate::complete;
 use rancher_topology::validate::sets;
 use rancher_topology::{Severity, validate};
@@ -50,7 +50,7 @@ pub fn text(lint: &Lint) -> String {
         wrapped(lint.reason, WIDTH),
         wrapped(lint.source, WIDTH - 8)
     );
-    if matches!(lint.found, Found::Refused) {
+    if !lint.can_be_allowed() {
         out.push_str("\nThis error prevents rendering, and `allow` cannot suppress it.\n");
     }
     out
@@ -77,7 +77,7 @@ pub fn markdown(lint: &Lint) -> String {
         lint.reason,
         lint.source
     );
-    if matches!(lint.found, Found::Refused) {
+    if !lint.can_be_allowed() {
         out.push_str("\nThis error prevents rendering, and `allow` cannot suppress it.\n");
     }
     let _ = write!(

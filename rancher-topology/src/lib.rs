@@ -143,19 +143,23 @@ struct Resolved {
     /// Present even after errors, provided that no value was lost, so that lints can still run.
     topology: Option<Topology>,
     refused: Vec<Diagnostic>,
+    /// The errors that `allow` accepts.
+    accepted: Vec<Diagnostic>,
 }
 
 fn resolved(text: &str) -> Resolved {
     let read = document::read(text);
     let mut refused = read.diagnostics;
+    let mut accepted = Vec::new();
     let resolution = read.document.as_ref().map(|document| topology::resolve(document, &read.lost));
     let topology = resolution.and_then(|resolution| {
         refused.extend(resolution.refused);
+        accepted = resolution.accepted;
         resolution.topology.filter(|_| !read.lost.values)
     });
     topology::references::locate(text, &mut refused);
     refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
-    Resolved { document: read.document, topology, refused }
+    Resolved { document: read.document, topology, refused, accepted }
 }
 
 #[cfg(test)]

@@ -75,15 +75,15 @@ impl Tree {
         self.nodes[id].kind = Kind::Mapping(all);
     }
 
-    fn value_of(&self, id: NodeId, wanted: &str) -> Option<NodeId> {
+    pub(super) fn value_of(&self, id: NodeId, wanted: &str) -> Option<NodeId> {
         self.entries(id)?.iter().find(|(key, _)| self.scalar(*key) == Some(wanted)).map(|(_, value)| *value)
     }
 
-    fn entries(&self, id: NodeId) -> Option<&[Entry]> {
+    pub(super) fn entries(&self, id: NodeId) -> Option<&[Entry]> {
         if let Kind::Mapping(entries) = &self.nodes[id].kind { Some(entries) } else { None }
     }
 
-    fn scalar(&self, id: NodeId) -> Option<&str> {
+    pub(super) fn scalar(&self, id: NodeId) -> Option<&str> {
         if let Kind::Scalar { text, .. } = &self.nodes[id].kind { Some(text) } else { None }
     }
 }

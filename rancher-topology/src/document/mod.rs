@@ -54,6 +54,7 @@ pub use services::{
     Environment, FromModel, Health, Naming, OnChange, Probe, Quorum, Restart, Scope, Service, Starter,
     Stated, TrafficTo, Tunnel,
 };
+pub use source::Tag;
 pub use spanned::Spanned;
 pub use vpc::{Access, Nat, VpcEndpoint};
 
@@ -125,6 +126,24 @@ pub struct Document {
     /// Accepted findings for the whole topology, as `LINT: REASON`.
     #[serde(default)]
     pub allow: Allow,
+    /// The YAML tags that were ignored.
+    #[serde(skip)]
+    pub tags: Vec<Tag>,
+}
+
+impl Document {
+    /// Adds the facts about the text that decoding does not pass on.
+    fn with_details(mut self, tree: source::Tree) -> Self {
+        let services = tree.value_of(tree.root, "services").and_then(|section| tree.entries(section));
+        let commands = services.unwrap_or_default().iter().filter_map(|(name, service)| {
+            Some((tree.scalar(*name)?, tree.nodes[tree.value_of(*service, "command")?].span))
+        });
+        let commands: std::collections::HashMap<_, _> = commands.collect();
+        for (name, service) in &mut self.services {
+            service.value.command_span = commands.get(name.as_str()).copied();
+        }
+        Self { tags: tree.tags, ..self }
+    }
 }
 
 /// The result of [`read`].
@@ -170,5 +189,5 @@ pub fn read(text: &str) -> Read {
     lost.values |= !errors.is_empty();
     diagnostics.extend(errors);
     diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
-    Read { document: value, diagnostics, lost }
+    Read { document: value.map(|own: Document| own.with_details(tree)), diagnostics, lost }
 }

@@ -52,6 +52,9 @@ pub struct Service {
     /// The command and its arguments, as a list or a string: `command: [redis-server, --appendonly, "yes"]`.
     #[serde(default)]
     pub command: OneOrMany<String>,
+    /// The location of the value of `command`.
+    #[serde(skip)]
+    pub command_span: Option<crate::diagnostic::Span>,
     /// The product that the service runs: `product: etcd`. It adds the connections between members, and sets the defaults
     /// of `listen`, `publish`, `quorum`, `active-passive` and `data`. `rancher-gen products` lists the products.
     #[serde(default)]

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use saphyr_parser::{Event, Parser, ScalarStyle};
 use serde::de::IgnoredAny;
 
+use super::Spanned;
 use super::syntax::syntax_error;
 use crate::diagnostic::{Diagnostic, Span};
 
@@ -41,7 +42,21 @@ pub(crate) enum Kind {
 pub(crate) struct Tree {
     pub(crate) nodes: Vec<Node>,
     pub(crate) root: NodeId,
+    pub(crate) tags: Vec<Tag>,
 }
+
+/// A YAML tag outside the core schema, such as `!secret`.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Tag {
+    /// The tag as written.
+    pub name: Spanned<String>,
+    /// The span of the space before the tag, the tag and its scalar. `None` if anything else is between them.
+    pub(crate) with_value: Option<Span>,
+}
+
+/// The tags that change nothing about a value. Source: YAML 1.2.2, "Core Schema"; YAML 1.1's `merge` and `timestamp`.
+const CORE_TAGS: [&str; 9] = ["bool", "float", "int", "map", "merge", "null", "seq", "str", "timestamp"];
 
 impl Kind {
     pub(crate) fn is_null(&self) -> bool {
@@ -134,6 +149,9 @@ struct Builder<'t> {
     open: Vec<Open>,
     anchors: HashMap<usize, NodeId>,
     root: Option<NodeId>,
+    tags: Vec<Tag>,
+    /// The end of the last scalar or tag.
+    passed: usize,
 }
 
 impl<'t> Builder<'t> {
@@ -147,6 +165,8 @@ impl<'t> Builder<'t> {
             open: Vec::new(),
             anchors: HashMap::new(),
             root: None,
+            tags: Vec::new(),
+            passed: before,
         }
     }
 
@@ -210,23 +230,67 @@ impl<'t> Builder<'t> {
                     };
                     self.place(node, span)?;
                 }
-                Event::Scalar(text, style, anchor, _) => {
+                Event::Scalar(text, style, anchor, tag) => {
                     let plain = style == ScalarStyle::Plain;
                     let size = 1 + text.len() as u64 / 64;
                     let span = self.exact(span, style, text.is_empty());
+                    // `! grep x` is a negated command, but `! 12` is YAML's way to write a string.
+                    let is_string = |tag: &saphyr_parser::Tag| {
+                        format!("{}{}", tag.handle, tag.suffix) == "!" && !(plain && text.contains(' '))
+                    };
+                    self.note_tag(tag.as_deref(), tag.as_deref().is_some_and(is_string), Some(span));
+                    if !text.is_empty() {
+                        self.passed = self.passed.max(span.end);
+                    }
                     let kind = Kind::Scalar { text: text.into_owned(), plain };
                     self.add(Node { span, kind, flow: false, size }, anchor)?;
                 }
-                Event::SequenceStart(anchor, _) => self.begin(span, anchor, false),
-                Event::MappingStart(anchor, _) => self.begin(span, anchor, true),
+                Event::SequenceStart(anchor, ref tag) | Event::MappingStart(anchor, ref tag) => {
+                    self.note_tag(tag.as_deref(), false, None);
+                    self.begin(span, anchor, matches!(event, Event::MappingStart(..)));
+                }
                 Event::SequenceEnd | Event::MappingEnd => self.end()?,
                 Event::Nothing | Event::StreamStart | Event::StreamEnd | Event::DocumentEnd => {}
             }
         }
         match self.root {
-            Some(root) => Ok(Tree { nodes: self.nodes, root }),
+            Some(root) => Ok(Tree { nodes: self.nodes, root, tags: self.tags }),
             None => Err(empty()),
         }
+    }
+
+    /// Records an unknown tag. The parser has no location for it: it is the next `!` outside a comment or a directive.
+    fn note_tag(&mut self, tag: Option<&saphyr_parser::Tag>, is_harmless: bool, scalar: Option<Span>) {
+        let Some(tag) = tag else { return };
+        let mut start = self.passed - self.before;
+        while let Some(sign) = self.text[start..].find(['!', '#', '%']) {
+            start += sign;
+            if self.text[start..].starts_with('!') {
+                break;
+            }
+            start += self.text[start..].find('\n').unwrap_or(self.text.len() - start);
+        }
+        let name = self.text[start..].split(char::is_whitespace).next().unwrap_or_default();
+        let name = if name.starts_with("!<") {
+            name
+        } else {
+            name.split([',', ']', '}']).next().unwrap_or_default()
+        };
+        let span = Span { start: self.before + start, end: self.before + start + name.len() };
+        self.passed = span.end;
+        let whole = format!("{}{}", tag.handle, tag.suffix);
+        if is_harmless || whole.strip_prefix("tag:yaml.org,2002:").is_some_and(|own| CORE_TAGS.contains(&own))
+        {
+            return;
+        }
+        let value = self.text[span.end - self.before..].strip_prefix(' ');
+        let is_next = |scalar: &Span| {
+            self.text[..start].ends_with(": ")
+                && scalar.end > span.end
+                && value.is_some_and(|value| !value.starts_with([' ', '&', '#', '|', '>', '\r', '\n']))
+        };
+        let with_value = scalar.filter(is_next).map(|scalar| Span { start: span.start - 1, end: scalar.end });
+        self.tags.push(Tag { name: Spanned::new(name.to_owned(), span), with_value });
     }
 
     fn begin(&mut self, span: Span, anchor: usize, mapping: bool) {

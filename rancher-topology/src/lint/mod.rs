@@ -25,6 +25,7 @@ pub mod references;
 pub mod rules;
 pub mod services;
 pub mod software;
+mod text;
 pub mod tunnels;
 
 pub use context::{Context, Findings, Unchecked};
@@ -85,6 +86,13 @@ pub enum Found {
 }
 
 impl Lint {
+    /// Returns whether `allow` can accept the findings. Of the errors that prevent rendering, only `literal-secret` is
+    /// a guess.
+    #[must_use]
+    pub fn can_be_allowed(&self) -> bool {
+        !matches!(self.found, Found::Refused) || self.id == "literal-secret"
+    }
+
     /// Creates a finding with `span` as its primary location.
     #[must_use]
     pub fn finding(&self, message: impl Into<String>, span: Span) -> Diagnostic {
@@ -179,6 +187,7 @@ const GENERAL: &[Family] = &[
     names::FAMILY,
     addressing::FAMILY,
     services::FAMILY,
+    text::FAMILY,
     software::FAMILY,
     tunnels::FAMILY,
     ports::FAMILY,

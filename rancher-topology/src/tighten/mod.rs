@@ -113,7 +113,7 @@ fn in_rounds(text: &str, most: usize) -> Result<Tightened, Vec<Diagnostic>> {
 }
 
 fn good(text: &str) -> Result<(Document, Topology), Vec<Diagnostic>> {
-    let Resolved { document, topology, refused } = resolved(text);
+    let Resolved { document, topology, refused, .. } = resolved(text);
     document.zip(topology).filter(|_| refused.is_empty()).ok_or(refused)
 }
 

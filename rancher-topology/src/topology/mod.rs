@@ -48,7 +48,7 @@ pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
 pub use process::Process;
 pub use rancher::Rancher1;
-pub(crate) use resolve::secret_in_file;
+pub(crate) use resolve::secret;
 pub use resolve::{Resolution, resolve};
 pub use services::{
     Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,

@@ -64,12 +64,12 @@ pub fn validate_with(text: &str, sources: &dyn Sources) -> Report {
 }
 
 fn checked(text: &str, sources: Option<&dyn Sources>) -> Report {
-    let Resolved { document, mut topology, mut refused } = resolved(text);
+    let Resolved { document, mut topology, mut refused, accepted } = resolved(text);
     let Some(document) = document else { return unreadable(refused) };
     if let Some((topology, sources)) = topology.as_mut().zip(sources).filter(|_| refused.is_empty()) {
         refused = topology.read_from(sources);
     }
-    let mut findings = Findings::default();
+    let mut findings = Findings { found: accepted, ..Findings::default() };
     let active = || lints_of(sets().filter(|set| (set.applies)(&document)));
     let known = if let Some(topology) = &mut topology {
         topology.without_outside_texts(|topology| {
@@ -219,7 +219,7 @@ fn check_unused_allow(allow: &Allowance, all_lints_ran: bool) -> Option<Diagnost
     let id = &allow.id;
     let entry = id.span.to(allow.reason.span);
     let Some(lint) = lint(id) else {
-        let allowable = lints().filter(|lint| !matches!(lint.found, Found::Refused));
+        let allowable = lints().filter(|lint| lint.can_be_allowed());
         let near = nearest(id, allowable.map(|lint| lint.id));
         let near = near.or_else(|| nearest(id, lints().map(|lint| lint.id)));
         let finding = unknown_lint::LINT.finding(format!("there is no lint called `{}`", id.value), id.span);
@@ -230,7 +230,7 @@ fn check_unused_allow(allow: &Allowance, all_lints_ran: bool) -> Option<Diagnost
             None => finding.help("run `rancher-gen explain` to list all lints"),
         });
     };
-    if matches!(lint.found, Found::Refused) {
+    if !lint.can_be_allowed() {
         let message = format!("`{}` cannot be allowed", id.value);
         let finding = unused_allow::LINT.finding(message, id.span);
         return Some(

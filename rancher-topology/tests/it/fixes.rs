@@ -127,7 +127,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
     ),
     (
         "the value has to be put on the nodes first",
-        &["literal-secret", "file-secret", "listener-certificate"],
+        &["literal-secret", "possible-secret", "unset-secret", "file-secret", "listener-certificate"],
     ),
     (
         "either end can be wrong",

@@ -35,6 +35,7 @@ mod reach;
 mod refused;
 mod rollout;
 mod seed;
+mod text;
 mod tighten;
 mod tighten_random;
 

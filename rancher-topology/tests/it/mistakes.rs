@@ -130,14 +130,11 @@ fn a_misspelt_key_is_fixed() {
 fn keys_of_other_tools_get_a_replacement() {
     let web = |line: &str| with("publish: [80:80]", line);
     let secret = errors(&web("environment: ['DATABASE_URL=postgres://shop:secret@db/shop']"));
-    assert!(
-        secret.len() == 1 && secret[0].contains("write `DATABASE_URL: {secret: DATABASE_URL}` and"),
-        "{secret:?}"
-    );
+    assert!(secret.len() == 1 && secret[0].contains("`${{ secret NAME url }}` in a URL"), "{secret:?}");
     assert_eq!(errors(&web("environment: [DATABASE_URL: {secret: DATABASE_URL}]")), [] as [&str; 0]);
     let secret = errors(&web("environment: {spring.datasource.password: hunter2}"));
     assert!(
-        secret[0].contains("`spring.datasource.password: {secret: spring_datasource_password}`"),
+        secret[0].contains("`spring.datasource.password: {secret: SPRING_DATASOURCE_PASSWORD}`"),
         "{secret:?}"
     );
 

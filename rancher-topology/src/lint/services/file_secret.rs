@@ -2,7 +2,7 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::secret_in_file;
+use crate::topology::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "file-secret",
@@ -37,7 +37,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     {
         let mount = if service.is_container() { "and mount it with `volumes`" } else { "yourself" };
         let Some(text) = &file.text else { continue };
-        let Some(name) = secret_in_file(text) else { continue };
+        let Some(name) = secret::in_file(text) else { continue };
         findings.push(
             LINT.finding(format!("the text of `{}` contains a secret", file.path.value), text.span)
                 .here(format!("the value of `{name}`"))

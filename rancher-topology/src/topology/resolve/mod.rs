@@ -25,7 +25,7 @@ mod process;
 mod products;
 mod rancher;
 mod renamed;
-mod secret;
+pub(crate) mod secret;
 mod service_network;
 mod services;
 mod system;
@@ -33,8 +33,6 @@ mod traffic;
 mod tunnels;
 mod units;
 mod vpc;
-
-pub(crate) use secret::in_file as secret_in_file;
 
 use std::collections::BTreeSet;
 
@@ -59,6 +57,8 @@ pub struct Resolution {
     pub topology: Option<Topology>,
     /// All errors, in file order.
     pub refused: Vec<Diagnostic>,
+    /// The errors that `allow` accepts.
+    pub(crate) accepted: Vec<Diagnostic>,
 }
 
 /// Resolves a document. Errors caused only by the `lost` parts are not reported.
@@ -67,13 +67,14 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
     let mut resolver = Resolver::new(document, lost);
     let topology = resolver.topology();
     let mut refused = resolver.diagnostics;
+    let accepted = secret::take_accepted(document, &mut refused);
     let is_whole = refused.is_empty();
     aws::refuse(document, &topology, lost, &mut refused);
     refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
     // A YAML alias repeats the errors of its anchor. Report each once.
     let mut reported = BTreeSet::new();
     refused.retain(|d| reported.insert((d.id, d.message.clone(), d.labels.first().map(|label| label.span))));
-    Resolution { topology: is_whole.then_some(topology), refused }
+    Resolution { topology: is_whole.then_some(topology), refused, accepted }
 }
 
 struct Resolver<'d> {

@@ -1,8 +1,24 @@
 //! Detects plaintext secrets in environment variables, commands and configuration files.
 
+use crate::diagnostic::Diagnostic;
+use crate::document::Document;
+
+/// Removes the `literal-secret` errors that an `allow` entry accepts from `errors`, and returns them.
+pub(super) fn take_accepted(document: &Document, errors: &mut Vec<Diagnostic>) -> Vec<Diagnostic> {
+    let mut allowances = if errors.is_empty() { Vec::new() } else { document.allowances() };
+    allowances.retain(|allow| allow.id.as_str() == "literal-secret");
+    let is_accepted = |error: &mut Diagnostic| {
+        let Some(place) = error.labels.first().map(|label| label.span) else { return false };
+        allowances.iter().any(|allow| allow.id.as_str() == error.id && allow.holds_at(place))
+            // No output can log in to a registry with a literal password.
+            && document.registries.values().all(|login| login.password.span != place)
+    };
+    errors.extract_if(.., is_accepted).collect()
+}
+
 /// Returns whether a variable contains a secret, judging by its name or the form of its value.
-pub(super) fn in_variable(name: &str, text: &str) -> bool {
-    (names_a_secret(name) && is_literal(text)) || embeds_password(text)
+pub(crate) fn in_variable(name: &str, text: &str) -> bool {
+    (names_a_secret(name) && is_value_of(name, text)) || embeds_password(text)
 }
 
 /// The setting of a configuration file that has a secret as its value: `requirepass hunter2`, `password = "hunter2"`.
@@ -15,15 +31,16 @@ pub(crate) fn in_file(text: &str) -> Option<&str> {
         let is_other = value
             .trim_start_matches(['"', '\''])
             .starts_with(['/', '{', '[', '<', '%', '|', '>', '!', '&', '*', '#']);
-        let is_secret = names_a_secret(name) && is_literal(value) && !is_other;
+        let is_secret = names_a_secret(name) && is_value_of(name, value) && !is_other;
         (is_secret || embeds_password(value)).then_some(name)
     })
 }
 
 /// Returns whether a command contains a secret, as an option's value or embedded in an argument.
-pub(super) fn in_command(command: &[String]) -> bool {
+pub(crate) fn in_command(command: &[String]) -> bool {
     let words: Vec<&str> = command.iter().flat_map(|word| word.split_whitespace()).collect();
-    let given = |at: usize| words.get(at + 1).is_some_and(|next| !next.starts_with('-') && is_literal(next));
+    let given =
+        |at: usize| words.get(at + 1).is_some_and(|next| !next.starts_with('-') && is_value_of("", next));
     let in_option = words.iter().enumerate().any(|(at, word)| {
         let is_name =
             |option: &&str| option.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
@@ -36,12 +53,117 @@ pub(super) fn in_command(command: &[String]) -> bool {
 /// Returns whether the last word of a name indicates a secret. `DB_PASSWORD`, `api-key` and `PGPASSWORD` match;
 /// `TOKEN_TTL` and `PASSWORD_FILE` do not.
 fn names_a_secret(name: &str) -> bool {
-    let name = name.trim_start_matches('-').to_ascii_uppercase().replace(['-', '.'], "_");
+    let name = in_capitals(name);
     let last = name.rsplit('_').next().unwrap_or_default();
     let words = ["PASS", "PWD", "PW", "PASSPHRASE", "SECRET", "TOKEN", "CREDENTIAL", "CREDENTIALS"];
     let whole = ["REDIS_AUTH", "REDISCLI_AUTH", "REQUIREPASS", "MASTERAUTH"];
     let ends = ["PASSWORD", "PASSWD", "PRIVATE_KEY", "ACCESS_KEY", "API_KEY", "SECRET_KEY"];
     words.contains(&last) || whole.contains(&name.as_str()) || ends.iter().any(|end| name.ends_with(end))
+}
+
+/// Returns the help for a variable that contains a secret.
+pub(super) fn remedy(variable: &str) -> String {
+    if names_a_secret(variable) {
+        let name = named_after(variable);
+        format!("write `{variable}: {{secret: {name}}}` and put the value into the secrets file on the node")
+    } else {
+        "write `${{ secret NAME }}` in place of the password, or `${{ secret NAME url }}` in a URL".to_owned()
+    }
+}
+
+fn in_capitals(name: &str) -> String {
+    name.trim_start_matches('-').to_ascii_uppercase().replace(['-', '.'], "_")
+}
+
+/// Derives a valid secret name from a variable name.
+pub(crate) fn named_after(variable: &str) -> String {
+    let name = variable.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_ascii_uppercase();
+    let name = name.trim_start_matches(|c: char| !c.is_ascii_alphabetic());
+    if name.is_empty() { "NAME" } else { name }.to_owned()
+}
+
+fn is_among(word: &str, list: &str) -> bool {
+    list.split(' ').any(|own| own == word)
+}
+
+/// Like [`names_a_secret`], and also true for less certain names: `APP_KEY`, `DBPASS` and `DB_PASSWORD_2`.
+pub(crate) fn suggests_one(name: &str) -> bool {
+    const VARIANTS: &str = "B64 BASE BASE64 DEV HEX NEW OLD ONLY PREVIOUS PROD PRODUCTION READ STAGING VALUE";
+    const KEYS: &str = "ACCESS ACCOUNT ADMIN AES API APP APPLICATION AUTH CIPHER CLIENT COOKIE CRYPT CRYPTO CSRF \
+                        DEPLOY DERIVATION DETERMINISTIC ENC ENCRYPT ENCRYPTION GOSSIP HMAC JWT LICENCE LICENSE MASTER \
+                        NONCE PRIVATE ROLE ROOT SECRET SECURITY SESSION SHARED SIGNING UNSEAL WEBHOOK";
+    const ENDS: [&str; 9] = [
+        "APIKEY",
+        "AUTHKEY",
+        "ACCESSKEY",
+        "MASTERKEY",
+        "PRIVATEKEY",
+        "SECRETKEY",
+        "PASSPHRASE",
+        "SECRET",
+        "TOKEN",
+    ];
+    let name = in_capitals(name);
+    let mut words: Vec<&str> = name.split('_').collect();
+    while words.last().is_some_and(|last| is_among(last, VARIANTS) || last.parse::<u8>().is_ok()) {
+        words.pop();
+    }
+    let (before, last) = match words[..] {
+        [] | ["PWD" | "OLDPWD"] => return false,
+        [last] => ("", last),
+        [.., before, last] => (before, last),
+    };
+    names_a_secret(&words.join("_"))
+        || (matches!(last, "KEY" | "KEYS") && is_among(before, KEYS))
+        || is_among(last, "PASSWORDS PEPPER PSK SALT")
+        || (before, last) == ("ERLANG", "COOKIE")
+        || ENDS.iter().any(|end| last.ends_with(end))
+        || (last.ends_with("PASS")
+            && !is_among(last, "ASKPASS BYPASS COMPASS HIGHPASS LOWPASS MULTIPASS OVERPASS"))
+}
+
+/// Returns whether a setting probably contains a secret, by its name and its value.
+pub(crate) fn is_possible(name: &str, value: &str) -> bool {
+    const RELATED: &str =
+        "AUTH COOKIE CREDENTIALS ENCRYPT KEY KEYS PASSWORD SECRET SECRETS SEED TOKEN TOKENS";
+    const PUBLIC: &str = "ALGORITHM ANON ARN AUTHORIZED DIGEST FINGERPRINT GPG HASH HASHED HEADER HOST ID KMS NAME \
+                          PREFIX PUB PUBLIC PUBLISHABLE SHA1 SHA2 SHA256 SITE TYPE USER USERNAME";
+    if has_known_form(value) && !has_secret_reference(value) {
+        return true;
+    }
+    let capitals = in_capitals(name);
+    let has = |list: &str| capitals.split('_').any(|word| is_among(word, list));
+    let is_word = is_among(&value.to_ascii_lowercase(), "auto disabled enabled none null optional required");
+    let is_count = value.parse::<u16>().is_ok();
+    if !is_value_of(name, value) || value.contains("${") || value.contains("{{") || is_word || is_count {
+        return false;
+    }
+    let is_switch = is_switch(&capitals.to_ascii_lowercase().replace('_', "-"));
+    // `NEO4J_AUTH` is `USER/PASSWORD`.
+    let is_login = capitals.ends_with("NEO4J_AUTH") && value.contains('/');
+    let is_public = ["PUBLIC", "PUBLISHABLE"].iter().any(|word| capitals.contains(&format!("{word}_")));
+    (suggests_one(name) && !is_switch && !is_public)
+        || is_login
+        || (has(RELATED) && !has(PUBLIC) && is_random(value))
+}
+
+/// Returns whether a value has a long run in which letters and digits alternate often.
+fn is_random(value: &str) -> bool {
+    let changes = |run: &str| {
+        run.as_bytes().windows(2).filter(|two| two[0].is_ascii_digit() != two[1].is_ascii_digit()).count()
+    };
+    let mut runs = value.split(|c: char| !c.is_ascii_alphanumeric() && !"+/-".contains(c));
+    !value.contains(['$', ' ', '.']) && runs.any(|run| run.len() >= 16 && changes(run) >= 4)
+}
+
+/// Returns whether a value is a private key, or a token or webhook of a provider that marks them.
+fn has_known_form(value: &str) -> bool {
+    let starts = ["ghp_", "ghs_", "github_pat_", "glpat-", "glrt-", "hvs.", "sk_live_", "xoxb-", "xoxp-"];
+    let parts = ["PRIVATE KEY-----", "hooks.slack.com/services/T", "discord.com/api/webhooks/"];
+    !value.contains('$')
+        && value.len() > 20
+        && (starts.iter().any(|start| value.starts_with(start))
+            || parts.iter().any(|part| value.contains(part)))
 }
 
 /// Returns whether an option is a flag that takes no value: `--no-password`.
@@ -56,12 +178,54 @@ fn is_literal(value: &str) -> bool {
     let switches = ["yes", "no", "true", "false", "on", "off", "0", "1"];
     !value.is_empty()
         && !value.starts_with('$')
+        && !has_secret_reference(value)
         && !switches.iter().any(|switch| value.eq_ignore_ascii_case(switch))
+}
+
+/// Returns whether a text has `${{ secret NAME }}`, or ends in its start because it was split at spaces.
+fn has_secret_reference(text: &str) -> bool {
+    let is_secret =
+        |rest: &str| rest.is_empty() || rest.trim_start().to_ascii_lowercase().starts_with("secret");
+    text.split("${{").skip(1).any(is_secret)
+}
+
+/// Returns whether `value` is the secret itself, and does not only say where the secret is.
+fn is_value_of(name: &str, value: &str) -> bool {
+    let value = value.trim_matches(['"', '\'']);
+    // nginx's `proxy_pass` and its relatives take the address of a server.
+    let passes = ["PROXY_PASS", "FASTCGI_PASS", "UWSGI_PASS", "GRPC_PASS"];
+    let is_server = passes.iter().any(|end| in_capitals(name).ends_with(end))
+        && value.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    is_literal(value) && !is_server && !is_location(value)
+}
+
+/// Returns whether a value is a URL, an ARN, a path or a file name.
+fn is_location(value: &str) -> bool {
+    let is_plain = |text: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
+    let is_lower_case =
+        |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_lowercase() || "._-".contains(c));
+    let path = value.strip_prefix("file:").or_else(|| value.strip_prefix('@')).unwrap_or(value);
+    // A key in Base64 can start with a slash too, but hardly with a folder in lower case.
+    let below = ["/", "./", "../", "~/"].iter().find_map(|start| path.strip_prefix(start));
+    let is_path = below.and_then(|rest| rest.split_once('/')).is_some_and(|(first, _)| is_lower_case(first));
+    let endings = [".crt", ".json", ".jks", ".key", ".p12", ".pem", ".pfx", ".txt", ".yaml", ".yml"];
+    let is_file = endings.iter().any(|ending| path.ends_with(ending));
+    let is_url =
+        value.split_once("://").is_some_and(|(scheme, _)| is_lower_case(&scheme.replace(['+', '3'], "")));
+    let is_in_google_cloud = value.starts_with("projects/") && value.contains("/secrets/");
+    let is_name = is_url || value.starts_with("arn:aws") || value.starts_with("unix:/") || is_in_google_cloud;
+    (is_name && !value.contains(char::is_whitespace) && !has_known_form(value))
+        || ((is_path || is_file) && is_plain(path.trim_start_matches('~')))
 }
 
 /// Returns whether `text` embeds a password in a URL, a data source name or a `NAME=VALUE` setting.
 fn embeds_password(text: &str) -> bool {
-    let in_user = |user: &str| user.split_once(':').is_some_and(|(_, password)| is_literal(password));
+    let in_user = |user: &str| {
+        // The colon of `${USER:-shop}` does not start the password.
+        let rest =
+            user.strip_prefix("${").and_then(|rest| rest.split_once('}')).map_or(user, |(_, rest)| rest);
+        rest.split_once(':').is_some_and(|(_, password)| is_literal(password))
+    };
     let in_url = text.split("://").skip(1).any(|rest| {
         let authority = rest.split(['/', '?', '#', ' ']).next().unwrap_or_default();
         authority.rsplit_once('@').is_some_and(|(user, _)| in_user(user))
@@ -72,7 +236,7 @@ fn embeds_password(text: &str) -> bool {
         user.is_some_and(|user| in_user(user.rsplit(' ').next().unwrap_or_default()))
     });
     let in_setting = text.split(['?', '&', ';', ' ', '\n']).any(|setting| {
-        setting.split_once('=').is_some_and(|(name, value)| names_a_secret(name) && is_literal(value))
+        setting.split_once('=').is_some_and(|(name, value)| names_a_secret(name) && is_value_of(name, value))
     });
     in_url || in_source || in_setting
 }

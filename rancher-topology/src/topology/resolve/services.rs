@@ -399,12 +399,7 @@ impl Resolver<'_> {
                                 value.span,
                             )
                             .why("many people can read the topology file and the rendered files")
-                            .help(format!(
-                                "write `{}: {{secret: {}}}` and put the value into the secrets \
-                                 file on the node",
-                                name.value,
-                                secret_named_after(&name.value)
-                            )),
+                            .help(secret::remedy(&name.value)),
                         );
                     }
                     Some(EnvironmentValue::Literal(text.clone()))
@@ -495,9 +490,7 @@ impl Resolver<'_> {
                 )
                 .why("many people can read the topology file and the rendered files")
                 .help(
-                    "let the program read the secret from a file, or set a variable to \
-                     `{secret: NAME}` and expand it in a shell: \
-                     `[sh, -c, 'exec PROGRAM --password \"$NAME\"']`",
+                    "write `${{ secret NAME }}` in its place, or let the program read it from a variable or a file",
                 ),
             );
         }
@@ -631,12 +624,6 @@ impl Resolver<'_> {
             }
         }
     }
-}
-
-/// Derives a valid secret name from a variable name.
-fn secret_named_after(variable: &str) -> String {
-    let name = variable.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
-    name.trim_start_matches(|c: char| !c.is_ascii_alphabetic()).to_owned()
 }
 
 /// Returns the ports in `listen`, or by default the container ports of `publish`.

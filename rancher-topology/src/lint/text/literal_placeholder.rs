@@ -1,0 +1,313 @@
+//! A placeholder of another tool that nothing replaces.
+
+use super::placeholder::{Form, Placeholder, identifier, is_upper_case, placeholders};
+use super::places::{Kind, Place, check_places};
+use super::shell::{Quoting, Reader, quoting};
+use crate::diagnostic::{Diagnostic, Severity};
+use crate::document::Environment;
+use crate::lint::{Found, Lint};
+use crate::scalar::interpolation::misspelt;
+use crate::topology::secret;
+
+pub(super) const LINT: Lint = Lint {
+    id: "literal-placeholder",
+    severity: Severity::Warning,
+    summary: "A placeholder of Compose, a shell or a template reaches the program as literal text.",
+    reason: "Nothing replaces `${NAME}`, `$NAME`, `$(command)` or `{{ name }}` in a topology file, and a command runs \
+             without a shell unless it starts one. A password then is the name of its variable, and nothing fails. \
+             In a configuration file, only the values of secrets are checked. If the program expands the text \
+             itself, accept the finding with `allow`.",
+    source: "Compose Specification, \"Interpolation\"; Dockerfile reference, \"Shell and exec form\".",
+    bad: "\
+services:
+  worker: {image: worker:2.1.0, placement: node, environment: {DB_PASSWORD: '${DB_PASSWORD}'}}
+",
+    good: "\
+services:
+  worker: {image: worker:2.1.0, placement: node, environment: {DB_PASSWORD: {secret: DB_PASSWORD}}}
+",
+    instead_of: &[],
+    found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+};
+
+/// Topics of MQTT and subjects of NATS that start with `$`.
+const TOPICS: [&str; 6] = ["CONTROL", "JS", "KV", "MQTT", "SRV", "SYS"];
+/// Keywords and functions of Go's templates, which Docker and others take as options.
+const OF_GO: &str = "and define else end eq if index join json len lower normalize not or print printf println \
+                     range split template title upper with";
+/// The references that have no argument.
+const OWN: [&str; 4] = ["node", "address", "index", "zone"];
+
+/// A placeholder that stays literal.
+struct Literal<'t> {
+    /// The position of its text in the place.
+    position: usize,
+    written: &'t str,
+    at: Placeholder<'t>,
+    meant: Meant,
+}
+
+/// The author's likely intention.
+enum Meant {
+    /// The value of a secret, and whether it needs the encoding for a URL.
+    Secret(String, bool),
+    Text(String),
+    Unknown,
+}
+
+fn look(place: &Place<'_>) -> Option<Diagnostic> {
+    let mut all = Vec::new();
+    for (position, (text, reader)) in place.texts.iter().enumerate() {
+        let found = placeholders(text);
+        let quoting = if *reader == Reader::Shell && !found.is_empty() { quoting(text) } else { Vec::new() };
+        let key = match place.kind {
+            Kind::Command => position.checked_sub(1).map_or("", |before| place.texts[before].0),
+            _ => place.name,
+        };
+        let passes_on = ["envsubst", "eval", "sed", "grep", "<<"].iter().any(|word| text.contains(word));
+        for at in found {
+            let site = Site { place, text, key, at: &at };
+            let stays = match reader {
+                Reader::Nobody => site.stays_in_value(),
+                Reader::Shell => site.stays_in_script(&quoting, passes_on),
+                Reader::Settings => site.stays_in_file(),
+                Reader::Other => false,
+            };
+            if stays {
+                all.push(Literal { position, written: &text[at.range.clone()], meant: site.meant(), at });
+            }
+        }
+    }
+    let first = all.first()?;
+    // That value has an error already.
+    if place.kind == Kind::Variable && secret::in_variable(place.name, place.texts[0].0) {
+        return None;
+    }
+    Some(finding(place, first, &all))
+}
+
+fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagnostic {
+    let (text, reader) = place.texts[first.position];
+    let message = format!("`{}` stays literal text in {}", first.written.replace('`', "'"), place.title());
+    let why = match (first.at.form, place.kind, reader) {
+        (Form::Template(_) | Form::Expression(_), ..) => "a topology file is not a template",
+        (_, _, Reader::Shell) => "a shell expands nothing between single quotes",
+        (_, Kind::Command, _) => "no shell reads this argument, and Compose does not replace variables in it",
+        (_, Kind::File, _) => "the program gets the file as it is written",
+        _ => "unlike a compose file, a topology file takes no variables from `.env` or the shell",
+    };
+    let finding = LINT.finding(message, place.span).why(why);
+    if reader == Reader::Shell && matches!(first.at.form, Form::Variable { .. }) {
+        return finding.help(format!("write double quotes: `\"{}\"`", first.written));
+    }
+    if let (Meant::Secret(name, _), Kind::Variable) = (&first.meant, place.kind)
+        && first.written == text
+    {
+        let value = format!("{{secret: {name}}}");
+        let help = format!("write `{}: {value}`, and put the value into the secrets file", place.name);
+        return place
+            .with_value(value)
+            .into_iter()
+            .fold(finding.help(help), |own, edit| own.suggest(vec![edit]));
+    }
+    let help = match (first.replacement(), first.at.form) {
+        _ if place.kind == Kind::Setting => "write the value itself".to_owned(),
+        (Some(new), _) if new.is_empty() => "write the value itself, or remove the placeholder".to_owned(),
+        (Some(new), _) => format!("write `{}` in its place", new.escape_debug()),
+        (None, Form::Command(_) | Form::Variable { .. }) if place.kind == Kind::Command => {
+            "write the value itself, or start a shell: `[sh, -c, 'exec PROGRAM ARGUMENTS']`".to_owned()
+        }
+        (None, _) => "write the value itself, or `${{ secret NAME }}` for a secret".to_owned(),
+    };
+    let edit = replaced(place, all).and_then(|texts| place.with_texts(&texts));
+    edit.into_iter().fold(finding.help(help), |own, edit| own.suggest(vec![edit]))
+}
+
+/// Returns the texts of a place without placeholders, if each has a replacement.
+fn replaced(place: &Place<'_>, all: &[Literal<'_>]) -> Option<Vec<String>> {
+    let mut rest = all.iter().peekable();
+    let mut texts = Vec::new();
+    for (position, (text, _)) in place.texts.iter().enumerate() {
+        let (mut new, mut end) = (String::new(), 0);
+        while let Some(one) = rest.next_if(|one| one.position == position) {
+            new += &text[end..one.at.range.start];
+            new += &one.replacement()?;
+            end = one.at.range.end;
+        }
+        texts.push(new + &text[end..]);
+    }
+    Some(texts)
+}
+
+impl Literal<'_> {
+    fn replacement(&self) -> Option<String> {
+        match &self.meant {
+            Meant::Secret(name, true) => Some(format!("${{{{ secret {name} url }}}}")),
+            Meant::Secret(name, false) => Some(format!("${{{{ secret {name} }}}}")),
+            Meant::Text(text) => Some(text.clone()),
+            Meant::Unknown => None,
+        }
+    }
+}
+
+/// A placeholder in its surroundings.
+struct Site<'s> {
+    place: &'s Place<'s>,
+    text: &'s str,
+    /// The name of the variable or label, or the preceding argument.
+    key: &'s str,
+    at: &'s Placeholder<'s>,
+}
+
+impl Site<'_> {
+    /// Returns the end of the line before the placeholder.
+    fn before(&self) -> &str {
+        let before = &self.text[..self.at.range.start];
+        let last = before.char_indices().rev().take_while(|(_, c)| *c != '\n').take(200).last();
+        &before[last.map_or(before.len(), |(at, _)| at)..]
+    }
+
+    fn after(&self) -> &str {
+        &self.text[self.at.range.end..]
+    }
+
+    /// Returns the name of the setting that has the placeholder as its value.
+    fn setting(&self) -> &str {
+        if self.at.range.start == 0 {
+            let is_name = self.place.kind != Kind::Command || self.key.starts_with('-');
+            return if is_name { self.key } else { "" };
+        }
+        let before = self.before().trim_end_matches([' ', '\t', '=', ':', '"', '\'']);
+        before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"_-.".contains(c)).next().unwrap_or_default()
+    }
+
+    /// Returns the part of a URL between `://` and the placeholder.
+    fn in_url(&self) -> Option<&str> {
+        self.before().rsplit(char::is_whitespace).next()?.rsplit_once("://").map(|(_, rest)| rest)
+    }
+
+    fn holds_a_secret(&self) -> bool {
+        let is_password =
+            self.in_url().is_some_and(|start| start.ends_with(':')) && self.after().starts_with('@');
+        is_password || (secret::suggests_one(self.setting()) && !self.setting().ends_with("_pass"))
+    }
+
+    fn stays_in_value(&self) -> bool {
+        let written = &self.text[self.at.range.clone()];
+        match self.at.form {
+            Form::Variable { name, modifier } => {
+                let has_brackets = !written.ends_with(name);
+                let follows_word = self.before().ends_with(|c: char| c.is_ascii_alphanumeric() || c == '\\');
+                let is_topic = TOPICS.contains(&name) && self.after().starts_with(['/', '.']);
+                let is_of_compose =
+                    modifier.is_empty() || modifier.trim_start_matches(':').starts_with(['-', '?', '+']);
+                let is_likely = is_upper_case(name) || self.holds_a_secret() || secret::suggests_one(name);
+                // Spring and Log4j expand `${a.b}` and `${NAME:default}` themselves.
+                if has_brackets {
+                    (is_of_compose && (is_likely || !modifier.is_empty() || OWN.contains(&name)))
+                        || (name == "secret" && modifier.starts_with([' ', ':', '.']))
+                        || (is_of_compose && self.place.owner.variable(name).is_some())
+                } else {
+                    self.place.owner.variable(name).is_some()
+                        || (is_likely && !is_topic && (!follows_word || self.before() == "-p"))
+                }
+            }
+            Form::Command(_) => true,
+            Form::Template(inner) => is_template(inner),
+            // `reference-not-expanded` has the misspelt ones. Others can be meant for a CI system.
+            Form::Expression(inner) if inner.starts_with("secret ") => false,
+            Form::Expression(_) => {
+                self.holds_a_secret() && !self.before().ends_with('$') && misspelt(written).next().is_none()
+            }
+        }
+    }
+
+    fn stays_in_script(&self, quoting: &[Quoting], passes_on: bool) -> bool {
+        match self.at.form {
+            _ if self.place.kind == Kind::File || quoting[self.at.range.start] == Quoting::Ignored => false,
+            Form::Variable { name, .. } => {
+                quoting[self.at.range.start] == Quoting::Single
+                    && self.before().ends_with('\'')
+                    && self.after().starts_with('\'')
+                    && self.place.owner.variable(name).is_some()
+                    && !passes_on
+            }
+            Form::Command(_) => false,
+            Form::Template(_) | Form::Expression(_) => !passes_on && self.stays_in_value(),
+        }
+    }
+
+    /// Many programs expand their own files, so only a secret counts, and only if it has no source.
+    fn stays_in_file(&self) -> bool {
+        let is_comment = self.before().trim_start().starts_with(['#', ';'])
+            || self.before().trim_start().starts_with("//");
+        let owner = &self.place.owner;
+        !is_comment
+            && self.holds_a_secret()
+            && match self.at.form {
+                Form::Variable { name, .. } => {
+                    // Redis expands nothing. Source: its `redis.conf`.
+                    let never_expands = matches!(self.setting(), "requirepass" | "masterauth");
+                    let can_be_set = owner.has_other_variables || owner.variable(name).is_some();
+                    is_upper_case(name) && self.stays_in_value() && (never_expands || !can_be_set)
+                }
+                _ => self.stays_in_value(),
+            }
+    }
+
+    fn meant(&self) -> Meant {
+        let is_whole = self.at.range.len() == self.text.len();
+        let secret = |name: &str| Meant::Secret(secret::named_after(name), self.in_url().is_some());
+        let (name, modifier) = match self.at.form {
+            Form::Variable { name: "secret", modifier } if !modifier.is_empty() => {
+                return secret(last_name(modifier));
+            }
+            Form::Variable { name, modifier } => (name, modifier),
+            Form::Command("hostname") => ("node", ""),
+            Form::Command(command) => match command.split_once("/run/secrets/") {
+                Some((_, file)) if identifier(file).is_some() => return secret(file),
+                _ if self.holds_a_secret() && is_whole => return secret(self.setting()),
+                _ => return Meant::Unknown,
+            },
+            Form::Template(inner) | Form::Expression(inner) if inner.starts_with("secret") => {
+                return secret(last_name(inner));
+            }
+            Form::Template(inner) | Form::Expression(inner) => (last_name(inner), ""),
+        };
+        if let Some(name) = self.place.owner.secret_in(name) {
+            return secret(name);
+        }
+        let own = match self.place.owner.variable(name) {
+            Some(Environment::Literal(text)) if placeholders(text).is_empty() => Some(text.as_str()),
+            _ => None,
+        };
+        let default = modifier.trim_start_matches(':').strip_prefix('-').filter(|text| !text.contains('$'));
+        if OWN.contains(&name) {
+            Meant::Text(format!("${{{{ {name} }}}}"))
+        } else if own.is_none() && (self.holds_a_secret() || secret::suggests_one(name)) {
+            secret(name)
+        } else {
+            own.or(default).map_or(Meant::Unknown, |text| Meant::Text(text.to_owned()))
+        }
+    }
+}
+
+/// Returns whether the text between double braces is for Jinja or Helm. Go's templates in options start with a dot,
+/// a keyword, or a function such as Consul's `GetPrivateIP`.
+fn is_template(inner: &str) -> bool {
+    let Some(name) = identifier(inner) else { return inner.starts_with(".Values.") };
+    let rest = inner[name.len()..].trim_start();
+    let is_of_go = OF_GO.split(' ').any(|word| word == name) && inner != "index";
+    let is_name = !name.contains(char::is_uppercase) || is_upper_case(name);
+    matches!(name, "secret" | "members")
+        || (is_name && !is_of_go && (rest.is_empty() || rest.starts_with(['|', '(', '[', '.'])))
+}
+
+/// Returns the last name before a filter: `DB_PASSWORD` for `lookup('env', 'DB_PASSWORD') | trim`.
+fn last_name(expression: &str) -> &str {
+    let start = expression.split('|').next().unwrap_or_default();
+    start
+        .rsplit(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+        .find(|word| !word.is_empty())
+        .unwrap_or("NAME")
+}

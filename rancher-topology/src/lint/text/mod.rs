@@ -1,0 +1,24 @@
+//! Text that does not mean what it seems to: references of other tools, and secrets.
+
+mod doubled_dollar;
+mod literal_placeholder;
+mod placeholder;
+mod places;
+mod possible_secret;
+mod shell;
+mod unknown_tag;
+mod unset_secret;
+
+use super::Family;
+
+/// Lints about the text of variables, commands, labels and files.
+pub(super) const FAMILY: Family = Family {
+    name: "Text",
+    lints: &[
+        &literal_placeholder::LINT,
+        &doubled_dollar::LINT,
+        &unset_secret::LINT,
+        &unknown_tag::LINT,
+        &possible_secret::LINT,
+    ],
+};

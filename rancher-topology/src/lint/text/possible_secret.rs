@@ -1,0 +1,60 @@
+//! A value that is probably a secret, and that `literal-secret` does not refuse.
+
+use super::places::{Kind, Place, check_places};
+use crate::diagnostic::{Diagnostic, Severity};
+use crate::lint::{Found, Lint};
+use crate::topology::secret;
+
+pub(super) const LINT: Lint = Lint {
+    id: "possible-secret",
+    severity: Severity::Warning,
+    summary: "A variable, an option or a label seems to contain a key or a password.",
+    reason: "Many people can read the topology file and the rendered files, and a committed secret stays in the \
+             history. This lint has the less certain signs: names such as `APP_KEY` and `SECRET_KEY_BASE`, a random \
+             value under a related name, a private key, and the tokens of well-known providers.",
+    source: "The Twelve-Factor App, \"Config\"; CWE-312.",
+    bad: "\
+services:
+  worker: {image: worker:2.1.0, placement: node, environment: {ENCRYPTION_KEY: change-me}}
+",
+    good: "\
+services:
+  worker: {image: worker:2.1.0, placement: node, environment: {ENCRYPTION_KEY: {secret: ENCRYPTION_KEY}}}
+",
+    instead_of: &[],
+    found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+};
+
+fn look(place: &Place<'_>) -> Option<Diagnostic> {
+    let name = match (place.kind, &place.texts[..]) {
+        (Kind::Variable, [(text, _)]) if secret::in_variable(place.name, text) => return None,
+        (Kind::Variable | Kind::Label, [(text, _)]) => {
+            secret::is_possible(place.name, text).then_some(place.name)?
+        }
+        (Kind::Command, _) => option(place)?,
+        _ => return None,
+    };
+    let secret = secret::named_after(name);
+    let help = match place.kind {
+        Kind::Variable => format!("write `{name}: {{secret: {secret}}}`"),
+        Kind::Label => "give it to the program in another way: a label cannot hold a secret".to_owned(),
+        _ => format!("write `${{{{ secret {secret} }}}}` as the value of `{name}`"),
+    };
+    Some(
+        LINT.finding(format!("{} seems to contain a plaintext secret", place.title()), place.span)
+            .why("many people can read the topology file and the rendered files")
+            .help(format!("{help}; if it is no secret, accept this finding with `allow`")),
+    )
+}
+
+/// Returns the first option of a command whose value seems to be a secret.
+fn option<'t>(place: &Place<'t>) -> Option<&'t str> {
+    let command: Vec<String> = place.texts.iter().map(|(text, _)| (*text).to_owned()).collect();
+    let words: Vec<&str> = place.texts.iter().flat_map(|(text, _)| text.split_whitespace()).collect();
+    let found = words.iter().enumerate().find_map(|(at, word)| {
+        let next = words.get(at + 1).filter(|next| word.starts_with('-') && !next.starts_with('-'));
+        let (name, value) = word.split_once('=').or_else(|| Some((*word, *next?)))?;
+        secret::is_possible(name, value).then_some(name)
+    });
+    found.filter(|_| !secret::in_command(&command))
+}
