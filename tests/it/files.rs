@@ -221,3 +221,21 @@ fn text_from_outside_the_project_is_rendered_but_never_printed() {
         assert_eq!(runner.run(&format!("validate t.yaml --format {format}")).0, 3);
     }
 }
+
+#[test]
+fn awkward_characters_stop_no_output_and_a_huge_file_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let head = SHOP.split("services:").next().unwrap();
+    let text = |more: &str| format!("{head}services: {{a: {{image: 'a:1', placement: n-1, {more}}}}}\n");
+    fs::write(folder.path().join("old.yaml"), text("entrypoint: [a, \"b\\u2028\\u2029\"]")).unwrap();
+    fs::write(folder.path().join("new.yaml"), text("files: {'/a``b': c}")).unwrap();
+    let ran = rancher_gen(folder.path(), &["diff", "old.yaml", "new.yaml", "--format", "markdown"]);
+    let line = ran.out.lines().find(|line| line.contains("a``b")).expect(&ran.err);
+    assert!(line.starts_with("- ``` ") && line.ends_with(" ```"), "{line}");
+
+    fs::File::create(folder.path().join("huge")).unwrap().set_len(1 << 36).unwrap();
+    for command in ["validate", "show", "tighten"] {
+        let ran = rancher_gen(folder.path(), &[command, "huge"]);
+        assert!(ran.code == Some(3) && (ran.out + &ran.err).contains("larger than 32 MiB"), "{command}");
+    }
+}

@@ -3,6 +3,7 @@
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use rancher_topology::document::{MOST_BYTES, too_large};
 use rancher_topology::lint::Report;
 use rancher_topology::validate::validate_with;
 use rancher_topology::{Diagnostic, Span, Topology, validate};
@@ -26,7 +27,7 @@ pub(super) struct Text {
     pub(super) source: Source,
     /// The encoding of the file.
     pub(super) encoding: Encoding,
-    /// The decoding error, if the file is not valid text.
+    /// The error, if the file is too large or not valid text.
     pub(super) broken: Option<Diagnostic>,
 }
 
@@ -64,7 +65,7 @@ impl Input {
 
 /// Reads the saved output of another program, in any encoding and with any line endings.
 pub(super) fn source(path: &Path) -> Result<Source, Failure> {
-    let (name, bytes) = bytes(path)?;
+    let (name, bytes) = bytes(path, u64::MAX)?;
     let text = decode(&bytes).text;
     let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
     Ok(Source { name, text: text.replace(line_end, "\n") })
@@ -78,14 +79,14 @@ pub(super) fn parsed<T>(
     read(&source.text).map_err(|diagnostics| Failure::Topology(source.clone(), diagnostics))
 }
 
-/// Reads a file, or the standard input for `-`.
-fn bytes(path: &Path) -> Result<(String, Vec<u8>), Failure> {
+/// Reads at most `most` bytes of a file, or of the standard input for `-`.
+fn bytes(path: &Path, most: u64) -> Result<(String, Vec<u8>), Failure> {
     let file = Some(path).filter(|path| *path != Path::new("-"));
     let name = file.map_or_else(|| "<stdin>".to_owned(), |path| path.display().to_string());
     let mut bytes = Vec::new();
     let result = match file {
-        None => std::io::stdin().lock().read_to_end(&mut bytes),
-        Some(path) => std::fs::File::open(path).and_then(|mut file| file.read_to_end(&mut bytes)),
+        None => std::io::stdin().lock().take(most).read_to_end(&mut bytes),
+        Some(path) => std::fs::File::open(path).and_then(|file| file.take(most).read_to_end(&mut bytes)),
     };
     result.map_err(|error| Failure::io(&name, &error))?;
     Ok((name, bytes))
@@ -93,7 +94,11 @@ fn bytes(path: &Path) -> Result<(String, Vec<u8>), Failure> {
 
 /// Reads a topology.
 pub(super) fn text(path: &Path) -> Result<Text, Failure> {
-    let (name, bytes) = bytes(path)?;
+    let (name, mut bytes) = bytes(path, MOST_BYTES as u64 + 1)?;
+    let excess = (bytes.len() > MOST_BYTES).then(too_large);
+    if excess.is_some() {
+        bytes.clear();
+    }
     let Decoded { mut text, encoding, invalid } = decode(&bytes);
     let broken = invalid.map(|at| {
         // `decode` maps invalid bytes to private-use characters. Users know U+FFFD, and nothing compares them here.
@@ -102,7 +107,7 @@ pub(super) fn text(path: &Path) -> Result<Text, Failure> {
             .why("the file was saved in another encoding, such as Windows-1252 (\"ANSI\")")
             .help("save the file as UTF-8")
     });
-    Ok(Text { source: Source { name, text }, encoding, broken })
+    Ok(Text { source: Source { name, text }, encoding, broken: excess.or(broken) })
 }
 
 /// Runs all lints, or reports only the decoding error `broken`.

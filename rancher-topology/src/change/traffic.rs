@@ -82,25 +82,32 @@ impl<'t> Joint<'t> {
     pub(super) fn traffic(&self) -> Vec<TrafficChange> {
         // The sources for each destination and effect.
         let mut received: BTreeMap<(usize, Effect), Vec<usize>> = BTreeMap::new();
+        let (old, new) = (self.before.values(), self.after.values());
+        let positions: BTreeMap<&Passing, usize> = new.iter().zip(0..).collect();
+        let unchanged: Vec<Option<usize>> = old.iter().map(|value| positions.get(value).copied()).collect();
+        let cell = |matrix: &Matrix, from: Option<usize>, to: Option<usize>| {
+            from.zip(to).map_or(0, |(from, to)| matrix.cell(from, to))
+        };
         for (to, receiver) in self.ends.iter().enumerate() {
+            let mut senders: BTreeMap<(usize, usize), Vec<usize>> = BTreeMap::new();
             for (from, sender) in self.ends.iter().enumerate() {
-                if from == to && receiver.ends.members.len() == 1 {
-                    continue;
+                let before = cell(&self.before, sender.before, receiver.before);
+                let after = cell(&self.after, sender.after, receiver.after);
+                if unchanged[before] != Some(after) && (from != to || receiver.ends.members.len() > 1) {
+                    senders.entry((before, after)).or_default().push(from);
                 }
-                let passing = |matrix: &Matrix, from: Option<usize>, to: Option<usize>| {
-                    from.zip(to).map(|(from, to)| matrix.passing(from, to)).unwrap_or_default()
-                };
-                let before = passing(&self.before, sender.before, receiver.before);
-                let after = passing(&self.after, sender.after, receiver.after);
-                for (kind, services) in compare(&before, &after) {
+            }
+            for ((before, after), from) in senders {
+                for (kind, services) in compare(&old[before], &new[after]) {
                     for effect in self.effects(kind, receiver, &services) {
-                        received.entry((to, effect)).or_default().push(from);
+                        received.entry((to, effect)).or_default().extend(&from);
                     }
                 }
             }
         }
         let mut grouped: BTreeMap<(Effect, Vec<usize>), Vec<usize>> = BTreeMap::new();
-        for ((to, effect), from) in received {
+        for ((to, effect), mut from) in received {
+            from.sort_unstable();
             grouped.entry((effect, from)).or_default().push(to);
         }
         let mut all: Vec<_> = grouped.into_iter().collect();
@@ -203,8 +210,9 @@ fn machines(matrix: &Matrix) -> BTreeMap<ConnectionEndpoint, usize> {
 /// Returns the addresses that belong to no node in either topology.
 fn addresses(before: &Matrix, after: &Matrix) -> Vec<JointClass> {
     let mut all = Vec::new();
-    for (old, class) in before.classes().iter().enumerate() {
-        for (new, other) in after.classes().iter().enumerate() {
+    let is_range = |(_, class): &(usize, &Class)| !matches!(class.members[0], ReachEndpoint::End(_));
+    for (old, class) in before.classes().iter().enumerate().filter(is_range) {
+        for (new, other) in after.classes().iter().enumerate().filter(is_range) {
             for member in class.members.iter().flat_map(|one| other.members.iter().map(move |two| (one, two)))
             {
                 let both = match member {

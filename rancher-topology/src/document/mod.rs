@@ -54,7 +54,7 @@ pub use services::{
     Environment, FromModel, Health, Naming, OnChange, Probe, Quorum, Restart, Scope, Service, Starter,
     Stated, TrafficTo, Tunnel,
 };
-pub use source::Tag;
+pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
 pub use vpc::{Access, Nat, VpcEndpoint};
 

@@ -12,8 +12,22 @@ use crate::diagnostic::{Diagnostic, Span};
 /// An index into [`Tree::nodes`].
 pub(crate) type NodeId = usize;
 
-/// The maximum number of nodes after aliases are expanded. It stops a "billion laughs" document.
-const MOST_NODES: u64 = 20_000_000;
+/// The maximum size of a topology file in bytes.
+pub const MOST_BYTES: usize = 32 << 20;
+
+/// The maximum number of nodes that aliases add. It keeps a "billion laughs" document within 1 GiB of memory.
+const MOST_REPEATED: u64 = 1_000_000;
+
+/// Returns the error for a file of more than [`MOST_BYTES`].
+#[must_use]
+pub fn too_large() -> Diagnostic {
+    Diagnostic::error(
+        "too-large",
+        format!("the file is larger than {} MiB", MOST_BYTES >> 20),
+        Span::default(),
+    )
+    .help("check that it is a topology file; move long texts to `source` files, and use pools with a `count`")
+}
 
 #[derive(Debug)]
 pub(crate) struct Node {
@@ -116,6 +130,9 @@ struct Open {
 
 /// Parses YAML 1.2, which includes JSON. Skips a leading byte order mark.
 pub(crate) fn parse(text: &str) -> Result<Tree, Diagnostic> {
+    if text.len() > MOST_BYTES {
+        return Err(too_large());
+    }
     let bare = text.strip_prefix('\u{FEFF}').unwrap_or(text);
     let before = text.len() - bare.len();
     let build = |parsed: &str| Builder::new(bare, before).build(parsed);
@@ -152,6 +169,8 @@ struct Builder<'t> {
     tags: Vec<Tag>,
     /// The end of the last scalar or tag.
     passed: usize,
+    /// The number of nodes that aliases have added.
+    repeated: u64,
 }
 
 impl<'t> Builder<'t> {
@@ -167,6 +186,7 @@ impl<'t> Builder<'t> {
             root: None,
             tags: Vec::new(),
             passed: before,
+            repeated: 0,
         }
     }
 
@@ -228,6 +248,12 @@ impl<'t> Builder<'t> {
                         )
                         .help("replace the alias with an explicit value"));
                     };
+                    self.repeated += self.nodes[node].size;
+                    if self.repeated > MOST_REPEATED {
+                        let message = "aliases repeat more than a million values";
+                        return Err(Diagnostic::error("too-large", message, span)
+                            .help("use fewer aliases; describe identical nodes as one pool with a `count`"));
+                    }
                     self.place(node, span)?;
                 }
                 Event::Scalar(text, style, anchor, tag) => {
@@ -310,14 +336,6 @@ impl<'t> Builder<'t> {
         let size = open.children.iter().map(|child| self.nodes[*child].size).fold(1, u64::saturating_add);
         let end = if open.flow { self.before + closed(self.text, open.end - self.before) } else { open.end };
         let span = Span { start: open.start, end: end.max(open.start) };
-        if size > MOST_NODES {
-            return Err(Diagnostic::error(
-                "too-large",
-                "this expands to more than twenty million values",
-                span,
-            )
-            .help("use fewer aliases; describe identical nodes as one pool with a `count`"));
-        }
         let kind = if open.mapping {
             let entries: Vec<_> = open.children.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
             self.reject_duplicate_keys(&entries)?;

@@ -1,5 +1,7 @@
 //! Components that survive a failure because a standby takes over.
 
+use std::collections::BTreeSet;
+
 use super::{Failure, Outcome, Simulation, Thing};
 use crate::topology::{DatabaseId, NodeId, ServiceKind};
 
@@ -19,12 +21,17 @@ impl Simulation<'_> {
                 .iter()
                 .any(|one| matches!(one, Failure::Zone(zone) if places.may_have_primary(*zone)))
         };
-        let services = topology.service_ids().filter(|id| {
-            let service = &topology[*id];
-            service.kind == ServiceKind::Declared && *service.active_passive && loses_node(&service.placement)
-        });
+        let nodes = outcome
+            .losses
+            .keys()
+            .filter_map(|thing| if let Thing::Node(id) = thing { Some(*id) } else { None });
+        let services = nodes.flat_map(|node| topology.instances_on(node)).map(|id| topology[*id].service);
+        let services: BTreeSet<_> = services
+            .filter(|id| topology[*id].kind == ServiceKind::Declared && *topology[*id].active_passive)
+            .collect();
         let balancers = topology.haproxies().filter(|(_, own)| loses_node(&own.nodes));
         services
+            .into_iter()
             .map(Thing::Service)
             .chain(balancers.map(|(id, _)| Thing::LoadBalancer(id)))
             .chain(topology.database_ids().filter(loses_primary).map(Thing::Database))

@@ -200,7 +200,7 @@ impl Simulation<'_> {
         failures.dedup();
         let up = self.nodes_up(&failures);
         let everything = vec![true; self.topology.nodes.len()];
-        let before = self.run(&[], &everything, false);
+        let before = self.usual();
         let worst = self.run(&failures, &up, true);
         let best = self.run(&failures, &up, false);
         let services = self.topology.service_ids().zip(&self.topology.services);
@@ -245,6 +245,58 @@ impl Simulation<'_> {
             lost_flows,
             failures,
         }
+    }
+
+    /// Computes the scenario without failures.
+    fn usual(&self) -> Run {
+        self.run(&[], &vec![true; self.topology.nodes.len()], false)
+    }
+
+    /// Returns the function that computes only `failures` and `losses` of an outcome, for one set after another.
+    pub(crate) fn losses_only(&self) -> impl Fn(&[Failure]) -> Outcome {
+        let before = self.usual();
+        let is_whole = before.settled.lost.iter().all(Option::is_none);
+        move |failures| {
+            let mut failures = failures.to_vec();
+            failures.sort_unstable();
+            failures.dedup();
+            let losses = match failures[..] {
+                [Failure::Node(node)] if is_whole && self.is_spare(node) => {
+                    BTreeMap::from([(Thing::Node(node), Loss { cause: Cause::Failed, certain: true })])
+                }
+                _ => {
+                    let up = self.nodes_up(&failures);
+                    let [worst, best] = [true, false].map(|is_worst| self.run(&failures, &up, is_worst));
+                    self.losses(&failures, &up, &before, &worst, &best)
+                }
+            };
+            let (services, entries, databases, balancers, possible, within_nodes, lost_flows) =
+                Default::default();
+            Outcome {
+                failures,
+                services,
+                entries,
+                databases,
+                balancers,
+                possible,
+                within_nodes,
+                lost_flows,
+                losses,
+            }
+        }
+    }
+
+    /// Returns true if nothing else fails with a node: its services have enough instances elsewhere.
+    fn is_spare(&self, node: NodeId) -> bool {
+        let topology = self.topology;
+        let mut own: BTreeMap<ServiceId, usize> = BTreeMap::new();
+        for instance in topology.instances_on(node) {
+            *own.entry(topology[*instance].service).or_default() += 1;
+        }
+        own.into_iter()
+            .all(|(id, count)| topology[id].placement.len() - count >= topology[id].needed().max(1))
+            && self.entries.iter().all(|entry| !entry.targets.contains(&node))
+            && topology.bastion() != Some(topology[node].pool)
     }
 
     fn nodes_up(&self, failures: &[Failure]) -> Vec<bool> {

@@ -99,8 +99,19 @@ impl Simulation<'_> {
     /// each single node and zone failure.
     #[must_use]
     pub fn search(&self, budget: usize) -> Search {
+        self.search_with(budget, |failures| self.outcome(failures))
+    }
+
+    /// Like [`Self::search`], but each outcome has only `failures` and `losses`, and its other lists are empty. Those
+    /// cover the whole topology, so their total size grows with its square.
+    #[must_use]
+    pub fn search_losses(&self, budget: usize) -> Search {
+        self.search_with(budget, self.losses_only())
+    }
+
+    fn search_with(&self, budget: usize, outcome: impl Fn(&[Failure]) -> Outcome) -> Search {
         let answers = self.subjects().into_iter().map(|subject| self.answer(subject, budget)).collect();
-        Search { answers, singles: self.singles(), budget }
+        Search { answers, singles: self.singles(outcome), budget }
     }
 
     /// Returns the components that work when nothing has failed.
@@ -133,9 +144,9 @@ impl Simulation<'_> {
         SmallestFailures { subject, smallest, nodes }
     }
 
-    fn singles(&self) -> Vec<Single> {
+    fn singles(&self, outcome: impl Fn(&[Failure]) -> Outcome) -> Vec<Single> {
         let single = |failures: Vec<Failure>| {
-            let outcome = self.outcome(&failures[..1]);
+            let outcome = outcome(&failures[..1]);
             Single { failures, outcome }
         };
         let nodes =

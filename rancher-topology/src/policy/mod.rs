@@ -15,11 +15,11 @@ mod preserved;
 mod renamed;
 mod systems_manager;
 
-pub(crate) use admission::is_large;
 pub use admission::{
     Admission, Blocked, Differs, Direction, Excess, Exposure, Extent, Gates, Given, Least, NearMiss, Passage,
     Passing, Quota, RuleId, RuleRef, ShutOut, StatedRule, Usage, Verdict, Wider,
 };
+pub(crate) use admission::{HostTraffic, is_large};
 pub(crate) use direct::published_ports;
 pub use direct::{DirectRouting, needs_direct_routing};
 pub(crate) use groups::public;

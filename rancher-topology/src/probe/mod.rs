@@ -4,7 +4,7 @@
 //! a probe of ten thousand nodes is no load: each node begins with its neighbours in the list of nodes, and all nodes together
 //! cover the whole cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::document::Provider;
 use crate::flow::{
@@ -13,7 +13,7 @@ use crate::flow::{
 };
 use crate::policy::{Member, SecurityPolicy, Services};
 use crate::product;
-use crate::reach::{Class, Listening, Matrix, Owner, Reach, ReachEndpoint};
+use crate::reach::{Listening, Matrix, Owner, Reach, ReachEndpoint};
 use crate::scalar::{Ports, Protocol};
 use crate::topology::{LoadBalancerId, NodeId, Topology};
 
@@ -30,11 +30,13 @@ pub const MOST_BLOCKED: usize = 15;
 pub struct Probes {
     /// The flows that lead from node to node, with their servers.
     flows: Vec<(FlowId, Vec<ConnectionEndpoint>)>,
+    /// The positions in `flows`, by client.
+    clients: BTreeMap<FlowEndpoint, Vec<usize>>,
     matrix: Option<Matrix>,
     /// The class of each node in the matrix.
     classes: BTreeMap<NodeId, usize>,
-    /// The services that each pool's rules allow from anywhere, where nothing enforces the rules of the client.
-    inbound: Vec<Services>,
+    /// For each class, the first classes that it cannot reach, with their blocked listeners.
+    blocked: Vec<Vec<(usize, Vec<Listening>)>>,
 }
 
 /// A TCP connection from one node to another.
@@ -95,7 +97,11 @@ impl Probes {
                 && is_on_nodes(flow.crossing(topology).map_or(flow.server, |(receiver, _)| receiver))
                 && flow.has_known_ports(topology)
         };
-        let own = flows.flow_ids().filter(|id| between_nodes(&flows[*id]));
+        let own: Vec<FlowId> = flows.flow_ids().filter(|id| between_nodes(&flows[*id])).collect();
+        let mut clients: BTreeMap<FlowEndpoint, Vec<usize>> = BTreeMap::new();
+        for (position, id) in own.iter().enumerate() {
+            clients.entry(flows[*id].client).or_default().push(position);
+        }
         let matrix = Reach::of(topology, flows, policy).matrix();
         let mut classes = BTreeMap::new();
         for (position, class) in matrix.iter().flat_map(Matrix::classes).enumerate() {
@@ -110,8 +116,12 @@ impl Probes {
             rules.fold(Services::default(), |all, rule| all.union(&rule.traffic.into()))
         });
         Self {
-            inbound: inbound.collect(),
-            flows: own.map(|id| (id, ends(topology, flows[id].server))).collect(),
+            blocked: matrix
+                .as_ref()
+                .map(|own| blocked(topology, own, &Vec::from_iter(inbound)))
+                .unwrap_or_default(),
+            clients,
+            flows: own.into_iter().map(|id| (id, ends(topology, flows[id].server))).collect(),
             matrix,
             classes,
         }
@@ -127,9 +137,15 @@ impl Probes {
     }
 
     fn declared(&self, topology: &Topology, flows: &FlowGraph, node: NodeId) -> Vec<Attempt> {
-        let own: Vec<(&Flow, ConnectionEndpoint, &Vec<ConnectionEndpoint>)> = self
-            .flows
-            .iter()
+        let services =
+            topology.instances_on(node).iter().map(|id| FlowEndpoint::Service(topology[*id].service));
+        let balancers = topology.haproxies().map(|(id, _)| FlowEndpoint::LoadBalancer(id));
+        let clients = services.chain(balancers).chain([FlowEndpoint::Pool(topology[node].pool)]);
+        let positions: BTreeSet<&usize> =
+            clients.filter_map(|client| self.clients.get(&client)).flatten().collect();
+        let own: Vec<(&Flow, ConnectionEndpoint, &Vec<ConnectionEndpoint>)> = positions
+            .into_iter()
+            .map(|position| &self.flows[*position])
             .filter_map(|(id, servers)| Some((&flows[*id], client_on(topology, &flows[*id], node)?, servers)))
             .collect();
         let longest = own.iter().map(|(_, _, servers)| servers.len()).max().unwrap_or(0);
@@ -158,22 +174,12 @@ impl Probes {
     /// Ports of other nodes on which something listens, and which the rules block for this node.
     fn blocked(&self, topology: &Topology, node: NodeId) -> Vec<Attempt> {
         let (Some(matrix), Some(from)) = (&self.matrix, self.classes.get(&node)) else { return Vec::new() };
-        let blocked = |(to, class): (usize, &Class)| {
-            let pool = class.members.iter().find_map(node_of).map(|node| topology[node].pool.position());
-            let inbound = pool.and_then(|pool| self.inbound.get(pool)).cloned().unwrap_or_default();
-            let passing = matrix.passing(*from, to).all().union(&inbound);
-            let is_blocked = |own: &&Listening| {
-                own.ports.protocol == Protocol::Tcp
-                    && Services::from(own.ports.first()).intersection(&passing).is_empty()
-            };
-            class.listening.iter().flatten().filter(is_blocked).copied().collect::<Vec<Listening>>()
-        };
-        let candidates: Vec<_> =
-            matrix.classes().iter().enumerate().map(|own| (&own.1.members, blocked(own))).collect();
+        let candidates = &self.blocked[*from];
         let longest = candidates.iter().map(|(_, ports)| ports.len()).max().unwrap_or(0);
         let mut all: Vec<Attempt> = Vec::new();
         for at in 0..longest {
-            for (members, ports) in &candidates {
+            for (to, ports) in candidates {
+                let members = &matrix.classes()[*to].members;
                 let Some(own) = ports.get(at) else { continue };
                 // The next member is another one, unless there is only one.
                 let mut others = (0..2).map(|next| &members[(node.position() + at + next) % members.len()]);
@@ -202,6 +208,34 @@ impl Probes {
         }
         all
     }
+}
+
+/// Returns the field `blocked` of [`Probes`]. `inbound` has the services that each pool's rules allow from anywhere, where
+/// nothing enforces the rules of the client.
+fn blocked(topology: &Topology, matrix: &Matrix, inbound: &[Services]) -> Vec<Vec<(usize, Vec<Listening>)>> {
+    let mut all = vec![Vec::new(); matrix.classes().len()];
+    let mut waiting: Vec<usize> = (0..all.len()).collect();
+    for (to, class) in matrix.classes().iter().enumerate() {
+        let Some(node) = class.members.iter().find_map(node_of) else { continue };
+        let mut known: BTreeMap<usize, Vec<Listening>> = BTreeMap::new();
+        waiting.retain(|from| {
+            let cell = matrix.cell(*from, to);
+            let listeners = known.entry(cell).or_insert_with(|| {
+                let passing = matrix.values()[cell].all().union(&inbound[topology[node].pool.position()]);
+                let is_blocked = |own: &&Listening| {
+                    own.ports.protocol == Protocol::Tcp
+                        && Services::from(own.ports.first()).intersection(&passing).is_empty()
+                };
+                class.listening.iter().flatten().filter(is_blocked).copied().collect()
+            });
+            if !listeners.is_empty() {
+                all[*from].push((to, listeners.clone()));
+            }
+            // A node tries one port of each class first. Its own class can have no other member.
+            all[*from].len() <= MOST_BLOCKED
+        });
+    }
+    all
 }
 
 fn node_of(whom: &ReachEndpoint) -> Option<NodeId> {

@@ -4,14 +4,17 @@
 //! traffic leaves a node with the node's address.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr};
 
+use hashbrown::HashMap;
+use indexmap::IndexSet;
 use ipnet::IpNet;
 
 use super::Reach;
 use super::answer::ReachEndpoint;
 use crate::flow::{ConnectionEndpoint, PortOwner};
 use crate::packet::Intervals;
-use crate::policy::{Direction, Endpoints, Member, Passing, Services, Verdict};
+use crate::policy::{Endpoints, HostTraffic, Member, Passing, Services, Verdict};
 use crate::scalar::Ports;
 use crate::topology::{MeshId, NodeId, ServiceId, Topology};
 
@@ -22,8 +25,10 @@ const MOST_PAIRS: usize = 2_000_000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Matrix {
     classes: Vec<Class>,
-    /// Keyed by source and destination class. A missing entry means that all traffic is blocked.
-    cells: BTreeMap<(usize, usize), Passing>,
+    /// The distinct values of the cells. In the first one, all traffic is blocked.
+    values: Vec<Passing>,
+    /// Positions in `values`, by source and destination class. The row of an address range ends after the machines.
+    cells: Vec<Vec<usize>>,
 }
 
 /// Endpoints with the same inbound access, outbound access and listeners. Never empty.
@@ -95,14 +100,28 @@ impl Matrix {
     /// Returns the allowed traffic between two classes, or between different members of one class.
     #[must_use]
     pub fn passing(&self, from: usize, to: usize) -> Passing {
-        self.cells.get(&(from, to)).cloned().unwrap_or_default()
+        self.values[self.cell(from, to)].clone()
+    }
+
+    /// Returns the position of a pair's traffic in [`Self::values`].
+    pub(crate) fn cell(&self, from: usize, to: usize) -> usize {
+        self.cells.get(from).and_then(|row| row.get(to)).copied().unwrap_or(0)
+    }
+
+    /// Returns the distinct values of the cells. In the first one, all traffic is blocked.
+    pub(crate) fn values(&self) -> &[Passing] {
+        &self.values
     }
 
     /// Returns all allowed traffic, sorted by destination, source and ports.
     #[must_use]
     pub fn openings(&self) -> Vec<Opening> {
         let mut all = Vec::new();
-        for (&(from, to), passing) in &self.cells {
+        let cells = self.cells.iter().enumerate().flat_map(|(from, row)| {
+            row.iter().enumerate().filter(|(_, cell)| **cell != 0).map(move |(to, cell)| (from, to, *cell))
+        });
+        for (from, to, cell) in cells {
+            let passing = &self.values[cell];
             for (services, verdict) in
                 [(&passing.certain, Verdict::Yes), (&passing.possible, Verdict::Possible)]
             {
@@ -162,8 +181,9 @@ impl Reach<'_> {
     #[must_use]
     pub fn matrix(&self) -> Option<Matrix> {
         let topology = self.topology;
-        let members = self.gates.members();
-        let machines = self.alike_nodes(&members).into_iter().chain(
+        let addresses: Vec<Ipv4Addr> = topology.nodes.iter().map(|node| node.address).collect();
+        let traffic = self.gates.host_traffic(&addresses, MOST_PAIRS)?;
+        let machines = self.alike_nodes(&traffic).into_iter().chain(
             topology
                 .load_balancer_ids()
                 .map(ConnectionEndpoint::LoadBalancer)
@@ -173,48 +193,62 @@ impl Reach<'_> {
         let mut classes: Vec<Class> =
             machines.map(|members| Class { listening: self.listening(&members[0]), members }).collect();
         let machines = classes.len();
-        let addresses = self.alike_addresses(&members);
+        let addresses = self.alike_addresses()?;
         classes.extend(addresses.into_iter().map(|one| Class { members: vec![one], listening: None }));
         if classes.len().saturating_mul(machines) > MOST_PAIRS {
             return None;
         }
-        let mut cells = BTreeMap::new();
-        for (from, client) in classes.iter().enumerate() {
-            for (to, server) in classes.iter().enumerate() {
-                // No security group applies between two address ranges.
-                if from >= machines && to >= machines {
-                    continue;
-                }
-                let client = &client.members[0];
-                let server = if from == to { server.members.get(1) } else { server.members.first() };
-                let passing = server.map(|server| self.passing(client, server)).unwrap_or_default();
-                if passing != Passing::default() {
-                    cells.insert((from, to), passing);
-                }
-            }
-        }
-        Some(merged(topology, Matrix { classes, cells }))
+        let (values, cells) = self.cells(&classes, machines, &traffic);
+        Some(merged(topology, Matrix { classes, values, cells }))
     }
 
-    /// Returns the traffic that these members' rules allow to and from `address`. Addresses with equal results form one
-    /// class.
-    fn seen_by(&self, members: &[Member], address: &Endpoints) -> Vec<[Passing; 2]> {
-        let of = |member: &Member| {
-            [Direction::Outbound, Direction::Inbound]
-                .map(|direction| self.gates.passing(direction, *member, address))
+    /// Returns the fields `values` and `cells` of a matrix.
+    ///
+    /// The traffic between two nodes follows from the client's outbound and the server's inbound rules for each other.
+    /// Few such combinations exist, and each is evaluated once.
+    fn cells(
+        &self,
+        classes: &[Class],
+        machines: usize,
+        traffic: &HostTraffic<'_>,
+    ) -> (Vec<Passing>, Vec<Vec<usize>>) {
+        let topology = self.topology;
+        let forwarding: BTreeSet<NodeId> =
+            topology.haproxies().flat_map(|(_, own)| own.nodes.iter().copied()).collect();
+        // The nodes of a load balancer ignore their outbound rules for its targets.
+        let nodes = classes
+            .iter()
+            .map(|class| self.node(&class.members[0]).filter(|node| !forwarding.contains(node)));
+        let places: Vec<_> = nodes
+            .map(|node| {
+                let groups = self.policy.groups_of(Member::Pool(topology[node?].pool));
+                Some((traffic.row(traffic.class(node?.position())), traffic.column(groups)))
+            })
+            .collect();
+        let (mut values, mut known) = (IndexSet::from([Passing::default()]), HashMap::new());
+        let mut cell = |from: usize, to: usize| {
+            let Some(server) = classes[to].members.get(usize::from(from == to)) else { return 0 };
+            let mut evaluate = || values.insert_full(self.passing(&classes[from].members[0], server)).0;
+            match (places[from], places[to]) {
+                (Some((for_client, client)), Some((for_server, server))) => {
+                    *known.entry((for_server[client][0], for_client[server][1])).or_insert_with(evaluate)
+                }
+                _ => evaluate(),
+            }
         };
-        members.iter().map(of).collect()
+        // No security group applies between two address ranges.
+        let width = |from: usize| if from < machines { classes.len() } else { machines };
+        let cells =
+            (0..classes.len()).map(|from| (0..width(from)).map(|to| cell(from, to)).collect()).collect();
+        (values.into_iter().collect(), cells)
     }
 
     /// Groups the nodes into classes.
-    fn alike_nodes(&self, members: &[Member]) -> Vec<Vec<ReachEndpoint>> {
-        let topology = self.topology;
+    fn alike_nodes(&self, traffic: &HostTraffic<'_>) -> Vec<Vec<ReachEndpoint>> {
         let mut alike: BTreeMap<_, Vec<ReachEndpoint>> = BTreeMap::new();
-        for node in topology.node_ids() {
-            let likeness = self.likeness(node, &[], None);
-            let seen = self.seen_by(members, &Endpoints::hosts([topology[node].address]));
+        for node in self.topology.node_ids() {
             alike
-                .entry((likeness, seen))
+                .entry((traffic.class(node.position()), self.likeness(node, &[], None)))
                 .or_default()
                 .push(ReachEndpoint::End(ConnectionEndpoint::Node(node)));
         }
@@ -248,7 +282,7 @@ impl Reach<'_> {
     }
 
     /// Groups the IPv4 addresses that belong to no node into classes.
-    fn alike_addresses(&self, members: &[Member]) -> Vec<ReachEndpoint> {
+    fn alike_addresses(&self) -> Option<Vec<ReachEndpoint>> {
         let topology = self.topology;
         let subnets = topology.subnet_ids().map(|id| IpNet::V4(topology[id].cidr));
         let routed = topology.pools.iter().flat_map(|pool| pool.routed.iter().copied().map(IpNet::V4));
@@ -258,17 +292,22 @@ impl Reach<'_> {
         let balancers = topology.haproxies().map(|(_, own)| own.address);
         let nodes = Endpoints::hosts(topology.nodes.iter().map(|node| node.address).chain(balancers));
         let [public, elsewhere] = [self.gates.internet(), self.gates.elsewhere()];
-        let mut alike: BTreeMap<(u8, _), Vec<Endpoints>> = BTreeMap::new();
+        let (mut parts, mut samples) = (Vec::new(), Vec::new());
         for addresses in cut(&cuts) {
             let others = addresses.difference(&nodes);
             for (kind, all) in [&public, self.gates.known(), &elsewhere].into_iter().enumerate() {
                 let part = others.intersection(all);
-                let one = part.as_networks().first().map(IpNet::addr);
-                let Some(one) = one else { continue };
-                let seen = self.seen_by(members, &Endpoints::networks([IpNet::from(one)]));
-                let externals = ReachEndpoint::Addresses(part.clone()).externals(topology);
-                alike.entry((u8::try_from(kind).unwrap_or(0), (seen, externals))).or_default().push(part);
+                if let Some(IpAddr::V4(sample)) = part.as_networks().first().map(IpNet::addr) {
+                    samples.push(sample);
+                    parts.push((u8::try_from(kind).unwrap_or(0), part));
+                }
             }
+        }
+        let traffic = self.gates.host_traffic(&samples, MOST_PAIRS)?;
+        let mut alike: BTreeMap<(u8, _), Vec<Endpoints>> = BTreeMap::new();
+        for (position, (kind, part)) in parts.into_iter().enumerate() {
+            let externals = ReachEndpoint::Addresses(part.clone()).externals(topology);
+            alike.entry((kind, (traffic.class(position), externals))).or_default().push(part);
         }
         let endpoint = |((kind, _), parts): ((u8, _), Vec<Endpoints>)| {
             let all = Endpoints::union_of(parts);
@@ -276,7 +315,7 @@ impl Reach<'_> {
         };
         let mut all: Vec<ReachEndpoint> = alike.into_iter().map(endpoint).collect();
         all.sort();
-        all
+        Some(all)
     }
 }
 
@@ -309,49 +348,48 @@ fn cut(networks: &[IpNet]) -> Vec<Endpoints> {
 
 /// Merges classes with the same traffic and listeners.
 fn merged(topology: &Topology, matrix: Matrix) -> Matrix {
-    let Matrix { classes, cells } = matrix;
+    let classes = &matrix.classes;
     let machines = classes.iter().filter(|class| class.listening.is_some()).count();
-    let empty = Passing::default();
-    let cell = |from: usize, to: usize| cells.get(&(from, to)).unwrap_or(&empty);
+    let cell = |from: usize, to: usize| matrix.cell(from, to);
     let kind = |class: &Class| match &class.members[0] {
         ReachEndpoint::End(ConnectionEndpoint::Node(_)) => 0,
         ReachEndpoint::Internet(_) => 1,
         ReachEndpoint::Addresses(_) => 2,
         ReachEndpoint::End(_) => 3,
     };
-    let externals: Vec<_> = classes.iter().map(|class| class.members[0].externals(topology)).collect();
     let alike = |one: usize, other: usize| {
-        let (first, second) = (&classes[one], &classes[other]);
+        let first = &classes[one];
         let between = cell(one, other);
         let inside = |at: usize| classes[at].members.len() == 1 || cell(at, at) == between;
         // The matrix has no cells between two address ranges.
         let others = 0..if kind(first) == 0 { classes.len() } else { machines };
         let mut others = others.filter(|at| *at != one && *at != other);
-        kind(first) == kind(second)
-            && kind(first) != 3
-            && externals[one] == externals[other]
-            && first.listening == second.listening
+        kind(first) != 3
             && between == cell(other, one)
             && (kind(first) != 0 || inside(one) && inside(other))
             && others.all(|at| cell(one, at) == cell(other, at) && cell(at, one) == cell(at, other))
     };
     let mut merged: Vec<Vec<usize>> = Vec::new();
-    for class in 0..classes.len() {
-        match merged.iter_mut().find(|known| alike(known[0], class)) {
-            Some(known) => known.push(class),
-            None => merged.push(vec![class]),
+    let mut candidates: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for (at, class) in classes.iter().enumerate() {
+        let similar = candidates.entry((kind(class), class.members[0].externals(topology), &class.listening));
+        let similar = similar.or_default();
+        if let Some(known) = similar.iter().find(|known| alike(merged[**known][0], at)) {
+            merged[*known].push(at);
+        } else {
+            similar.push(merged.len());
+            merged.push(vec![at]);
         }
     }
-    let mut position = vec![0; classes.len()];
-    for (at, class) in merged.iter().enumerate() {
-        for old in class {
-            position[*old] = at;
-        }
-    }
-    let mut joined: BTreeMap<(usize, usize), Passing> = BTreeMap::new();
-    for ((from, to), passing) in &cells {
-        joined.entry((position[*from], position[*to])).or_insert_with(|| passing.clone());
-    }
+    // A class of one member has no traffic with itself, so its second class decides.
+    let joined = |from: &[usize], to: &[usize]| match cell(from[0], to[0]) {
+        0 if from[0] == to[0] && to.len() > 1 => cell(from[0], to[1]),
+        own => own,
+    };
+    let row = |from: &Vec<usize>| {
+        let servers = merged.iter().take_while(|to| from[0] < machines || to[0] < machines);
+        servers.map(|to| joined(from, to)).collect()
+    };
     let one = |class: &Vec<usize>| {
         let members = class.iter().flat_map(|old| classes[*old].members.iter().cloned());
         Class {
@@ -359,5 +397,5 @@ fn merged(topology: &Topology, matrix: Matrix) -> Matrix {
             listening: classes[class[0]].listening.clone(),
         }
     };
-    Matrix { classes: merged.iter().map(one).collect(), cells: joined }
+    Matrix { classes: merged.iter().map(one).collect(), cells: merged.iter().map(row).collect(), ..matrix }
 }

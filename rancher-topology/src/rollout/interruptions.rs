@@ -234,11 +234,13 @@ fn add_clients(new: &Topology, interruptions: &mut [Interruption]) {
     if interruptions.is_empty() {
         return;
     }
-    let dependencies = dependencies(new);
+    let mut clients: BTreeMap<ServiceId, Vec<ServiceId>> = BTreeMap::new();
+    for (client, server) in dependencies(new) {
+        clients.entry(server).or_default().push(client);
+    }
     for one in interruptions {
         let Thing::Service(server) = one.thing else { continue };
-        let clients = dependencies.iter().filter(|(_, own)| *own == server).map(|(client, _)| *client);
-        one.clients = clients.collect();
+        one.clients = clients.get(&server).cloned().unwrap_or_default();
     }
 }
 
@@ -273,17 +275,18 @@ fn indirect(new: &Topology, direct: &[Interruption]) -> Vec<Interruption> {
         return Vec::new();
     }
     let simulation = Simulation::of(new);
+    let outcome = simulation.losses_only();
+    let mut reported: BTreeSet<Thing> = direct.iter().map(|one| one.thing).collect();
     let mut known: BTreeMap<Vec<Failure>, Vec<(Thing, Thing)>> = BTreeMap::new();
     let mut all: Vec<Interruption> = Vec::new();
     for (steps, failures) in at_once {
         let lost = known.entry(failures).or_insert_with_key(|failures| {
-            let outcome = simulation.outcome(failures);
+            let outcome = outcome(failures);
             let needs = outcome.lost().filter_map(|(thing, loss)| Some((thing, needed_thing(&loss.cause)?)));
             needs.collect()
         });
         for (thing, needs) in lost.iter().copied() {
-            let is_known = |one: &Interruption| one.thing == thing;
-            if !direct.iter().any(is_known) && !all.iter().any(is_known) {
+            if reported.insert(thing) {
                 all.push(Interruption::new(thing, Some(steps), Reason::Needs(needs)));
             }
         }
@@ -322,7 +325,7 @@ fn rolling_restarts(
             *nodes += 1;
         }
     }
-    let is_known = |thing: Thing| known.iter().any(|one| one.thing == thing);
+    let known: BTreeSet<Thing> = known.iter().map(|one| one.thing).collect();
     let warnings = replaced.iter().filter_map(|(&id, &(first, last, _))| {
         let warning = named_or_recognised(new, id)?.restart_warning.as_ref()?;
         let reason = Reason::RestartWarning(warning.as_str().to_owned());
@@ -330,7 +333,7 @@ fn rolling_restarts(
     });
     let interrupted = replaced.iter().filter_map(|(&id, &(first, last, nodes))| {
         let (service, thing) = (&new[id], Thing::Service(id));
-        if service.kind == ServiceKind::Balancer || is_known(thing) {
+        if service.kind == ServiceKind::Balancer || known.contains(&thing) {
             return None;
         }
         let reason = if nodes > 1 && service.health.is_none() {

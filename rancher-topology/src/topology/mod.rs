@@ -162,6 +162,8 @@ pub struct Topology {
     pub assertions: Vec<Assertion>,
     instances_of_nodes: Vec<Vec<InstanceId>>,
     first_instances: Vec<usize>,
+    /// The services by name and by role.
+    services_by_name: std::collections::BTreeMap<String, Vec<ServiceId>>,
 }
 
 impl Topology {

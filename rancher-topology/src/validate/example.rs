@@ -6,6 +6,9 @@ use crate::fix::Editor;
 use crate::lint::Rest;
 use crate::lint::rules::ADMINISTRATORS_BLOCKED;
 
+/// Stands for a text that is too long to show.
+const LONG_TEXT: &str = "(128 KiB of text)";
+
 /// The default sections of an example. They cause no findings.
 const REST: Rest = &[
     ("name", "name: example\n"),
@@ -54,7 +57,7 @@ pub fn complete(example: &str) -> String {
         text.lines().any(|line| line.strip_prefix(section).is_some_and(|rest| rest.starts_with(':')))
     };
     let products = products_rest().iter().filter(|(key, _)| has_section(example, key));
-    let mut text = example.to_owned();
+    let mut text = example.replace(LONG_TEXT, &"x".repeat(128 << 10));
     for (section, rest) in products.flat_map(|(_, rest)| *rest).chain(REST) {
         if !has_section(&text, section) {
             text.push_str(rest);

@@ -290,6 +290,16 @@ proptest! {
     #![proptest_config(crate::cases::seeded(256))]
 
     #[test]
+    fn the_search_for_losses_alone_finds_the_same_losses(small in small()) {
+        let topology = load(&small.text()).unwrap();
+        let simulation = Simulation::of(&topology);
+        let [whole, short] = [simulation.search(1), simulation.search_losses(1)].map(|search| {
+            Vec::from_iter(search.singles.into_iter().map(|one| (one.failures, one.outcome.losses)))
+        });
+        prop_assert_eq!(whole, short, "{}", small.text());
+    }
+
+    #[test]
     fn survivors_match_brute_force(
         small in small(),
         picks in proptest::collection::vec(any::<bool>(), 16),

@@ -119,7 +119,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
     ),
     (
         "the author knows the contents of a file, and which of two mounts is meant",
-        &["file-contents", "source-outside", "file-mount"],
+        &["file-contents", "source-outside", "text-too-long", "file-mount"],
     ),
     (
         "only the author knows whether the text is meant literally",

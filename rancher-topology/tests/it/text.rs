@@ -230,3 +230,26 @@ fn allow_accepts_a_value_that_is_no_secret_but_no_login_of_a_registry() {
         format!("{}registries: {{docker.io: {{user: a, password: b}}}}\n{allow}\n", topology("user: app"));
     assert_eq!(load(&login).unwrap_err()[0].id, "literal-secret");
 }
+
+#[test]
+fn a_text_that_the_node_cannot_take_is_a_warning() {
+    let rows = |more: usize| {
+        let text = |length: usize| "x".repeat(length + more);
+        [
+            format!("environment: {{AB: {}}}", text((128 << 10) - "AB=\0".len())),
+            format!("run: [serve, {}]", text((128 << 10) - 1)),
+            format!("files: {{/a: {}}}", text(1 << 20)),
+        ]
+    };
+    assert_rows(&[], rows(0));
+    assert_rows(&["text-too-long"], rows(1));
+}
+
+#[test]
+fn aliases_can_repeat_a_million_values() {
+    let ids = |aliases: usize| {
+        let text = format!("x-a: &a [{}]\nx-b: [{}]\n", "a,".repeat(999), "*a,".repeat(aliases));
+        findings(&complete(&text)).iter().map(|finding| finding.id).collect::<Vec<_>>()
+    };
+    assert_eq!([ids(1000), ids(1001)], [vec![], vec!["too-large"]]);
+}

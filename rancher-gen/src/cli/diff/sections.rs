@@ -67,17 +67,28 @@ pub(in crate::cli) fn text(result: &str, sections: &[Section]) -> String {
     text
 }
 
+/// Returns at least `least` backticks, and more than any run of them in `text`.
+fn fence(text: &str, least: usize) -> String {
+    "`".repeat(text.split(|c| c != '`').map(|run| run.len() + 1).fold(least, usize::max))
+}
+
+/// Returns a code span. Source: CommonMark 0.31, "Code spans".
+fn code(text: &str) -> String {
+    let space = if text.contains('`') { " " } else { "" };
+    format!("{0}{space}{text}{space}{0}", fence(text, 1))
+}
+
 pub(in crate::cli) fn markdown(what: &str, result: &str, sections: &[Section]) -> String {
     let mut text = format!("**{what}**: {result}\n");
     for Section { title, lines, more, verbatim } in sections {
         let _ = writeln!(text, "\n### {title}\n");
         if !verbatim.is_empty() {
-            let _ = writeln!(text, "```text\n{verbatim}```");
+            let _ = writeln!(text, "{0}text\n{verbatim}{0}", fence(verbatim, 3));
         }
         for (line, example) in lines {
-            let _ = writeln!(text, "- `{line}`");
+            let _ = writeln!(text, "- {}", code(line));
             if let Some(example) = example {
-                let _ = writeln!(text, "  for example `{example}`");
+                let _ = writeln!(text, "  for example {}", code(example));
             }
         }
         if let Some(more) = more {

@@ -94,7 +94,7 @@ fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     if is_everything(topology, outcome) {
         return "everything".to_owned();
     }
-    let mut names: Vec<String> = Vec::new();
+    let (mut names, mut seen) = (Vec::new(), BTreeSet::new());
     for (thing, loss) in outcome.lost() {
         let mesh = left::mesh_of(topology, thing)
             .filter(|mesh| topology[*mesh].services.iter().all(|id| lost.contains(&Thing::Service(*id))));
@@ -103,7 +103,7 @@ fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
         if !loss.certain {
             name.push_str(" (possibly)");
         }
-        if !names.contains(&name) {
+        if seen.insert(name.clone()) {
             names.push(name);
         }
     }
@@ -111,10 +111,10 @@ fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
 }
 
 fn is_everything(topology: &Topology, outcome: &Outcome) -> bool {
-    let works = outcome.services.iter().any(|own| own.works)
-        || outcome.databases.iter().any(|own| own.works)
-        || outcome.entries.iter().any(|own| own.works);
-    !works && !topology.services.is_empty() && outcome.losses.values().all(|loss| loss.certain)
+    let all = topology.service_ids().map(Thing::Service).chain(topology.database_ids().map(Thing::Database));
+    !topology.services.is_empty()
+        && all.into_iter().all(|thing| outcome.losses.contains_key(&thing))
+        && outcome.losses.values().all(|loss| loss.certain)
 }
 
 #[derive(Serialize)]

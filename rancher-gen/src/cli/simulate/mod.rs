@@ -61,7 +61,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
 fn simulated(args: &Args, simulation: &Simulation<'_>) -> Result<Exit, Failure> {
     if args.fail.is_empty() {
-        let search = simulation.search(args.budget);
+        let search = simulation.search_losses(args.budget);
         super::print(&match args.format {
             Format::Human => found::human(simulation, &search),
             Format::Json => found::json(simulation, &search),

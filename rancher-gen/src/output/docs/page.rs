@@ -460,7 +460,8 @@ fn options(topology: &Topology) -> Vec<[String; 3]> {
         let volumes = service.named_volumes().map(|name| ("named volume", name.to_owned()));
         let files = service.options.secrets.iter().map(|file| ("secret file", file.path.clone()));
         for (key, value) in stated.chain(volumes).chain(files) {
-            rows.push([service.name.to_string(), key.to_owned(), value.replace(char::is_control, " ")]);
+            let ends_line = |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}');
+            rows.push([service.name.to_string(), key.to_owned(), value.replace(ends_line, " ")]);
         }
     }
     rows

@@ -1,4 +1,4 @@
-//! YAML aliases that expand to too many values.
+//! A file that is too large, or whose YAML aliases repeat too many values.
 
 use crate::diagnostic::Severity;
 use crate::lint::{Found, Lint};
@@ -6,10 +6,11 @@ use crate::lint::{Found, Lint};
 pub(super) const LINT: Lint = Lint {
     id: "too-large",
     severity: Severity::Error,
-    summary: "The topology file expands to too many values.",
-    reason: "Nested YAML aliases multiply: eight lines can expand to a hundred million values and exhaust the \
+    summary: "The topology file is too large, or expands to too many values.",
+    reason: "A topology file can have 32 MiB, and its aliases can repeat a million values; 64 bytes of text count \
+             as one value. Nested YAML aliases multiply: eight lines can expand to a hundred million values and exhaust the \
              machine's memory. Declare identical nodes as one pool with a `count`.",
-    source: "The limit of this program, twenty million values; the attack is known as \"billion laughs\" \
+    source: "The limits of this program; the attack is known as \"billion laughs\" \
              (CVE-2003-1564).",
     bad: "\
 a: &a [node, node, node, node, node, node, node, node, node, node]

@@ -1,4 +1,4 @@
-//! Text that does not mean what it seems to: references of other tools, and secrets.
+//! Text that does not mean what it seems to: references of other tools, and secrets. Also text that is too long.
 
 mod doubled_dollar;
 mod literal_placeholder;
@@ -6,6 +6,7 @@ mod placeholder;
 mod places;
 mod possible_secret;
 mod shell;
+mod text_too_long;
 mod unknown_tag;
 mod unset_secret;
 
@@ -20,5 +21,6 @@ pub(super) const FAMILY: Family = Family {
         &unset_secret::LINT,
         &unknown_tag::LINT,
         &possible_secret::LINT,
+        &text_too_long::LINT,
     ],
 };

@@ -8,6 +8,7 @@ mod blocked;
 mod covered;
 mod excess;
 mod exposed;
+mod hosts;
 mod least;
 mod near_miss;
 mod need;
@@ -20,6 +21,7 @@ use crate::policy::{Endpoints, GroupRef, Member, PacketSet, RulePeer, RulePlace,
 use crate::scalar::{Peer, Traffic};
 use crate::topology::{ExternalId, NodeId, Origin, Topology};
 pub(crate) use exposed::is_large;
+pub(crate) use hosts::HostTraffic;
 pub use least::{Given, Least, Quota, Wider};
 use need::Need;
 pub use passage::{Gates, Passage, Passing, RuleRef, Verdict};

@@ -22,21 +22,21 @@ const SHARED_SPACE: ipnet::Ipv4Net = ipnet::Ipv4Net::new_assert(std::net::Ipv4Ad
 /// All rules count, including the rules derived from flows.
 #[derive(Debug)]
 pub struct Gates<'t> {
-    space: Space<'t>,
+    pub(super) space: Space<'t>,
     /// A cache of merged rules, shared by members of the same groups.
     gates: RefCell<BTreeMap<(Direction, &'t [GroupRef]), Gate>>,
 }
 
 /// The rules of some groups in one direction, merged by peer.
-type Gate = Rc<[Let]>;
+pub(super) type Gate = Rc<[Let]>;
 
 /// The services allowed for one peer.
 #[derive(Debug)]
-struct Let {
-    peers: Endpoints,
+pub(super) struct Let {
+    pub(super) peers: Endpoints,
     /// `peers`, plus every possible address of its unfixed endpoints.
-    wherever: Endpoints,
-    services: Services,
+    pub(super) wherever: Endpoints,
+    pub(super) services: Services,
 }
 
 /// The result of evaluating packets against a member's groups.
@@ -241,7 +241,7 @@ impl<'t> Gates<'t> {
     }
 
     /// Returns the rules of a member's groups, merged by peer.
-    fn gate(&self, direction: Direction, member: Member) -> Gate {
+    pub(super) fn gate(&self, direction: Direction, member: Member) -> Gate {
         let policy = self.space.policy;
         let groups = policy.groups_of(member);
         if let Some(known) = self.gates.borrow().get(&(direction, groups)) {

@@ -177,7 +177,7 @@ impl<'t> Checker<'t> {
     fn length_of_list(&self, list: &Members<'_>) -> Result<usize, Invalid> {
         let topology = self.topology;
         let names = || topology.services.iter().flat_map(|own| [own.name.as_str(), own.role.as_str()]);
-        if self.has_all_services && !names().any(|name| name == list.service) {
+        if self.has_all_services && !topology.services_by_name.contains_key(list.service) {
             return Err(Invalid::new(
                 format!("there is no service or role called `{}`", list.service.escape_debug()),
                 match nearest(list.service, names()) {

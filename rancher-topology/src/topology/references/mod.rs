@@ -64,8 +64,8 @@ impl Topology {
 
     /// Returns the nodes that run a service or a role.
     fn members(&self, name: &str) -> BTreeSet<NodeId> {
-        let named = self.services.iter().filter(|own| own.name.as_str() == name || own.role.as_str() == name);
-        named.flat_map(|service| &service.placement).copied().collect()
+        let named = self.services_by_name.get(name).into_iter().flatten();
+        named.flat_map(|id| &self[*id].placement).copied().collect()
     }
 
     /// Returns `None` for the zone of a node whose subnet has none.

@@ -137,6 +137,7 @@ impl<'d> Resolver<'d> {
             assertions: Vec::new(),
             instances_of_nodes: Vec::new(),
             first_instances: Vec::new(),
+            services_by_name: std::collections::BTreeMap::new(),
         };
         self.renamed(&mut topology);
         self.traffic(&mut topology);
@@ -280,6 +281,9 @@ impl<'d> Resolver<'d> {
         topology.instances_of_nodes = vec![Vec::new(); topology.nodes.len()];
         for (position, service) in topology.services.iter().enumerate() {
             topology.first_instances.push(topology.instances.len());
+            for name in BTreeSet::from([&service.name, &service.role]) {
+                topology.services_by_name.entry(name.to_string()).or_default().push(ServiceId(position));
+            }
             for (number, node) in service.placement.iter().enumerate() {
                 topology.instances_of_nodes[node.0].push(InstanceId(topology.instances.len()));
                 topology.instances.push(Instance {
