@@ -12,7 +12,7 @@ use rancher_topology::packet::{Intervals, number};
 use crate::support::cli::rancher_gen;
 use crate::support::engine::Engine;
 use crate::support::examples::top;
-use crate::support::fixtures::open_ports::{json, plain, rows};
+use crate::support::fixtures::open_ports::{IN_ANY_ORDER, REFUSED, json, plain, restore_files, rows};
 use crate::support::kernel::{Arrival, Case, Interface, Judge};
 use crate::support::netns::{BackEnd, Namespace};
 use crate::support::packets::{Family, Packet, Protocol, known};
@@ -57,7 +57,9 @@ fn compare(judge: &mut Judge, case: &Case, facts: impl Fn(&Namespace) -> String)
     assert!(answer.loaded, "{:?}\n{}", answer.error, case.rules);
     let family = packet::Family::of(case.packets[0].src);
     let text = case.rules.clone() + &facts(&judge.node);
-    let rows = read::host::read(&text, Some(family)).unwrap().hosts[0].open_ports(None, None).unwrap();
+    let read = read::host::read(&text, Some(family)).unwrap();
+    assert_eq!(read.refusals, [], "{text}");
+    let rows = read.hosts[0].open_ports(None, None).unwrap();
     let mut counts = [0; 3];
     for (packet, arrival) in case.packets.iter().zip(&answer.verdicts) {
         let row = rows.iter().find(|row| has(row, packet));
@@ -116,6 +118,37 @@ fn the_rows_of_random_rule_sets_agree_with_the_kernel() {
         counts = std::array::from_fn(|at| counts[at] + more[at]);
     }
     assert!(counts[0].min(counts[1]) > 300 && counts[2] * 10 < counts[1], "{counts:?}");
+}
+
+#[test]
+fn both_back_ends_refuse_the_files_that_get_a_warning_and_load_the_others() {
+    let mut judge = Judge::new(&Interface::numbered(&["eth0"]));
+    for back_end in [BackEnd::Nft, BackEnd::Legacy] {
+        for rules in restore_files(REFUSED).chain(restore_files(IN_ANY_ORDER)) {
+            let has_warning = !read::host::read(&rules, None).unwrap().refusals.is_empty();
+            let (sets, packets) = Default::default();
+            let case = Case { family: Family::V4, back_end, rules, sets, packets, fresh: false };
+            let answer = judge.ask(&case);
+            assert_eq!(answer.loaded, !has_warning, "{:?}\n{}", answer.error, case.rules);
+        }
+    }
+}
+
+#[test]
+fn a_port_that_opens_above_a_rate_limit_is_not_closed() {
+    let interfaces = Interface::numbered(&["eth0"]);
+    let mut judge = Judge::new(&interfaces);
+    let limit = "-m hashlimit --hashlimit-above 1/hour --hashlimit-burst 1 --hashlimit-name slow";
+    let rules = format!("*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp --dport 22 {limit} -j ACCEPT\nCOMMIT\n");
+    let mut packets = rule_sets::packets(&mut fastrand::Rng::with_seed(1), Family::V4, 40);
+    packets.retain(|one| matches!(one.proto, Protocol::Tcp));
+    for (packet, port) in packets.iter_mut().zip(40_000..) {
+        (packet.src, packet.dst) = ([198, 51, 100, 7].into(), interfaces[0].v4.addr().into());
+        (packet.sport, packet.dport, packet.iif, packet.flags) = (port, 22, "eth0".to_owned(), vec!["SYN".to_owned()]);
+    }
+    let case = Case { family: Family::V4, back_end: BackEnd::Nft, rules, sets: Default::default(), packets, fresh: false };
+    assert!(judge.ask(&case).verdicts.iter().any(Option::is_some));
+    assert_eq!(compare(&mut judge, &case, |_| String::new()), [0, 0, case.packets.len()]);
 }
 
 #[test]

@@ -27,6 +27,8 @@ pub struct Read {
     pub missing: BTreeSet<Missing>,
     /// The lines that were ignored or repaired.
     pub notes: Vec<Note>,
+    /// The lines for which `iptables-restore` would refuse the rules.
+    pub refusals: Vec<Note>,
 }
 
 /// An input that a text lacks.
@@ -109,7 +111,8 @@ impl Read {
                 continue;
             }
             let text = pasted.only(|part| part == Part::Rules(dump));
-            let read = iptables::read_dump(&text, dump.family.or(default))?;
+            let mut read = iptables::read_dump(&text, dump.family.or(default))?;
+            self.refusals.extend(read.remarks.extract_if(.., |note| iptables::is_refusal(note)));
             if read.has_left_out {
                 let other = if read.rules.family == Family::V4 { Family::V6 } else { Family::V4 };
                 all.push(iptables::read_dump(&text, Some(other))?.rules);

@@ -1,7 +1,7 @@
 //! The rows for ordinary hosts and for single rules.
 
 use super::{ADDRESSES, SSH, input, prerouting};
-use crate::support::fixtures::open_ports::{host, json, open, plain, rows};
+use crate::support::fixtures::open_ports::{IN_ANY_ORDER, REFUSED, host, json, open, plain, restore_files, rows};
 
 const OPEN_SSH: &str = "22/tcp everyone > host";
 
@@ -90,16 +90,20 @@ fn ufw_and_fail2ban_are_certain() {
 #[test]
 fn a_row_describes_its_clients() {
     for (matches, facts, from) in [
-        ("-i wg0", "", "everyone on wg0 > host"),
-        ("-i br-+", "", "everyone on br-+ > host"),
-        ("-i veth1", "", "everyone on veth1 > host"),
-        ("! -i eth0", "", "everyone, not on eth0 > host"),
+        ("-i wg0", "", "on wg0: everyone > host"),
+        ("-i br-+", "", "on br-+: everyone > host"),
+        ("-i veth1", "", "on veth1: everyone > host"),
+        ("! -i eth0", "", "not on eth0: everyone > host"),
         ("-i eth0", ADDRESSES, "everyone > host"),
         ("-s 192.0.2.0/24", ADDRESSES, "local networks (192.0.2.0/24) > host"),
-        ("-i veth0", &ADDRESSES.replace("eth0", "veth0"), "everyone on veth0 > host"),
+        ("-i veth0", &ADDRESSES.replace("eth0", "veth0"), "on veth0: everyone > host"),
         ("-s 172.16.0.0/12", ADDRESSES, "172.16.0.0/12 > host"),
         ("-m hashlimit --hashlimit-upto 5/sec --hashlimit-name a", "", "everyone > host"),
         ("-m connlimit ! --connlimit-above 5", "", "everyone > host"),
+        ("-i tun0 ! -s 10.0.0.0/8", "", "on tun0: everyone except 10.0.0.0/8 > host"),
+        ("-m hashlimit --hashlimit-above 5/sec --hashlimit-name a", "", "everyone > host ?match"),
+        ("-m hashlimit ! --hashlimit-upto 5/sec --hashlimit-name a", "", "everyone > host ?match"),
+        ("-m connlimit --connlimit-above 5", "", "everyone > host ?match"),
         ("-m recent --rcheck --name knocked", "", "everyone > host ?match"),
         ("-m recent --rcheck --hitcount 2 --name knocked", "", "everyone > host ?match"),
         ("-m mac --mac-source 02:00:00:00:00:01", "", "everyone > host ?match"),
@@ -164,5 +168,58 @@ fn a_stateful_match_is_followed_into_chains() {
         let chains = format!("[0:0]\n:A - [0:0]\n:B - [0:0]\n-A A -j B\n-A B -j {verdict}");
         let text = input(&rules).replace("[0:0]", &chains);
         assert_eq!(rows(&text, &[]), ["22/tcp everyone > host ?match"], "{text}");
+    }
+}
+
+#[test]
+fn a_limit_is_unknown_only_if_clients_above_it_get_through() {
+    let limit = |side: &str| format!("-p tcp --dport 22 -m hashlimit --hashlimit-{side} 5/s --hashlimit-name a");
+    let in_chain = |rest: &str| {
+        let own = format!(":OWN - [0:0]\n-A OWN {} -j RETURN\n-A OWN {rest}\n-A", limit("above"));
+        input(&["-j OWN", SSH]).replacen("-A", &own, 1)
+    };
+    for (text, doubt) in [
+        (input(&[&format!("{} -j DROP", limit("above")), SSH]), ""),
+        (input(&[&format!("{} -j ACCEPT", limit("above")), SSH]), ""),
+        (input(&[&format!("{} -j DROP", limit("upto")), SSH]), " ?match"),
+        (in_chain("-j LOG"), ""),
+        (in_chain("-j DROP"), " ?match"),
+    ] {
+        assert_eq!(rows(&text, &[]), [format!("{OPEN_SSH}{doubt}")], "{text}");
+    }
+}
+
+#[test]
+fn a_closed_port_shows_what_closes_it() {
+    let forwarded = prerouting("nat", "-p tcp --dport 22 -j DNAT --to 172.17.0.2")
+        + "*filter\n:FORWARD ACCEPT [0:0]\n-A FORWARD -o docker0 -j REJECT\n-A FORWARD -j ACCEPT\nCOMMIT\n"
+        + ADDRESSES;
+    let sockets = "Netid State Recv-Q Send-Q Local Address:Port Peer Address:Port\ntcp LISTEN 0 9 127.0.0.1:22 0.0.0.0:*\n";
+    for (text, ports, expected, lines) in [
+        (input(&[]), "22", "closed.\nBlocked by:\n       the policy DROP of INPUT in table filter\n", "[null]"),
+        (input(&["-p udp -j DROP", "-p tcp -j REJECT", SSH]), "22", "by:\n    4  -A INPUT -p tcp -j REJECT\n", "[4]"),
+        (input(&[SSH, "-p tcp --dport 23 -j DROP"]), "22-23", "other ports are closed.\nBlocked by:\n    4", "[4]"),
+        (forwarded, "22", "Blocked by:\n    7  -A FORWARD -o docker0 -j REJECT\n", "[3,7]"),
+        (input(&[SSH]) + sockets, "22", "no process listens", "[]"),
+    ] {
+        let out = open(&text, &["--port", ports]).out;
+        assert!(out.contains(expected), "{out}");
+        let closed = &json(&text, &["--port", ports])["closed"][0];
+        let found = closed["rules"].as_array().unwrap().iter().map(|rule| rule["line"].clone());
+        assert_eq!(found.collect::<serde_json::Value>().to_string(), lines, "{out}");
+    }
+    for options in [&["--port", "22"][..], &[]] {
+        assert_eq!(json(&input(&[SSH]), options)["closed"], serde_json::json!([]));
+    }
+}
+
+#[test]
+fn a_file_that_cannot_be_loaded_gets_a_warning() {
+    for text in restore_files(REFUSED) {
+        let ran = open(&text, &[]);
+        assert!(ran.code == Some(5) && ran.out.contains("`iptables-restore` refuses"), "{text}{}", ran.out);
+    }
+    for text in restore_files(IN_ANY_ORDER) {
+        assert_eq!((rows(&text, &[]), open(&text, &[]).code), (vec![OPEN_SSH.to_owned()], Some(0)), "{text}");
     }
 }

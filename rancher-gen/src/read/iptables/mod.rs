@@ -7,6 +7,7 @@ mod loads;
 mod matches;
 mod options;
 mod protocols;
+mod refused;
 mod targets;
 pub(super) mod values;
 
@@ -17,6 +18,7 @@ use rancher_topology::{Diagnostic, Span};
 use super::pasted::{Part, Pasted};
 use family::{family_named, family_of, family_of_rules, is_of_either, of_both};
 use options::{Word, words};
+pub(super) use refused::is_refusal;
 
 /// The id of all parse errors in rule sets.
 pub(super) const UNREADABLE: &str = "unreadable-rule-set";
@@ -205,6 +207,9 @@ impl Reader<'_> {
             self.begin(table.trim(), number);
             self.is_open = true;
         } else if let Some(chain) = line.strip_prefix(':') {
+            if chain.split_whitespace().nth(1) == Some("REJECT") {
+                self.remarks.push(refused::note(number, "the policy of a chain is ACCEPT or DROP"));
+            }
             self.chain(chain, span);
         } else if line == "COMMIT" {
             (self.table, self.is_open) = (None, false);
@@ -253,6 +258,7 @@ impl Reader<'_> {
     fn end(&mut self, line: usize, is_last: bool) {
         let (true, Some(name)) = (std::mem::take(&mut self.is_open), self.table.take()) else { return };
         self.gaps += 1;
+        self.remarks.push(refused::note(line, &format!("table `{name}` has no COMMIT")));
         let text = format!("the rest of table `{name}`, which has no COMMIT and may be cut off");
         let missing = TABLES.iter().filter(|other| is_last && !self.rules.tables.contains_key(**other));
         for other in missing.copied().collect::<Vec<_>>() {
@@ -457,7 +463,7 @@ impl Reader<'_> {
         (line, text): (usize, &str),
         span: Span,
     ) {
-        let Self { rules: RuleSet { tables, family }, table: Some(of), notes, remarks, words: all, .. } =
+        let Self { rules: RuleSet { tables, family }, table: Some(of), notes, remarks, words: all, is_list, .. } =
             self
         else {
             return self.outside(span);
@@ -470,7 +476,11 @@ impl Reader<'_> {
         if !table.chains.contains_key(name) && !CHAINS.contains(&name) {
             let text =
                 format!("table `{of}` declares no chain `{name}`: a line `:{name} - [0:0]` is missing");
-            remarks.push(Note { line, text });
+            remarks.push(if *is_list { Note { line, text } } else { refused::note(line, &text) });
+        } else if !*is_list {
+            let is_declared = &|name: &str| table.chains.contains_key(name);
+            let written = refused::Written { table: of, chain: name, words, options: &parsed, is_declared };
+            remarks.extend(written.refusal().map(|reason| refused::note(line, &reason)));
         }
         let mut unclear = Vec::new();
         let conditions = matches::conditions(&parsed, *family, &|word| all.contains(word), &mut unclear);

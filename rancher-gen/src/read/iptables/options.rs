@@ -159,6 +159,8 @@ impl Options {
         let mut options = Self::default();
         // An option belongs to the match or target that was named last, unless only the other one has it.
         let mut follows_target = false;
+        // The module of the last `-m`. A protocol's module can come after it without one.
+        let mut named = None;
         for mut given in all(words) {
             // The `policy` module has a separate `--proto` option.
             let is_other = options.modules.last().is_none_or(|(module, _)| module != "policy");
@@ -172,6 +174,7 @@ impl Options {
             match given.name.as_str() {
                 "-m" | "--match" => {
                     follows_target = false;
+                    named = Some(options.modules.len());
                     options.modules.push((given.values.first().cloned().unwrap_or_default(), Vec::new()));
                 }
                 "-j" | "--jump" | "-g" | "--goto" => {
@@ -193,8 +196,8 @@ impl Options {
                         && is_of_target(&given.name).unwrap_or(follows_target)
                     {
                         of_target.push(given);
-                    } else if let Some((_, of_module)) = options.modules.last_mut() {
-                        of_module.push(given);
+                    } else if let Some(position) = options.owner_of(&given).or(named) {
+                        options.modules[position].1.push(given);
                     } else {
                         options.of_protocol(given);
                     }
@@ -202,6 +205,12 @@ impl Options {
             }
         }
         options
+    }
+
+    /// Returns the position of the last module that a common option belongs to.
+    fn owner_of(&self, given: &Given) -> Option<usize> {
+        let module = module_with(&given.name)?;
+        self.modules.iter().rposition(|(name, _)| name == module)
     }
 
     /// Returns the match option that also sets the packet's mark, if any (`net/netfilter/xt_socket.c`).
@@ -251,8 +260,25 @@ fn is_of_target(name: &str) -> Option<bool> {
     is_among(&OF_TARGETS).then_some(true).or_else(|| is_among(&OF_MATCHES).then_some(false))
 }
 
+/// Returns the module of a common option that no other module has.
+pub(super) fn module_with(option: &str) -> Option<&'static str> {
+    Some(match option {
+        "--state" => "state",
+        "--ctstate" => "conntrack",
+        "--dports" | "--sports" | "--ports" | "--destination-ports" | "--source-ports" => "multiport",
+        "--comment" => "comment",
+        "--limit" | "--limit-burst" => "limit",
+        "--src-range" | "--dst-range" => "iprange",
+        "--mac-source" => "mac",
+        "--match-set" => "set",
+        _ if option.starts_with("--hashlimit-") => "hashlimit",
+        _ if option.starts_with("--connlimit-") => "connlimit",
+        _ => return None,
+    })
+}
+
 /// Returns the module for a protocol name or number.
-fn module_of(word: &str) -> String {
+pub(super) fn module_of(word: &str) -> String {
     let name = match values::protocol(word) {
         Some(1) => "icmp",
         Some(6) => "tcp",
@@ -271,7 +297,7 @@ const PROTOCOLS: [&str; 9] =
     ["tcp", "udp", "udplite", "sctp", "dccp", "icmp", "icmp6", "icmpv6", "ipv6-icmp"];
 
 /// Returns true for an option that only protocol modules have.
-fn is_of_protocol(name: &str) -> bool {
+pub(super) fn is_of_protocol(name: &str) -> bool {
     matches!(
         name,
         "--sport"
@@ -289,7 +315,8 @@ fn is_of_protocol(name: &str) -> bool {
     )
 }
 
-fn all(words: &[Word]) -> Vec<Given> {
+/// Returns the options of a rule in their order.
+pub(super) fn all(words: &[Word]) -> Vec<Given> {
     let mut all: Vec<Given> = Vec::new();
     let mut negated = false;
     let is_option = |word: &Word| {

@@ -166,7 +166,7 @@ impl<'a> Matcher<'a> {
 
 /// Returns true if the result for a first connection would hide that later connections get through.
 fn varies(table: &Table, rule: &Rule, part: &Condition, is_listed: bool) -> bool {
-    let blocks = || reaches(table, rule, |target| matches!(target, Target::Drop | Target::Reject { .. }));
+    let blocks = || reaches(table, rule, is_blocking);
     let allows = || {
         rule.target == Target::Return
             || reaches(table, rule, |target| *target == Target::Accept || !target.changes().is_empty())
@@ -175,7 +175,21 @@ fn varies(table: &Table, rule: &Rule, part: &Condition, is_listed: bool) -> bool
         // Port knocking allows the clients on a list.
         return is_listed || if part.is_negated() { blocks() } else { allows() };
     }
-    part.is_shared_limit() && blocks()
+    match part.for_ordinary_client().filter(|_| part.is_rate_limit()) {
+        // Only clients above the limit match. They get through if the rule accepts them, or saves them from a DROP.
+        Some(false) if rule.target == Target::Return => {
+            let mut chains = table.chains.values().map(|chain| chain.rules.iter());
+            let rest = chains.find_map(|mut rules| rules.any(|own| std::ptr::eq(own, rule)).then_some(rules));
+            rest.into_iter().flatten().any(|later| reaches(table, later, is_blocking))
+        }
+        Some(false) => reaches(table, rule, |target| matches!(target, Target::Accept | Target::Translate(_))),
+        Some(true) if !part.is_shared_limit() => is_blocking(&rule.target),
+        _ => part.is_shared_limit() && blocks(),
+    }
+}
+
+const fn is_blocking(target: &Target) -> bool {
+    matches!(target, Target::Drop | Target::Reject { .. })
 }
 
 /// Returns true if a rule has a wanted target, or leads to a chain with such a target.

@@ -81,6 +81,16 @@ pub struct OpenPort {
     pub doubts: Vec<Doubt>,
 }
 
+/// The reasons why ports are closed to all clients.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub struct Closed {
+    /// The rules and policies that block the connections, and the nat rules that they pass, in the order of the path.
+    pub decisions: Vec<Decision>,
+    /// The rules allow some of the connections, but no process listens.
+    pub lacks_listener: bool,
+}
+
 /// The clients that a port is open to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -171,6 +181,12 @@ impl Host {
     /// Returns `None` if the answer is too large, for example because of an address mask with holes.
     #[must_use]
     pub fn open_ports(&self, from: Option<IpNet>, ports: Option<Ports>) -> Option<Vec<OpenPort>> {
+        self.open_and_closed(from, ports).map(|(open, _)| open)
+    }
+
+    /// Like [`Self::open_ports`], and also returns why the other ports of the question are closed.
+    #[must_use]
+    pub fn open_and_closed(&self, from: Option<IpNet>, ports: Option<Ports>) -> Option<(Vec<OpenPort>, Closed)> {
         let rules = self.merged_rules();
         let containers = Containers::of(&rules);
         let mut facts = self.facts.clone();

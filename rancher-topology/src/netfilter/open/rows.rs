@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
 
-use super::scope::Scope;
+use super::scope::{Scope, all_ports};
 use super::walk::{Event, Results};
-use super::{Backend, Cause, OpenPort};
+use super::{Backend, Cause, Closed, OpenPort};
 use crate::packet::diagram::Diagram;
 use crate::packet::{Field, Intervals, Known, NO, Set, Space};
 use crate::scalar::{PortRange, Ports, Protocol};
@@ -25,8 +25,8 @@ type Ends = Vec<Option<Backend>>;
 /// Kubernetes has thousands of events for one port. A row skips the batches that have none of its packets.
 type Batch<'e> = (&'e [(Event, Set, Intervals)], Set);
 
-/// Returns the rows of the answer, or `None` if a field has too many ranges.
-pub(super) fn rows(results: Results, scope: &Scope<'_>) -> Option<Vec<OpenPort>> {
+/// Returns the rows of the answer and the reasons for the other ports, or `None` if a field has too many ranges.
+pub(super) fn rows(results: Results, scope: &Scope<'_>) -> Option<(Vec<OpenPort>, Closed)> {
     let Results { ends, events, mut space } = results;
     let (labelled, labels) = label(&mut space, &ends);
     let mut indexed = Vec::new();
@@ -60,7 +60,33 @@ pub(super) fn rows(results: Results, scope: &Scope<'_>) -> Option<Vec<OpenPort>>
         }
     }
     rows.sort_by_key(|row| (row.ports, !row.doubts.is_empty()));
-    Some(rows)
+    let closed = closed(&rows, &mut space, &indexed);
+    Some((rows, closed))
+}
+
+/// Returns the reasons why the ports without a row are closed.
+fn closed(rows: &[OpenPort], space: &mut Space, events: &[(Event, Set, Intervals)]) -> Closed {
+    let without_row = [Protocol::Tcp, Protocol::Udp].map(|protocol| {
+        let own = rows.iter().filter(|row| row.ports.protocol == protocol).map(|row| row.ports.range);
+        let open = Intervals::of(own.map(|range| (range.first().into(), range.last().into())).collect());
+        Known::from([
+            (Field::Protocol, Intervals::points([protocol.number().into()])),
+            (Field::DestinationPort, all_ports().difference(&open)),
+        ])
+    });
+    let packets = space.set(&without_row);
+    let mut closed = Closed::default();
+    for (event, applies_to, _) in events {
+        let applies = |space: &mut Space| !space.intersection(*applies_to, packets).is_empty();
+        match event {
+            Event::Decision(own) | Event::Policy(own) if (!own.admits || own.table == "nat") && applies(space) => {
+                closed.decisions.push(own.clone());
+            }
+            Event::NoListener => closed.lacks_listener = applies(space),
+            _ => {}
+        }
+    }
+    closed
 }
 
 /// Returns a diagram whose leaves are positions in a list of [`Ends`]. Packets that are certainly blocked have leaf 0.
@@ -187,6 +213,7 @@ fn explain(row: &mut OpenPort, space: &mut Space, batches: &[Batch<'_>], packets
             Event::Decision(decision) => row.decisions.push(decision.clone()),
             Event::Doubt(doubt) => row.doubts.extend(is_unknown.then(|| doubt.clone())),
             Event::RateLimit => row.rate_limited = packets[&Field::DestinationPort].is_subset(ports),
+            Event::Policy(_) | Event::NoListener => {}
         }
     }
     // Load balancing and an unknown route are common and rarely decide. They are named if nothing else explains the row.

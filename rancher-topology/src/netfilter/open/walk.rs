@@ -39,6 +39,10 @@ pub(super) enum Event {
     Decision(Decision),
     Doubt(Doubt),
     RateLimit,
+    /// The policy of a chain drops the packets.
+    Policy(Decision),
+    /// The rules allow the packets, but no process listens.
+    NoListener,
 }
 
 /// Packets, grouped by the changes that rules made.
@@ -142,6 +146,8 @@ impl<'a> Walk<'a> {
         let policy = place.table.chains.get(place.chain).and_then(|chain| chain.policy);
         for (header, packets) in self.chain(place, header, packets)? {
             if policy == Some(Policy::Drop) {
+                let (table, chain) = (place.table_name, place.chain.to_owned());
+                self.record(|| Event::Policy(Decision { table, chain, rule: None, admits: false }), packets);
                 self.end(None, packets);
                 continue;
             }
@@ -310,6 +316,7 @@ impl<'a> Walk<'a> {
             );
             packets = split.others;
         }
+        self.record(|| Event::NoListener, packets);
         self.end(None, packets);
     }
 

@@ -19,6 +19,19 @@ struct Printed<'a> {
     warnings: &'a [String],
     /// Ordered by family, protocol and port. A port without a row is closed.
     ports: Vec<Row<'a>>,
+    /// With `--port`, the reasons why its ports without a row are closed, for each family.
+    closed: Vec<Closed<'a>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+struct Closed<'a> {
+    /// `v4` or `v6`.
+    family: String,
+    /// The rules and policies that block the connections, and the nat rules that they pass, in the order of the path.
+    rules: Vec<DecidingRule<'a>>,
+    /// True if the rules allow some connections, but no process listens.
+    lacks_listener: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -111,10 +124,16 @@ pub(in crate::cli) fn schema() -> Schema {
 pub(super) fn json(answer: &Answer) -> String {
     let missing = answer.missing.iter().map(|input| describe(*input));
     let ports = answer.families.iter().flat_map(|(family, rows)| rows.iter().map(|one| row(*family, one)));
+    let closed = answer.closed.iter().map(|(family, own)| Closed {
+        family: family.to_string(),
+        rules: own.decisions.iter().map(deciding_rule).collect(),
+        lacks_listener: own.lacks_listener,
+    });
     crate::cli::json(&Printed {
         missing: missing.map(|(name, command)| MissingInput { name, command }).collect(),
         warnings: &answer.warnings,
         ports: ports.collect(),
+        closed: closed.collect(),
     })
 }
 

@@ -11,12 +11,15 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use rancher_gen::exit::Exit;
 use rancher_gen::read::host::{self, Missing, Read};
-use rancher_topology::netfilter::open::{Cause, Host, OpenPort};
+use rancher_topology::netfilter::open::{Cause, Closed, Host, OpenPort};
 use rancher_topology::packet::Family;
 use rancher_topology::scalar::Ports;
 
 use super::FamilyName;
 use crate::cli::{Failure, Format};
+
+/// The most lines to name that `iptables-restore` refuses.
+const MOST_REFUSALS: usize = 3;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -34,7 +37,7 @@ pub(super) struct Args {
     /// Only connections from this address or network
     #[arg(long, value_name = "ADDRESS", value_parser = network)]
     from: Option<IpNet>,
-    /// Only these ports: `22` (TCP), `53/udp`, `8000-8100/tcp`
+    /// Only these ports: `22` (TCP), `53/udp`, `8000-8100/tcp`. A closed port shows the rules that block it
     #[arg(long)]
     port: Option<Ports>,
     /// Only this address family. It also applies to a dump that names none
@@ -48,13 +51,15 @@ pub(super) struct Args {
 /// The open ports of each address family, and the limits of the answer.
 struct Answer {
     families: Vec<(Family, Vec<OpenPort>)>,
+    /// With `--port`, the reasons why its other ports are closed.
+    closed: Vec<(Family, Closed)>,
     missing: Vec<Missing>,
     /// Reasons why further ports may be open.
     warnings: Vec<String>,
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let (name, Read { mut hosts, mut missing, notes, .. }) =
+    let (name, Read { mut hosts, mut missing, notes, refusals, .. }) =
         super::file(&args.path, |text| host::read(text, args.family.map(FamilyName::family)))?;
     for note in notes {
         crate::cli::tell(&format!("note: {name}:{}: {}\n", note.line, note.text));
@@ -70,12 +75,21 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
                 .and(format!("add the output of `{command}`")));
         }
     }
-    let families = hosts
-        .iter()
-        .map(|host| Ok((host.family, open_ports(host, args)?)))
-        .collect::<Result<_, Failure>>()?;
-    let warnings = warnings(&hosts, missing.contains(&Missing::Table("nat")));
-    let answer = Answer { families, missing: missing.into_iter().collect(), warnings };
+    let (mut families, mut closed) = (Vec::new(), Vec::new());
+    for host in &hosts {
+        let (rows, reasons) = open_ports(host, args)?;
+        families.push((host.family, rows));
+        closed.extend((args.port.is_some() && reasons != Closed::default()).then_some((host.family, reasons)));
+    }
+    let mut warnings = warnings(&hosts, missing.contains(&Missing::Table("nat")));
+    warnings.extend(refusals.iter().take(MOST_REFUSALS).map(|note| format!("Line {}: {}.", note.line, note.text)));
+    if !refusals.is_empty() {
+        warnings.push(
+            "If this file was to be loaded, the host still has its earlier rules. Use the output of `iptables-save`."
+                .to_owned(),
+        );
+    }
+    let answer = Answer { families, closed, missing: missing.into_iter().collect(), warnings };
     crate::cli::print(&match args.format {
         Format::Human => text::text(&answer, args),
         Format::Json => json::json(&answer),
@@ -95,14 +109,14 @@ impl Answer {
     }
 }
 
-fn open_ports(host: &Host, args: &Args) -> Result<Vec<OpenPort>, Failure> {
+fn open_ports(host: &Host, args: &Args) -> Result<(Vec<OpenPort>, Closed), Failure> {
     if let Some(from) =
         args.from.filter(|from| host.has_address(from.network()) && host.has_address(from.broadcast()))
     {
         let failure = Failure::said(Exit::Usage, format!("--from: {} is the host itself", from.addr()));
         return Err(failure.and("name the address of another machine or of a container"));
     }
-    host.open_ports(args.from, args.port).ok_or_else(|| {
+    host.open_and_closed(args.from, args.port).ok_or_else(|| {
         Failure::said(Exit::Uncertain, "the rules have too many address ranges or paths to list")
             .and("narrow the question with --from ADDRESS and --port PORT")
     })

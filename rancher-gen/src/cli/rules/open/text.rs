@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use rancher_gen::read::host::Missing;
 use rancher_gen::report::wrapped;
-use rancher_topology::netfilter::open::{Backend, Clients, Doubt, OpenPort, Selection};
+use rancher_topology::netfilter::open::{Backend, Clients, Closed, Doubt, OpenPort, Selection};
 use rancher_topology::packet::Family;
 
 use super::{Answer, Args, describe, explain, state};
@@ -29,6 +29,10 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         } else {
             out.push_str(&table(*family, rows));
         }
+        for (_, closed) in answer.closed.iter().filter(|(own, _)| own == family) {
+            out.push_str(if rows.is_empty() { "" } else { "\nThe other ports are closed.\n" });
+            out.push_str(&reasons(closed));
+        }
     }
     for warning in &answer.warnings {
         let _ = writeln!(out, "\n{}", wrapped(&format!("Warning: {warning}"), WIDTH));
@@ -46,6 +50,31 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         answer.rows().flat_map(|row| rules(row).into_iter().take(MOST_LISTED)).collect();
     rules.retain(|line, _| doubts.iter().all(|doubt| doubt.line != *line));
     out + &listing("Rules that decide:", &rules)
+}
+
+/// Lists the rules on the path to closed ports. Of a long list, the last rules apply to the most clients.
+fn reasons(closed: &Closed) -> String {
+    let mut out = String::new();
+    for (title, admits) in [("Translated by:", true), ("Blocked by:", false)] {
+        let all: Vec<_> = closed.decisions.iter().filter(|one| one.admits == admits).collect();
+        let (earlier, last) = all.split_at(all.len().saturating_sub(MOST_LISTED));
+        if !all.is_empty() {
+            let _ = writeln!(out, "{title}");
+        }
+        if !earlier.is_empty() {
+            let _ = writeln!(out, "       {} earlier rules (--format json), and", earlier.len());
+        }
+        for one in last {
+            out += &match &one.rule {
+                Some((line, text)) => numbered(*line, text),
+                None => format!("       the policy DROP of {} in table {}\n", one.chain, one.table),
+            };
+        }
+    }
+    if closed.lacks_listener {
+        out.push_str("Where the rules allow the connection, no process listens.\n");
+    }
+    out
 }
 
 fn heading(missing: &[Missing]) -> String {
@@ -118,7 +147,7 @@ fn widths(rows: &[[String; 5]]) -> [usize; 5] {
     widths
 }
 
-/// Describes clients: `everyone`, `10.0.0.0/8 on eth1`, `everyone at 192.0.2.10`.
+/// Describes clients: `everyone`, `on eth1: 10.0.0.0/8`, `everyone at 192.0.2.10`.
 pub(super) fn clients(family: Family, clients: &Clients) -> String {
     let addresses = |set: &_| words::addresses(family, set);
     let sources = match &clients.sources {
@@ -127,8 +156,13 @@ pub(super) fn clients(family: Family, clients: &Clients) -> String {
         Selection::Only(some) => addresses(some),
         Selection::Except(others) => format!("everyone except {}", addresses(others)),
     };
-    sources
-        + &qualifier("on", &clients.interfaces, |names| list(names.clone()))
+    let interfaces = match &clients.interfaces {
+        Selection::All => String::new(),
+        Selection::Only(names) => format!("on {}: ", list(names.clone())),
+        Selection::Except(names) => format!("not on {}: ", list(names.clone())),
+    };
+    interfaces
+        + &sources
         + &qualifier("at", &clients.addresses, addresses)
         + &qualifier("from port", &clients.source_ports, |ports| list(words::ranges(ports)))
 }
@@ -173,8 +207,10 @@ fn list(mut items: Vec<String>) -> String {
 
 fn listing(title: &str, lines: &BTreeMap<usize, &str>) -> String {
     let mut out = if lines.is_empty() { String::new() } else { format!("\n{}\n", wrapped(title, WIDTH)) };
-    for (line, text) in lines {
-        let _ = writeln!(out, "{line:5}  {}", wrapped(text, WIDTH - 9).replace('\n', "\n         "));
-    }
+    out.extend(lines.iter().map(|(line, text)| numbered(*line, text)));
     out
+}
+
+fn numbered(line: usize, text: &str) -> String {
+    format!("{line:5}  {}\n", wrapped(text, WIDTH - 9).replace('\n', "\n         "))
 }
