@@ -144,9 +144,17 @@ fn a_port_that_opens_above_a_rate_limit_is_not_closed() {
     packets.retain(|one| matches!(one.proto, Protocol::Tcp));
     for (packet, port) in packets.iter_mut().zip(40_000..) {
         (packet.src, packet.dst) = ([198, 51, 100, 7].into(), interfaces[0].v4.addr().into());
-        (packet.sport, packet.dport, packet.iif, packet.flags) = (port, 22, "eth0".to_owned(), vec!["SYN".to_owned()]);
+        (packet.sport, packet.dport, packet.iif, packet.flags) =
+            (port, 22, "eth0".to_owned(), vec!["SYN".to_owned()]);
     }
-    let case = Case { family: Family::V4, back_end: BackEnd::Nft, rules, sets: Default::default(), packets, fresh: false };
+    let case = Case {
+        family: Family::V4,
+        back_end: BackEnd::Nft,
+        rules,
+        sets: Default::default(),
+        packets,
+        fresh: false,
+    };
     assert!(judge.ask(&case).verdicts.iter().any(Option::is_some));
     assert_eq!(compare(&mut judge, &case, |_| String::new()), [0, 0, case.packets.len()]);
 }

@@ -36,7 +36,7 @@ pub(crate) struct Node {
     pub(crate) kind: Kind,
     /// `true` for a collection in flow style, that is, in brackets.
     pub(crate) flow: bool,
-    /// The number of nodes in this subtree, with aliases expanded. A long text counts as several nodes.
+    /// The number of nodes in this subtree, with aliases expanded. A long text or a mapping counts as several nodes.
     size: u64,
 }
 
@@ -333,7 +333,9 @@ impl<'t> Builder<'t> {
 
     fn end(&mut self) -> Result<(), Diagnostic> {
         let Some(open) = self.open.pop() else { return Ok(()) };
-        let size = open.children.iter().map(|child| self.nodes[*child].size).fold(1, u64::saturating_add);
+        // A mapping can become a service, which takes much more memory than its entries.
+        let own = if open.mapping { 8 } else { 1 };
+        let size = open.children.iter().map(|child| self.nodes[*child].size).fold(own, u64::saturating_add);
         let end = if open.flow { self.before + closed(self.text, open.end - self.before) } else { open.end };
         let span = Span { start: open.start, end: end.max(open.start) };
         let kind = if open.mapping {

@@ -1,7 +1,9 @@
 //! The rows for ordinary hosts and for single rules.
 
 use super::{ADDRESSES, SSH, input, prerouting};
-use crate::support::fixtures::open_ports::{IN_ANY_ORDER, REFUSED, host, json, open, plain, restore_files, rows};
+use crate::support::fixtures::open_ports::{
+    IN_ANY_ORDER, REFUSED, host, json, open, plain, restore_files, rows,
+};
 
 const OPEN_SSH: &str = "22/tcp everyone > host";
 
@@ -173,7 +175,8 @@ fn a_stateful_match_is_followed_into_chains() {
 
 #[test]
 fn a_limit_is_unknown_only_if_clients_above_it_get_through() {
-    let limit = |side: &str| format!("-p tcp --dport 22 -m hashlimit --hashlimit-{side} 5/s --hashlimit-name a");
+    let limit =
+        |side: &str| format!("-p tcp --dport 22 -m hashlimit --hashlimit-{side} 5/s --hashlimit-name a");
     let in_chain = |rest: &str| {
         let own = format!(":OWN - [0:0]\n-A OWN {} -j RETURN\n-A OWN {rest}\n-A", limit("above"));
         input(&["-j OWN", SSH]).replacen("-A", &own, 1)
@@ -196,9 +199,24 @@ fn a_closed_port_shows_what_closes_it() {
         + ADDRESSES;
     let sockets = "Netid State Recv-Q Send-Q Local Address:Port Peer Address:Port\ntcp LISTEN 0 9 127.0.0.1:22 0.0.0.0:*\n";
     for (text, ports, expected, lines) in [
-        (input(&[]), "22", "closed.\nBlocked by:\n       the policy DROP of INPUT in table filter\n", "[null]"),
-        (input(&["-p udp -j DROP", "-p tcp -j REJECT", SSH]), "22", "by:\n    4  -A INPUT -p tcp -j REJECT\n", "[4]"),
-        (input(&[SSH, "-p tcp --dport 23 -j DROP"]), "22-23", "other ports are closed.\nBlocked by:\n    4", "[4]"),
+        (
+            input(&[]),
+            "22",
+            "closed.\nBlocked by:\n       the policy DROP of INPUT in table filter\n",
+            "[null]",
+        ),
+        (
+            input(&["-p udp -j DROP", "-p tcp -j REJECT", SSH]),
+            "22",
+            "by:\n    4  -A INPUT -p tcp -j REJECT\n",
+            "[4]",
+        ),
+        (
+            input(&[SSH, "-p tcp --dport 23 -j DROP"]),
+            "22-23",
+            "other ports are closed.\nBlocked by:\n    4",
+            "[4]",
+        ),
         (forwarded, "22", "Blocked by:\n    7  -A FORWARD -o docker0 -j REJECT\n", "[3,7]"),
         (input(&[SSH]) + sockets, "22", "no process listens", "[]"),
     ] {

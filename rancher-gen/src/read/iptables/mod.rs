@@ -463,8 +463,15 @@ impl Reader<'_> {
         (line, text): (usize, &str),
         span: Span,
     ) {
-        let Self { rules: RuleSet { tables, family }, table: Some(of), notes, remarks, words: all, is_list, .. } =
-            self
+        let Self {
+            rules: RuleSet { tables, family },
+            table: Some(of),
+            notes,
+            remarks,
+            words: all,
+            is_list,
+            ..
+        } = self
         else {
             return self.outside(span);
         };

@@ -57,12 +57,17 @@ impl Written<'_> {
             "raw" => &["INPUT", "FORWARD", "POSTROUTING"],
             _ => &[],
         };
-        (lacks.contains(chain) && !(self.is_declared)(chain)).then(|| format!("table `{table}` has no chain `{chain}`"))
+        (lacks.contains(chain) && !(self.is_declared)(chain))
+            .then(|| format!("table `{table}` has no chain `{chain}`"))
     }
 
     fn syntax(&self, given: &[Given]) -> Option<String> {
         let is = |word: &Word, text: &str| !word.quoted && word.text == text;
-        if self.words.windows(2).any(|two| two[1].text.starts_with('#') && !two[1].quoted && !two[0].text.starts_with('-')) {
+        if self
+            .words
+            .windows(2)
+            .any(|two| two[1].text.starts_with('#') && !two[1].quoted && !two[0].text.starts_with('-'))
+        {
             return Some("a comment needs a line of its own".to_owned());
         }
         if self.words.windows(2).any(|two| is(&two[0], "!") && !two[1].text.starts_with('-')) {
@@ -71,7 +76,9 @@ impl Written<'_> {
         let count = |name: &str| given.iter().filter(|one| one.name == name).count();
         let twice = ["-s", "-d", "-i", "-o", "-p", "-j"].into_iter().find(|name| count(name) > 1);
         let in_module = self.options.modules.iter().find_map(|(_, all)| {
-            ["--dport", "--sport"].into_iter().find(|name| all.iter().filter(|one| one.name == *name).count() > 1)
+            ["--dport", "--sport"]
+                .into_iter()
+                .find(|name| all.iter().filter(|one| one.name == *name).count() > 1)
         });
         twice.or(in_module).map(|name| format!("a rule can have only one `{name}`"))
     }
@@ -88,7 +95,11 @@ impl Written<'_> {
                 return Some(format!("`{name}` needs `-m {module}` before it"));
             } else if matches!(name, "--syn" | "--tcp-flags") && !has(&["tcp"]) {
                 return Some(format!("`{name}` needs `-p tcp` before it"));
-            } else if is_of_protocol(name) && name.ends_with("port") && !has(&WITH_PORTS) && !has(&["multiport"]) {
+            } else if is_of_protocol(name)
+                && name.ends_with("port")
+                && !has(&WITH_PORTS)
+                && !has(&["multiport"])
+            {
                 return Some(format!("`{name}` needs `-p tcp` or `-p udp` before it"));
             }
         }
@@ -113,13 +124,16 @@ impl Written<'_> {
         let value = given.values.first()?;
         let is_numeric = value.chars().all(|c| c.is_ascii_digit() || ",:-".contains(c));
         let is_range = || {
-            let ends: Result<Vec<u16>, _> = value.split(':').filter(|end| !end.is_empty()).map(str::parse).collect();
+            let ends: Result<Vec<u16>, _> =
+                value.split(':').filter(|end| !end.is_empty()).map(str::parse).collect();
             ends.is_ok_and(|ends| ends.is_sorted())
         };
         let has_list = self.options.modules.iter().any(|(module, _)| module == "multiport");
         Some(match name {
             "--dport" | "--sport" if is_numeric && !has_list && !is_range() => {
-                format!("`{value}` is no port or range; write `FIRST:LAST`, or use `-m multiport {name}s` for a list")
+                format!(
+                    "`{value}` is no port or range; write `FIRST:LAST`, or use `-m multiport {name}s` for a list"
+                )
             }
             "--dports" | "--sports" if value.split([',', ':']).count() > 15 => {
                 "a list can have 15 ports, and a range counts as two".to_owned()
@@ -129,7 +143,9 @@ impl Written<'_> {
             }
             "-o" if matches!(chain, "INPUT" | "PREROUTING") => format!("`-o` does not work in {chain}"),
             "-i" if matches!(chain, "OUTPUT" | "POSTROUTING") => format!("`-i` does not work in {chain}"),
-            "-i" | "-o" if value.len() > 15 => "the name of an interface has at most 15 characters".to_owned(),
+            "-i" | "-o" if value.len() > 15 => {
+                "the name of an interface has at most 15 characters".to_owned()
+            }
             "--reject-with" if value == "tcp-reset" && self.protocol() != "tcp" => {
                 "`tcp-reset` needs `-p tcp`".to_owned()
             }
@@ -154,7 +170,8 @@ impl Written<'_> {
             return Some("`DROP` does not work in table `nat`".to_owned());
         }
         let (_, table, chains) = TARGETS.iter().find(|(own, ..)| own == name)?;
-        let is_misplaced = self.table != *table || (CHAINS.contains(&self.chain) && !chains.contains(&self.chain));
+        let is_misplaced =
+            self.table != *table || (CHAINS.contains(&self.chain) && !chains.contains(&self.chain));
         is_misplaced.then(|| format!("`{name}` works only in table `{table}`, in {}", chains.join(" and ")))
     }
 

@@ -8,7 +8,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Error,
     summary: "The topology file is too large, or expands to too many values.",
     reason: "A topology file can have 32 MiB, and its aliases can repeat a million values; 64 bytes of text count \
-             as one value. Nested YAML aliases multiply: eight lines can expand to a hundred million values and exhaust the \
+             as one value, and a mapping as eight. Nested YAML aliases multiply: eight lines can expand to a hundred million values and exhaust the \
              machine's memory. Declare identical nodes as one pool with a `count`.",
     source: "The limits of this program; the attack is known as \"billion laughs\" \
              (CVE-2003-1564).",

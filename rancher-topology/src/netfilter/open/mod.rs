@@ -186,7 +186,11 @@ impl Host {
 
     /// Like [`Self::open_ports`], and also returns why the other ports of the question are closed.
     #[must_use]
-    pub fn open_and_closed(&self, from: Option<IpNet>, ports: Option<Ports>) -> Option<(Vec<OpenPort>, Closed)> {
+    pub fn open_and_closed(
+        &self,
+        from: Option<IpNet>,
+        ports: Option<Ports>,
+    ) -> Option<(Vec<OpenPort>, Closed)> {
         let rules = self.merged_rules();
         let containers = Containers::of(&rules);
         let mut facts = self.facts.clone();

@@ -79,7 +79,9 @@ fn closed(rows: &[OpenPort], space: &mut Space, events: &[(Event, Set, Intervals
     for (event, applies_to, _) in events {
         let applies = |space: &mut Space| !space.intersection(*applies_to, packets).is_empty();
         match event {
-            Event::Decision(own) | Event::Policy(own) if (!own.admits || own.table == "nat") && applies(space) => {
+            Event::Decision(own) | Event::Policy(own)
+                if (!own.admits || own.table == "nat") && applies(space) =>
+            {
                 closed.decisions.push(own.clone());
             }
             Event::NoListener => closed.lacks_listener = applies(space),

@@ -79,10 +79,13 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     for host in &hosts {
         let (rows, reasons) = open_ports(host, args)?;
         families.push((host.family, rows));
-        closed.extend((args.port.is_some() && reasons != Closed::default()).then_some((host.family, reasons)));
+        closed
+            .extend((args.port.is_some() && reasons != Closed::default()).then_some((host.family, reasons)));
     }
     let mut warnings = warnings(&hosts, missing.contains(&Missing::Table("nat")));
-    warnings.extend(refusals.iter().take(MOST_REFUSALS).map(|note| format!("Line {}: {}.", note.line, note.text)));
+    warnings.extend(
+        refusals.iter().take(MOST_REFUSALS).map(|note| format!("Line {}: {}.", note.line, note.text)),
+    );
     if !refusals.is_empty() {
         warnings.push(
             "If this file was to be loaded, the host still has its earlier rules. Use the output of `iptables-save`."
