@@ -99,7 +99,7 @@ fn mistakes_name_their_remedy() {
         ("from: office", "from: ofice", "did you mean `office`"),
         ("from: office", "from: relay", "needs `addresses`"),
         ("from: office", "from: [office, 192.168.9.0/24]", "`endpoints: "),
-        ("10.0.1.99", "0.0.0.0/0", "large part of the internet"),
+        ("10.0.1.99", "0.0.0.0/1", "large part of the internet"),
         ("10.0.1.99", "10.0.1.10", "only addresses of nodes"),
         ("10.0.1.99", "172.17.0.0/16", "container-network-collision"),
         ("10.0.1.99", "vpn.example.com", "`host: vpn.example.com`"),

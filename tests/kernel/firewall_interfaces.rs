@@ -1,6 +1,6 @@
 //! The firewall of a machine whose interfaces the topology does not name.
 
-use crate::support::lab::{Lab, plain, script};
+use crate::support::lab::{Lab, document, plain, script};
 use crate::support::netns::{BACK_ENDS, BackEnd, answered};
 use crate::support::tools::run;
 use crate::support::wait::eventually;
@@ -33,6 +33,29 @@ fn the_firewall_works_with_any_interface_name() {
         lab.done(&["stop"]);
         assert!(!lab.loaded().contains("RANCHER-GEN"), "{}", lab.loaded());
     }
+}
+
+/// Debian and Ubuntu name the interface after the instance type.
+#[test]
+fn on_aws_the_firewall_covers_each_instance_type_and_no_tunnel() {
+    let on_aws = document().replace("os: centos-7", "os: debian-12");
+    for (at, interface) in ["ens5", "ens34", "enp39s0", "enX0", "eth0"].into_iter().enumerate() {
+        let lab = Lab::with_interface(BACK_ENDS[at % 2], interface, &on_aws);
+        lab.node.cable("vpn0", &lab.stranger, "vpn0");
+        lab.node.address("vpn0", "198.51.100.1/24");
+        lab.stranger.address("vpn0", "198.51.100.2/24");
+        lab.done(&["start"]);
+        assert_protected(&lab);
+        let over_vpn = answered(|time| lab.stranger.ask_tcp("198.51.100.1:9100", time));
+        assert_eq!(over_vpn, "metrics saw 198.51.100.2");
+        assert!(!lab.done(&["load"]).contains("vpn0"));
+        assert_eq!(lab.firewall(&["status"]).status.code(), Some(0));
+    }
+    let refusal = Lab::with_interface(BackEnd::Nft, "bond0", &on_aws).refused(&["load"]);
+    assert!(
+        refusal.contains("bond0, which is not among the interfaces of the firewall (en+ eth+)"),
+        "{refusal}"
+    );
 }
 
 #[test]

@@ -187,6 +187,7 @@ fn access(access: &rancher_topology::topology::Access) -> Shown {
     let mut own = Fields::default();
     own.add("session-manager", known(&access.session_manager, |flag| Shown::Truth(*flag)));
     own.list("ecr", access.repositories.iter().map(text));
+    own.list("logs", access.log_groups.iter().map(text));
     own.list("read-buckets", access.read_buckets.iter().map(text));
     own.list("write-buckets", access.write_buckets.iter().map(text));
     own.add("containers", Shown::Truth(access.containers));
@@ -203,7 +204,10 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
     own.maybe("systemd", (pool.os == rancher_topology::scalar::Os::Other).then(|| number(&pool.systemd)));
     own.add("engine", text(&pool.engine));
     own.list("groups", pool.groups.iter().map(|id| text(&topology[*id].name)));
-    own.add("interfaces", known(&pool.interfaces, |names| Shown::List(names.iter().map(text).collect())));
+    own.add(
+        "interfaces",
+        known(&pool.interfaces, |_| Shown::List(pool.interface_patterns().iter().map(text).collect())),
+    );
     if pool.has_engine() {
         own.add(
             "container-networks",
@@ -242,7 +246,7 @@ fn external(topology: &Topology, external: &rancher_topology::topology::External
     let mut own = Fields::default();
     own.maybe("title", external.title.as_ref().map(text));
     own.maybe("host", external.host.as_ref().map(text));
-    let origin = if external.is_anywhere() {
+    let origin = if external.is_anywhere() && !external.is_internet() {
         Origin::Assumed("a rule cannot match a DNS name")
     } else {
         Origin::Stated

@@ -228,7 +228,10 @@ pub fn host(
         !one.loopback && !is_port && !policy.is_guest_interface(&one.name)
     };
     let outside: Vec<&str> = if policy.interfaces.is_empty() {
-        interfaces.iter().filter(leads_out).map(|one| one.name.as_str()).chain(carrier.as_deref()).collect()
+        let patterns = &policy.interface_patterns;
+        let all = interfaces.iter().filter(leads_out).map(|one| one.name.as_str()).chain(carrier.as_deref());
+        all.filter(|name| patterns.is_empty() || patterns.iter().any(|pattern| pattern.matches(name)))
+            .collect()
     } else {
         policy.interfaces.iter().map(|name| &**name).collect()
     };

@@ -6,7 +6,6 @@ use super::ValueChange;
 use super::ends::{Matched, by_key};
 use crate::document::Scheme;
 use crate::policy::{Direction, RulePeer, SecurityPolicy};
-use crate::scalar::Name;
 use crate::topology::{Listener, LoadBalancer, Node, NodeId, Pool, SubnetId, Topology};
 
 pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
@@ -54,7 +53,7 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
             };
             all.both("public addresses of", pair, named, |_, pool| public(pool));
             all.both("firewall interfaces of", pair, named, |_, pool| {
-                let names: Vec<&str> = pool.interfaces.iter().map(Name::as_str).collect();
+                let names: Vec<String> = pool.interface_patterns().iter().map(ToString::to_string).collect();
                 if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
             });
             all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));

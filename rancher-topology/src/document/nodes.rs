@@ -33,9 +33,9 @@ pub struct Pool {
     /// The security groups of the nodes: `[web, admin]`.
     #[serde(default)]
     pub groups: OneOrMany<Spanned<Name>>,
-    /// The network interfaces that the host firewall filters: `eth0`. The default on AWS is the operating system's
-    /// first interface. Elsewhere it is all interfaces except loopback and the bridges of containers and virtual
-    /// machines.
+    /// The network interfaces that the host firewall filters: `eth0`. With `[]`, it filters all except loopback and the
+    /// bridges of containers and virtual machines. That is the default outside AWS. On AWS, the default suits every
+    /// instance type.
     #[serde(default)]
     pub interfaces: Option<OneOrMany<Spanned<Name>>>,
     /// The address ranges of the engine's bridge networks. Default: `172.17.0.0/16`.

@@ -32,6 +32,8 @@ pub enum VpcEndpoint {
     SystemsManager,
     /// The container registry. It serves the layers of images from S3.
     Ecr,
+    /// The service that the logging driver `awslogs` writes to.
+    Logs,
 }
 
 /// The permissions of a pool's IAM role.
@@ -45,6 +47,9 @@ pub struct Access {
     /// Lets the nodes pull the images of their services from ECR.
     #[serde(default)]
     pub ecr: Option<Spanned<bool>>,
+    /// Lets Docker write to the log groups that the pool's services name for the logging driver `awslogs`.
+    #[serde(default)]
+    pub logs: Option<Spanned<bool>>,
     /// Existing S3 buckets whose objects the nodes may list and read.
     #[serde(default)]
     pub read_buckets: OneOrMany<Spanned<Bucket>>,
@@ -68,6 +73,16 @@ impl fmt::Display for Nat {
 }
 
 impl VpcEndpoint {
+    /// Returns the word in the topology file.
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::S3 => "s3",
+            Self::SystemsManager => "systems-manager",
+            Self::Ecr => "ecr",
+            Self::Logs => "logs",
+        }
+    }
+
     /// Returns the last parts of the service names in AWS. Each needs an endpoint.
     ///
     /// The agent of Systems Manager needs no `ec2messages` if it reaches `ssmmessages`. Source: AWS Systems Manager User
@@ -78,6 +93,7 @@ impl VpcEndpoint {
             Self::S3 => &["s3"],
             Self::SystemsManager => &["ssm", "ssmmessages"],
             Self::Ecr => &["ecr.api", "ecr.dkr"],
+            Self::Logs => &["logs"],
         }
     }
 }

@@ -32,7 +32,7 @@ impl FlowGraph {
         }
         for id in topology.external_ids() {
             for traffic in &topology[id].traffic_to {
-                graph.connection(topology, FlowEndpoint::External(id), traffic);
+                graph.connection(topology, FlowEndpoint::client(topology, id), traffic);
             }
         }
         for id in topology.pool_ids() {

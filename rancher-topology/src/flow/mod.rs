@@ -59,6 +59,12 @@ pub enum FlowEndpoint {
 }
 
 impl FlowEndpoint {
+    /// Returns the client of the flows that an entry of `endpoints` declares.
+    #[must_use]
+    pub fn client(topology: &Topology, id: ExternalId) -> Self {
+        if topology[id].is_internet() { Self::Internet } else { Self::External(id) }
+    }
+
     /// Returns the endpoint's name as it is written in a topology file.
     #[must_use]
     pub fn name(self, topology: &Topology) -> &str {
@@ -224,15 +230,28 @@ impl Flow {
         matches!(self.client, FlowEndpoint::Service(id) if topology[id].is_from_product(self.span))
     }
 
+    /// Returns the entry of `endpoints` that declares this flow.
+    #[must_use]
+    pub fn external(&self, topology: &Topology) -> Option<ExternalId> {
+        match self.client {
+            FlowEndpoint::External(id) => Some(id),
+            FlowEndpoint::Internet => topology.external_ids().find(|id| {
+                topology[*id].is_internet()
+                    && topology[*id].traffic_to.iter().any(|own| own.span == self.span)
+            }),
+            _ => None,
+        }
+    }
+
     /// Returns whether the topology file sets the ports, in the client's `traffic-to` or on the server.
     ///
     /// Otherwise, [`Self::ports`] has a placeholder.
     #[must_use]
     pub fn has_known_ports(&self, topology: &Topology) -> bool {
-        let stated = match self.client {
-            FlowEndpoint::Service(id) => topology[id].traffic_to.as_slice(),
-            FlowEndpoint::Pool(id) => topology[id].traffic_to.value.as_slice(),
-            FlowEndpoint::External(id) => topology[id].traffic_to.as_slice(),
+        let stated = match (self.client, self.external(topology)) {
+            (FlowEndpoint::Service(id), _) => topology[id].traffic_to.as_slice(),
+            (FlowEndpoint::Pool(id), _) => topology[id].traffic_to.value.as_slice(),
+            (_, Some(id)) => topology[id].traffic_to.as_slice(),
             _ => return true,
         };
         let is_stated = stated.iter().any(|traffic| traffic.span == self.span && traffic.ports.is_some());

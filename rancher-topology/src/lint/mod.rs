@@ -17,6 +17,7 @@ pub mod data;
 pub mod database;
 pub mod document;
 pub mod entrances;
+pub mod implied;
 pub mod load_balancer;
 pub mod names;
 pub mod placement;
@@ -194,6 +195,7 @@ const GENERAL: &[Family] = &[
     placement::FAMILY,
     data::FAMILY,
     rules::FAMILY,
+    implied::FAMILY,
     entrances::FAMILY,
     load_balancer::FAMILY,
     database::FAMILY,

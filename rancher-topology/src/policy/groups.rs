@@ -8,8 +8,7 @@ use crate::document::Scheme;
 use crate::flow::{FlowEndpoint, FlowGraph, Wire};
 use crate::scalar::{Name, Peer, Ports, Text, Traffic};
 use crate::topology::{
-    DatabaseId, GroupId, LoadBalancerId, Origin, PoolId, SecurityRule, ServiceId, SubnetId, Topology,
-    TrafficTarget,
+    DatabaseId, GroupId, LoadBalancerId, Origin, PoolId, SecurityRule, SubnetId, Topology, TrafficTarget,
 };
 
 const FROM_FLOWS: &str = "the topology file sets no such rules, so only the declared flows are allowed";
@@ -182,7 +181,7 @@ impl SecurityPolicy {
                 continue;
             }
             let runs = match member {
-                Member::Pool(id) => Some((services_on(topology, id), external_traffic(topology, id))),
+                Member::Pool(id) => Some((topology.services_on(id), external_traffic(topology, id))),
                 Member::LoadBalancer(_) | Member::Database(_) => None,
             };
             if let Some(group) = runs.as_ref().and_then(|runs| shared.get(runs)) {
@@ -231,6 +230,14 @@ impl SecurityPolicy {
             for (group, public) in receivers {
                 for (peer, purpose) in self.peers(topology, &wire.from, |_| public) {
                     inbound[group.0].push((ports(wire), peer, purpose));
+                }
+            }
+            // Unlike a load balancer, a node can have IPv6 clients.
+            if wire.from.contains(&FlowEndpoint::Internet) {
+                let pools = wire.to.iter().filter(|to| matches!(to, FlowEndpoint::Pool(_)));
+                for group in pools.filter_map(|to| self.group_of(*to)) {
+                    let peer = RulePeer::Network(IpNet::V6(ipnet::Ipv6Net::default()));
+                    inbound[group.0].push((ports(wire), peer, purpose(topology, FlowEndpoint::Internet)));
                 }
             }
         }
@@ -292,12 +299,6 @@ fn external_traffic(topology: &Topology, pool: PoolId) -> [BTreeSet<(&Name, Opti
     let outbound =
         topology[pool].traffic_to.iter().filter(|own| matches!(own.to, TrafficTarget::External(_)));
     [inbound.collect(), outbound.map(|traffic| (&traffic.word, traffic.ports)).collect()]
-}
-
-/// Returns the services that run on a pool.
-fn services_on(topology: &Topology, pool: PoolId) -> BTreeSet<ServiceId> {
-    let instances = topology[pool].nodes.iter().flat_map(|node| topology.instances_on(*node));
-    instances.map(|instance| topology[*instance].service).collect()
 }
 
 impl Member {

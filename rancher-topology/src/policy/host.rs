@@ -17,9 +17,11 @@ use crate::topology::{SubnetId, Topology};
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct HostPolicy {
-    /// The interfaces towards the network. If it is empty, every interface leads to the network, except loopback and
-    /// [`guest_interfaces`](Self::guest_interfaces).
+    /// The interfaces towards the network that have a known name.
     pub interfaces: Vec<Name>,
+    /// All interfaces towards the network. If it is empty, every interface leads to the network, except loopback and
+    /// [`guest_interfaces`](Self::guest_interfaces).
+    pub interface_patterns: Vec<InterfacePattern>,
     /// The bridges of containers and virtual machines that run on the node.
     pub guest_interfaces: Vec<InterfacePattern>,
     /// The node's container networks. Outside traffic to them is blocked unless it is established or routed.
@@ -107,6 +109,7 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
             });
             HostPolicy {
                 interfaces: pool.interfaces.value.clone(),
+                interface_patterns: pool.interface_patterns(),
                 guest_interfaces: guest_interfaces(pool.has_engine()),
                 container_networks: pool
                     .container_networks

@@ -28,5 +28,5 @@ pub use host::{HostPolicy, HostRule, PeerSet, host_policies};
 pub(crate) use host_packets::of_traffic;
 pub use host_packets::{HostAdmission, Permission, Reason};
 pub use packets::{EndpointRange, Endpoints, PacketBox, PacketSet, ServiceRange, Services, Side, Unfixed};
-pub(crate) use systems_manager::reaches_aws;
 pub use systems_manager::reaches_systems_manager;
+pub(crate) use systems_manager::{allows_aws, reaches_aws};

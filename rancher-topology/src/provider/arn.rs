@@ -13,6 +13,17 @@ pub fn partition(region: &str) -> (&'static str, &'static str) {
     }
 }
 
+/// Returns the ARN of a log group with its streams. `None` if AWS does not accept the name, which could be a pattern.
+///
+/// Source: Amazon CloudWatch Logs API Reference, `CreateLogGroup`.
+pub(crate) fn log_group(region: &str, name: &str) -> Option<String> {
+    let is_plain = |text: &str| {
+        !text.is_empty() && text.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-/.#".contains(&b))
+    };
+    (is_plain(region) && is_plain(name))
+        .then(|| format!("arn:{}:logs:{region}:*:log-group:{name}:*", partition(region).0))
+}
+
 /// Returns the region and the ARN of an image's repository, if the image is in a private registry of ECR.
 pub(crate) fn ecr_repository(image: &str) -> Option<(&str, String)> {
     let image = Image::of(image);

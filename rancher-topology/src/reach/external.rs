@@ -59,6 +59,9 @@ impl Reach<'_> {
 
     /// Expands an entry of `endpoints` into its public and its private addresses.
     pub(super) fn external_ends(&self, id: ExternalId) -> Vec<ReachEndpoint> {
+        if self.topology[id].is_internet() {
+            return vec![ReachEndpoint::Internet(self.strangers())];
+        }
         if self.topology[id].is_anywhere() {
             return vec![ReachEndpoint::End(ConnectionEndpoint::External(id))];
         }

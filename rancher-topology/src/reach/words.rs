@@ -9,9 +9,9 @@ use crate::diagnostic::Span;
 use crate::flow::ConnectionEndpoint;
 use crate::lint::rules::rule_as_yaml;
 use crate::policy::haproxy::balancer_endpoints;
-use crate::policy::{Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef};
+use crate::policy::{Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed};
 use crate::scalar::Ports;
-use crate::topology::{External, GroupId, Origin, ServiceKind};
+use crate::topology::{External, GroupId, NodeId, Origin, ServiceKind};
 
 /// The maximum number of networks in a suggested rule.
 const MOST_NETWORKS: usize = 4;
@@ -75,7 +75,9 @@ pub(super) fn no_rule(
         let note = Some("a rule cannot match a DNS name; give the endpoint `addresses`".to_owned());
         return Some(Refusal { cause: Cause::NoRule(direction, group), words, change: None, note });
     }
-    let change = change(reach, direction, group?, peer, ports, question);
+    let smallest = reach.policy.smallest_groups(reach.topology, &[member].into());
+    let edited = smallest.first().copied().filter(|_| direction == Direction::Inbound).or(group)?;
+    let change = change(reach, direction, edited, peer, ports, question);
     let note = (change.is_none() && !by_public_address).then(|| derived_note(direction, peer));
     let change = change.filter(|_| !by_public_address);
     Some(Refusal { cause: Cause::NoRule(direction, group), words, change, note })
@@ -85,7 +87,8 @@ pub(super) fn no_rule(
 fn derived_note(direction: Direction, peer: &ReachEndpoint) -> String {
     let remedy = match (direction, peer) {
         (Direction::Inbound, ReachEndpoint::Internet(_)) => {
-            "add a listener to an internet-facing load balancer, or set `groups` to a group of your own"
+            "add the server to `traffic-to` of an endpoint with `addresses: internet`, or add a listener to an \
+             internet-facing load balancer"
         }
         (_, ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(_))) => "add a listener for this port",
         _ => "name the addresses under `endpoints`, and add the server to the client's `traffic-to`",
@@ -116,7 +119,7 @@ fn change(
     let (key, word) = (direction.as_str(), direction.peer_key());
     let span = topology.groups.get(group.position()).map(|group| group.span);
     let name = &reach.policy[group].name;
-    let peer = peer_word(reach, direction, group, peer);
+    let peer = peer_word(reach, direction, group, peer, question);
     // Setting `outbound` replaces all derived rules.
     let derived =
         reach.policy[group].outbound.iter().filter(|_| from_flows && direction == Direction::Outbound);
@@ -191,7 +194,13 @@ pub(super) fn named(reach: &Reach<'_>, endpoint: &ReachEndpoint) -> String {
 }
 
 /// Formats an endpoint as the peer of a rule in `group`.
-fn peer_word(reach: &Reach<'_>, direction: Direction, group: GroupRef, endpoint: &ReachEndpoint) -> String {
+fn peer_word(
+    reach: &Reach<'_>,
+    direction: Direction,
+    group: GroupRef,
+    endpoint: &ReachEndpoint,
+    question: &Question<'_>,
+) -> String {
     let topology = reach.topology;
     if let Some(external) = whole_external(reach, endpoint) {
         return external.name.to_string();
@@ -207,32 +216,30 @@ fn peer_word(reach: &Reach<'_>, direction: Direction, group: GroupRef, endpoint:
     match endpoint {
         ReachEndpoint::Internet(endpoints) if endpoints.count_v4() > 1 << 31 => "internet".to_owned(),
         ReachEndpoint::Internet(endpoints) | ReachEndpoint::Addresses(endpoints) => networks(endpoints),
-        ReachEndpoint::End(end) => {
-            let groups = reach.member(endpoint).map_or(&[][..], |member| reach.policy.groups_of(member));
-            if groups.contains(&group) {
-                return "self".to_owned();
-            }
-            if let Some(stated) = groups.iter().find(|own| reach.policy[**own].origin == Origin::Stated) {
-                return reach.policy[*stated].name.to_string();
-            }
-            let subnets = match end {
-                ConnectionEndpoint::LoadBalancer(id) if topology[*id].haproxy.is_some() => {
-                    return networks(&balancer_endpoints(topology, *id, direction.peer_side()));
+        ReachEndpoint::End(_) => {
+            let hosts = |nodes: &[NodeId]| Endpoints::hosts(nodes.iter().map(|node| topology[*node].address));
+            let asked = if direction == Direction::Inbound { question.client } else { question.server };
+            let (needed, allowed) = match (reach.node(endpoint), reach.member(endpoint), asked) {
+                (Some(node), _, ReachEndpoint::End(ConnectionEndpoint::Instance(id))) => {
+                    let nodes = hosts(&topology[topology[*id].service].placement).union(&hosts(&[node]));
+                    (nodes.clone(), nodes)
                 }
-                ConnectionEndpoint::LoadBalancer(id) => &topology[*id].subnets.value,
-                ConnectionEndpoint::Database(id) => &topology[*id].subnets.value,
-                ConnectionEndpoint::Node(_)
-                | ConnectionEndpoint::Instance(_)
-                | ConnectionEndpoint::External(_)
-                | ConnectionEndpoint::Internet => {
-                    let node = reach.node(endpoint);
-                    return node.map_or_else(
-                        || "internet".to_owned(),
-                        |node| format!("{}/32", topology[node].address),
-                    );
+                (Some(node), ..) => (hosts(&[node]), hosts(&topology.pool_of(node).nodes)),
+                (_, Some(Member::LoadBalancer(id)), _) => {
+                    let own = balancer_endpoints(topology, id, direction.peer_side());
+                    (own.clone(), own)
                 }
+                (_, Some(member), _) => {
+                    let own = Endpoints::unfixed(Unfixed::Inside(member));
+                    (own.clone(), own)
+                }
+                (None, None, _) => return "internet".to_owned(),
             };
-            networks(&Endpoints::networks(subnets.iter().map(|subnet| topology[*subnet].cidr.into())))
+            let peers = reach.gates.narrowest(direction, group, &needed, &allowed);
+            match peers.as_slice() {
+                [one] => one.to_string(),
+                some => format!("[{}]", some.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")),
+            }
         }
     }
 }

@@ -24,6 +24,7 @@ pub enum InvalidAddress {
 impl Refusal for InvalidAddress {
     fn instead(&self) -> Option<String> {
         match self {
+            Self::Range(word) if means_internet(word) => Some("`internet`".to_owned()),
             Self::Range(word) => word.parse::<DnsName>().ok().map(|name| format!("`host: {name}`")),
             Self::Name(word) => {
                 word.parse::<AddressRange>().ok().map(|range| format!("`addresses: {range}`"))
@@ -32,7 +33,13 @@ impl Refusal for InvalidAddress {
     }
 }
 
-/// A CIDR range or a single address.
+/// Returns whether other tools use this word for "any address".
+pub(crate) fn means_internet(word: &str) -> bool {
+    let words = ["internet", "any", "anywhere", "all", "world", "everyone", "everybody", "public", "*"];
+    words.contains(&word.to_ascii_lowercase().as_str())
+}
+
+/// A CIDR range or a single address. The word `internet` is read as `0.0.0.0/0`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressRange(pub IpNet);
 
@@ -40,6 +47,9 @@ impl FromStr for AddressRange {
     type Err = InvalidAddress;
 
     fn from_str(word: &str) -> Result<Self, InvalidAddress> {
+        if word.eq_ignore_ascii_case("internet") {
+            return Ok(Self(IpNet::default()));
+        }
         let range = word.parse().or_else(|_| word.parse::<IpAddr>().map(IpNet::from));
         range.map(Self).map_err(|_| InvalidAddress::Range(word.to_owned()))
     }
@@ -54,8 +64,8 @@ impl fmt::Display for AddressRange {
 super::one_word!(
     AddressRange,
     "string",
-    "^[0-9a-fA-F.:]+(/[0-9]+)?$",
-    "an address or a CIDR range: `192.0.2.7`, `203.0.113.0/24`, `2001:db8::/48`"
+    "^([0-9a-fA-F.:]+(/[0-9]+)?|internet)$",
+    "`internet`, an address or a CIDR range: `192.0.2.7`, `203.0.113.0/24`, `2001:db8::/48`"
 );
 
 /// A host name in lower case, without a final dot. Source: RFC 1123, section 2.1.

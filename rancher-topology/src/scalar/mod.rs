@@ -25,6 +25,7 @@ mod systems;
 mod url;
 mod window;
 
+pub(crate) use address::means_internet;
 pub use address::{AddressRange, DnsName, InvalidAddress};
 pub use assertion::{Assertion, InvalidAssertion};
 pub use bucket::{Bucket, InvalidBucket};

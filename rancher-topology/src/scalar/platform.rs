@@ -18,13 +18,16 @@ pub struct Platform {
     pub supported_until: Option<&'static str>,
     /// The supported system that nodes can move to, where support has ended.
     pub successor: Option<Os>,
-    /// The name of the first network interface on AWS. Without one, the firewall covers all interfaces.
-    ///
-    /// `eth0` is right for every instance type, because the image disables predictable interface names. `ens5` is right
-    /// for most types. Newer generations use other names (`ens34` on Graviton4, `enp39s0` on the eighth Intel
-    /// generation), and Xen types use `enX0`. Source: kubernetes/kops, pull request 18642 (July 2026);
-    /// systemd.net-naming-scheme(7).
+    /// The name of the first network interface on AWS, if the image disables predictable interface names. The name is
+    /// then the same on every instance type.
     pub interface_on_aws: Option<&'static str>,
+    /// The prefixes of the network interfaces on AWS, if their names depend on the instance type.
+    ///
+    /// Most types have `ens5`, Graviton4 has `ens34`, the eighth Intel generation `enp39s0`, and Xen types `enX0`.
+    /// Source: kubernetes/kops, pull request 18642 (July 2026); systemd.net-naming-scheme(7).
+    pub(crate) interface_prefixes_on_aws: &'static [&'static str],
+    /// The TCP ports of the package mirrors that the image on AWS uses.
+    pub(crate) package_ports_on_aws: &'static [u16],
     /// The public image on AWS.
     pub image: Option<MachineImage>,
     /// `false` if the system cannot mount cgroup v1, which Docker needs before 20.10.

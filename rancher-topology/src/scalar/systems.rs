@@ -84,12 +84,18 @@ impl Platform {
 //   Dokploy/dokploy, pull request 4660, for Ubuntu 26.04. The first versions for Enterprise Linux are lower bounds.
 // - Kernel modules: docker/docker-ce-packaging, issue 1340.
 // - Images: the page of each image; AlmaLinux/cloud-images. RHEL 10 has no `eth0` (osbuild/image-builder, pull request 818).
+// - Mirrors on AWS: `https://cdn-aws.deb.debian.org`, `http://REGION.ec2.archive.ubuntu.com` and
+//   `https://rhui.REGION.aws.ce.redhat.com`, as apt and dnf print them. The mirror lists of RHEL's rebuilds can have
+//   both schemes; they were not compared with a source.
 // - Users: AWS's EC2 User Guide, "Managing user accounts", and Rocky Linux's page.
 // - Volumes: debian-cloud-images, `image.yaml`; rocky-linux/kickstarts,
 //   `Rocky-9-EC2-Base.ks`; `aws ec2 describe-images` for Ubuntu and CentOS.
 // - Not compared with a source: the versions of Ubuntu 22.04, systemd and cgroups in EL 10, and the volumes of RHEL and
 //   Rocky Linux 10. The volume of AlmaLinux is an upper bound. Also not compared: `docker.io` in Ubuntu 24.04, and the
 //   first Docker for RHEL 9.
+
+/// The prefixes that systemd and the kernel give to Ethernet interfaces.
+const ETHERNET: &[&str] = &["en", "eth"];
 
 /// The oldest supported versions, and no other facts.
 const LINUX: Platform = Platform {
@@ -98,6 +104,8 @@ const LINUX: Platform = Platform {
     supported_until: None,
     successor: None,
     interface_on_aws: None,
+    interface_prefixes_on_aws: &[],
+    package_ports_on_aws: &[],
     image: None,
     cgroup_v1: true,
     kernel_modules: None,
@@ -109,13 +117,15 @@ const LINUX: Platform = Platform {
     listeners: &[],
 };
 const DEBIAN: Platform = Platform {
-    interface_on_aws: Some("ens5"),
+    package_ports_on_aws: &[443],
+    interface_prefixes_on_aws: ETHERNET,
     docker_repository: Some("https://download.docker.com/linux/debian"),
     beside_docker: &["docker-cli", "docker-compose"],
     ..LINUX
 };
 const UBUNTU: Platform = Platform {
-    interface_on_aws: Some("ens5"),
+    package_ports_on_aws: &[80],
+    interface_prefixes_on_aws: ETHERNET,
     docker_repository: Some("https://download.docker.com/linux/ubuntu"),
     beside_docker: &["docker-compose-v2"],
     listeners: &[RESOLVED],
@@ -123,6 +133,7 @@ const UBUNTU: Platform = Platform {
 };
 /// Enterprise Linux: RHEL and its rebuilds.
 const EL: Platform = Platform {
+    package_ports_on_aws: &[80, 443],
     interface_on_aws: Some("eth0"),
     docker_repository: Some("https://download.docker.com/linux/centos"),
     first_docker: &[20, 10, 15],
@@ -309,6 +320,7 @@ platforms! {
         iptables: "1.8.10",
         supported_until: Some("2032-05-31"),
         first_docker: &[25, 0],
+        package_ports_on_aws: &[443],
         docker_repository: Some("https://download.docker.com/linux/rhel"),
         image: Some(MachineImage { names: &["RHEL-9.*_HVM-*-Hourly2-*"], ..RHEL_IMAGE }),
         ..EL
@@ -318,6 +330,7 @@ platforms! {
         iptables: "1.8.11",
         supported_until: Some("2035-05-31"),
         first_docker: &[28, 4],
+        package_ports_on_aws: &[443],
         docker_repository: Some("https://download.docker.com/linux/rhel"),
         image: Some(MachineImage { names: &["RHEL-10.*_HVM-*-Hourly2-*"], ..RHEL_IMAGE }),
         ..EL_10

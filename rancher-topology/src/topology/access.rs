@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use super::{Known, PoolId, Topology};
+use super::{Known, PoolId, Service, Topology};
 use crate::provider::arn::partition;
 use crate::scalar::{Bucket, Name};
 
@@ -20,6 +20,10 @@ pub struct Access {
     pub read_buckets: BTreeSet<Bucket>,
     /// The buckets that the nodes may read and write.
     pub write_buckets: BTreeSet<Bucket>,
+    /// The ARNs of the log groups that Docker may write to.
+    pub log_groups: BTreeSet<String>,
+    /// The ARNs of the log groups that Docker may also create.
+    pub new_log_groups: BTreeSet<String>,
     /// True if containers outside the host's network can use the role.
     pub containers: bool,
 }
@@ -33,8 +37,22 @@ impl Access {
         all.extend(self.repositories.iter().map(|arn| format!("pulling from {arn}")));
         all.extend(self.read_buckets.union(&self.write_buckets).map(|name| format!("reading {name}")));
         all.extend(self.write_buckets.iter().map(|name| format!("writing {name}")));
+        all.extend(self.log_groups.iter().map(|arn| format!("logging to {arn}")));
+        all.extend(self.new_log_groups.iter().map(|arn| format!("creating {arn}")));
         all.extend(self.containers.then(|| "use by containers".to_owned()));
         all
+    }
+
+    pub(crate) fn has_buckets(&self) -> bool {
+        !self.read_buckets.is_empty() || !self.write_buckets.is_empty()
+    }
+}
+
+impl Service {
+    /// Returns the group in CloudWatch Logs that Docker writes the logs of the service's containers to.
+    pub(crate) fn log_group(&self) -> Option<&str> {
+        let is_used = self.is_container() && self.logging.driver.as_deref() == Some("awslogs");
+        self.logging.option("awslogs-group").filter(|_| is_used)
     }
 }
 
@@ -60,6 +78,9 @@ const SESSION: &[&str] = &[
 /// Source: Amazon ECR User Guide, "Using Amazon ECR images with Amazon ECS".
 const PULL: &[&str] = &["ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"];
 
+/// Source: Docker Docs, "Amazon CloudWatch Logs logging driver", under "Credentials".
+const LOG: &[&str] = &["logs:CreateLogStream", "logs:PutLogEvents"];
+
 const WRITE: &[&str] = &[
     "s3:GetObject",
     "s3:PutObject",
@@ -84,13 +105,15 @@ impl Topology {
         let bucket = |name: &Bucket| format!("arn:{partition}:s3:::{name}");
         let objects = |name: &Bucket| bucket(name) + "/*";
         let (read, write) = (&access.read_buckets, &access.write_buckets);
-        let all: [(&[&str], Vec<String>); 6] = [
+        let all: [(&[&str], Vec<String>); 8] = [
             (SESSION, any(*access.session_manager)),
             (&["ecr:GetAuthorizationToken"], any(!access.repositories.is_empty())),
             (PULL, access.repositories.iter().cloned().collect()),
             (&["s3:ListBucket", "s3:GetBucketLocation"], read.union(write).map(bucket).collect()),
             (&["s3:GetObject"], read.difference(write).map(objects).collect()),
             (WRITE, write.iter().map(objects).collect()),
+            (LOG, access.log_groups.iter().cloned().collect()),
+            (&["logs:CreateLogGroup"], access.new_log_groups.iter().cloned().collect()),
         ];
         let used = all.into_iter().filter(|(_, resources)| !resources.is_empty());
         used.map(|(actions, resources)| Permission { actions, resources }).collect()

@@ -37,6 +37,11 @@ impl Database {
         self.create_as.is_mysql().then_some(&self.character_set)
     }
 
+    /// Returns whether a node creates a user, and so may read the administrator's secret.
+    pub(crate) fn has_creator(&self, node: NodeId) -> bool {
+        self.users.iter().any(|user| user.created_by.binary_search(&node).is_ok())
+    }
+
     /// Returns the secrets that nodes on AWS obtain without a person: the endpoint, and the passwords of the users.
     pub fn supplied_secrets(&self) -> impl Iterator<Item = &Name> {
         self.host_secret.iter().chain(self.users.iter().map(|user| &user.password))

@@ -186,7 +186,8 @@ impl Topology {
             all.add("node", &self[id].name, Endpoint::Node(id));
         }
         for id in self.external_ids() {
-            all.add("endpoint", &self[id].name, Endpoint::External(id));
+            let own = if self[id].is_internet() { Endpoint::Internet } else { Endpoint::External(id) };
+            all.add("endpoint", &self[id].name, own);
         }
         for id in self.database_ids() {
             all.add("database", &self[id].name, Endpoint::Database(id));

@@ -2,13 +2,13 @@
 
 use std::net::IpAddr;
 
-use ipnet::{IpNet, Ipv4Net};
+use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
 use super::{ExternalId, Topology, Traffic};
 use crate::diagnostic::Span;
 use crate::scalar::{DnsName, Name, Peer, Ports, Text};
 
-/// An entry of `endpoints`. It has addresses, a DNS name, or both.
+/// An entry of `endpoints`. It has addresses, a DNS name, or both. With neither, it is the internet.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct External {
@@ -35,15 +35,27 @@ impl External {
         self.addresses.is_empty()
     }
 
+    /// Returns whether the endpoint stands for the whole internet.
+    #[must_use]
+    pub const fn is_internet(&self) -> bool {
+        self.addresses.is_empty() && self.host.is_none()
+    }
+
     /// Returns the ranges that a rule for this endpoint allows.
     #[must_use]
     pub fn networks(&self) -> Vec<IpNet> {
+        if self.is_internet() {
+            return vec![Ipv4Net::default().into(), Ipv6Net::default().into()];
+        }
         if self.is_anywhere() { vec![Ipv4Net::default().into()] } else { self.addresses.clone() }
     }
 
     /// Returns the DNS name and the ranges, for display.
     #[must_use]
     pub fn location(&self) -> Vec<String> {
+        if self.is_internet() {
+            return vec!["internet".to_owned()];
+        }
         self.host
             .iter()
             .map(ToString::to_string)

@@ -39,6 +39,12 @@ impl Topology {
         &self.instances_of_nodes[node.0]
     }
 
+    /// Returns the services that run on a pool.
+    pub(crate) fn services_on(&self, pool: PoolId) -> std::collections::BTreeSet<ServiceId> {
+        let instances = self[pool].nodes.iter().flat_map(|node| self.instances_on(*node));
+        instances.map(|instance| self[*instance].service).collect()
+    }
+
     /// The instances of a service, in their order.
     pub fn instances_of(&self, service: ServiceId) -> impl Iterator<Item = InstanceId> + use<> {
         let first = self.first_instances[service.0];

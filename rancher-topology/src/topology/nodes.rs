@@ -6,6 +6,7 @@ use ipnet::Ipv4Net;
 
 use super::{GroupId, Known, NodeId, PoolId, SubnetId, Traffic};
 use crate::diagnostic::Span;
+use crate::netfilter::InterfacePattern;
 use crate::scalar::{Engine, Key, Name, Os, Platform, Text};
 
 /// A pool of identical nodes.
@@ -26,8 +27,10 @@ pub struct Pool {
     pub engine: Engine,
     /// The security groups that the nodes are in.
     pub groups: Vec<GroupId>,
-    /// The external interfaces. Empty means all except loopback and the bridges of containers and virtual machines.
+    /// The named external interfaces. [`Self::interface_patterns`] also covers the defaults without a name.
     pub interfaces: Known<Vec<Name>>,
+    /// The prefixes of the external interfaces, if the instance type decides their names.
+    pub(crate) interface_prefixes: &'static [&'static str],
     /// The address ranges of the engine's bridge networks.
     pub container_networks: Known<Vec<Ipv4Net>>,
     /// Address ranges that may connect directly to container addresses.
@@ -59,6 +62,16 @@ impl Pool {
     #[must_use]
     pub fn has_engine(&self) -> bool {
         !self.engine.is_none()
+    }
+
+    /// Returns the interfaces that the host firewall filters. Empty means all except loopback and the bridges of
+    /// containers and virtual machines.
+    #[must_use]
+    pub fn interface_patterns(&self) -> Vec<InterfacePattern> {
+        let names = self.interfaces.iter().map(|name| InterfacePattern::Name(name.to_string()));
+        names
+            .chain(self.interface_prefixes.iter().map(|own| InterfacePattern::Prefix((*own).to_owned())))
+            .collect()
     }
 
     /// Returns true if the instance type has an Arm processor.

@@ -124,6 +124,11 @@ impl Logging {
     pub fn is_empty(&self) -> bool {
         self.driver.is_none() && self.options.is_empty()
     }
+
+    /// Returns the value of an option.
+    pub(crate) fn option(&self, name: &str) -> Option<&str> {
+        self.options.iter().find(|(key, _)| key.as_str() == name).map(|(_, value)| value.as_str())
+    }
 }
 
 /// An entry of `requires`.

@@ -170,6 +170,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
         "programs have to be changed as well",
         &[
             "docker-socket",
+            "aws-role-exposed",
             "container-option",
             "aws-proxy-inside-tls",
             "aws-database-tls",

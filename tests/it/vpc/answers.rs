@@ -94,7 +94,10 @@ fn each_finding_has_a_fix_that_leaves_none() {
         (&[("ecr: true, ", "")], "aws-access-incomplete"),
         (&[("    access:", "    # access:")], "aws-access-incomplete"),
         (&[(", containers: true", "")], "aws-access-incomplete"),
-        (&[("internet:443", "[]"), ("count: 2", "count: 2\n    traffic-to: []")], "aws-access-incomplete"),
+        (
+            &[("internet:443", "[]"), ("count: 2", "count: 2\n    traffic-to: []")],
+            "undeclared-node-connection",
+        ),
         (&[("targets:", "subnets: outer-a, targets:")], "aws-target-zone"),
     ];
     for (edits, id) in cases {

@@ -126,7 +126,7 @@ fn network(topology: &Topology) -> Vec<Row> {
 
 fn pool(pool: &Pool, aws: bool) -> Vec<Row> {
     let mut all = Rows::of(&pool.name);
-    all.known("external interfaces", &pool.interfaces, |all| many::interfaces(all));
+    all.known("external interfaces", &pool.interfaces, |_| many::interfaces(&pool.interface_patterns()));
     all.known("container networks", &pool.container_networks, |all| many::listed(all));
     if aws {
         all.known("instance type", &pool.instance_type, ToString::to_string);

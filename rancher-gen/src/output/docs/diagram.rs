@@ -98,6 +98,11 @@ pub(super) fn diagram(topology: &Topology, wires: &[Wire]) -> Diagram {
             .collect(),
         endpoints: topology
             .external_ids()
+            // The flows of a public client start at the internet's shape.
+            .filter(|id| {
+                !topology[*id].is_internet()
+                    || wires.iter().any(|wire| wire.to.contains(&FlowEndpoint::External(*id)))
+            })
             .map(|id| Shape {
                 number: id.position(),
                 label: format!("{}\n{}", topology[id].name, many::some(topology[id].location())),

@@ -22,15 +22,17 @@ pub(super) struct Endpoint {
 pub(super) fn view(cx: &Context<'_>, id: ExternalId) -> Endpoint {
     let (own, vertex) = (&cx.topology[id], FlowEndpoint::External(id));
     let other = |flow: &Flow| {
-        let other = if flow.client == vertex { flow.server } else { flow.client };
+        let other = if flow.server == vertex { flow.client } else { flow.server };
         format!("{} ({})", other.name(cx.topology), flow.ports)
     };
+    let opened = cx.flows.from(FlowEndpoint::client(cx.topology, id));
+    let opened = opened.filter(|flow| flow.external(cx.topology) == Some(id));
     Endpoint {
         name: own.name.to_string(),
         title: own.title.as_ref().map(ToString::to_string),
         location: many::listed(own.location()),
-        anywhere: own.is_anywhere(),
-        servers: many::listed(cx.flows.from(vertex).map(other).collect::<IndexSet<_>>()),
+        anywhere: own.is_anywhere() && !own.is_internet(),
+        servers: many::listed(opened.map(other).collect::<IndexSet<_>>()),
         clients: many::listed(cx.flows.to(vertex).map(other).collect::<IndexSet<_>>()),
     }
 }

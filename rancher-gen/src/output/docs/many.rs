@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
 use rancher_topology::Topology;
-use rancher_topology::scalar::Name;
+use rancher_topology::netfilter::InterfacePattern;
 use rancher_topology::topology::NodeId;
 
 /// The longest list that is always printed in full.
@@ -44,7 +44,7 @@ pub(super) fn listed<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
 }
 
 /// The interfaces that a firewall covers.
-pub(super) fn interfaces(named: &[Name]) -> String {
+pub(super) fn interfaces(named: &[InterfacePattern]) -> String {
     if named.is_empty() { "every interface that leads to the network".to_owned() } else { listed(named) }
 }
 

@@ -125,7 +125,7 @@ impl Shared {
             let routed = if routing == DirectRouting::Blocked { &[][..] } else { &host.routed };
             let view = Firewall {
                 rules,
-                interfaces: many::listed(&host.interfaces),
+                interfaces: many::listed(&host.interface_patterns),
                 container_networks: many::some(&host.container_networks),
                 routed: many::some(routed),
                 to_published: routing == DirectRouting::Published,

@@ -15,7 +15,8 @@
 //! loader script adds the jump from PREROUTING.
 //!
 //! "From the network" means on one of the topology's `interfaces`. The default needs no interface names: it covers
-//! everything except loopback and the bridges of guests (containers and VMs). The containers' IPv4 networks come from
+//! everything except loopback and the bridges of guests (containers and VMs), or the Ethernet interfaces of an instance
+//! on AWS. The containers' IPv4 networks come from
 //! the topology. Only Docker knows their IPv6 networks, so the node forwards no new IPv6 connection from the network.
 //!
 //! Only the loader knows which interfaces are bridges. For a bridge to the network it adds rules (`rules_for` in
@@ -87,7 +88,7 @@ impl Output for Iptables {
         let names = |words: Vec<String>| words.join(" ");
         let conf = Conf {
             node: name.to_string(),
-            interfaces: names(host.interfaces.iter().map(ToString::to_string).collect()),
+            interfaces: names(host.interface_patterns.iter().map(ToString::to_string).collect()),
             addresses: topology[node].address.to_string(),
             sets: names(sets::named(host).into_keys().collect()),
         };

@@ -32,12 +32,11 @@ pub(super) fn v6(node: &Name, host: &HostPolicy, has_engine: bool) -> Result<Rul
 
 fn rules(node: &Name, host: &HostPolicy, has_engine: bool, v4: bool) -> Result<Rules, Unquotable> {
     let networks = |list: &[ipnet::Ipv4Net]| list.iter().copied().map(Raw::number).collect();
-    let mut interfaces: Vec<Raw> = host.interfaces.iter().map(Raw::name).collect();
+    let pattern = |one: &InterfacePattern| Raw::quoted(Format::Iptables, &[Piece::Checked(&one.to_string())]);
+    let mut interfaces: Vec<Raw> = host.interface_patterns.iter().map(pattern).collect::<Result<_, _>>()?;
     let mut guests = Vec::new();
     if interfaces.is_empty() {
         interfaces.push(Raw::word("+"));
-        let pattern =
-            |one: &InterfacePattern| Raw::quoted(Format::Iptables, &[Piece::Checked(&one.to_string())]);
         guests = host.guest_interfaces.iter().map(pattern).collect::<Result<_, _>>()?;
         guests.insert(0, Raw::word("lo"));
     }

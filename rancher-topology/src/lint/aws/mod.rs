@@ -22,5 +22,6 @@ network:
 pub mod database;
 pub mod load_balancer;
 pub mod machines;
+pub(crate) mod needs;
 pub mod network;
 pub mod quotas;

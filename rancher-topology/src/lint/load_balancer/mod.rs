@@ -47,7 +47,7 @@ use crate::fix;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
 use crate::lint::edit;
 use crate::lint::rules::Written;
-use crate::policy::{Direction, Member, RulePeer, StatedRule, Usage};
+use crate::policy::{Direction, GroupRef, Member, RulePeer, StatedRule, Usage};
 use crate::scalar::{Name, PortRange, Ports, Protocol, Traffic};
 use crate::topology::{GroupId, LoadBalancer, LoadBalancerId, NodeId, PoolId, SubnetId, Topology};
 use parts::parts;
@@ -124,7 +124,8 @@ pub(crate) fn rules_from(cx: &Context<'_>, balancer: &LoadBalancer, port: u16) -
 /// Returns edits that add the missing rules for a load balancer to reach `port` on its targets.
 pub(crate) fn missing_rules(cx: &Context<'_>, balancer: &LoadBalancer, port: u16) -> Vec<Edit> {
     let topology = cx.topology;
-    let (Some(from), Ok(range)) = (balancer.groups.first(), PortRange::single(port)) else {
+    let from = balancer.groups.iter().min_by_key(|own| cx.policy[GroupRef(own.position())].members.len());
+    let (Some(from), Ok(range)) = (from, PortRange::single(port)) else {
         return Vec::new();
     };
     let names_it = |peer: &RulePeer| match peer {
@@ -140,10 +141,10 @@ pub(crate) fn missing_rules(cx: &Context<'_>, balancer: &LoadBalancer, port: u16
         })
     };
     let pools: BTreeSet<PoolId> = balancer.targets.iter().map(|node| topology[*node].pool).collect();
-    let groups = pools.iter().map(|pool| &topology[*pool].groups).filter(|groups| !is_allowed(groups));
-    let groups: BTreeSet<GroupId> = groups.filter_map(|groups| groups.first().copied()).collect();
+    let blocking = pools.into_iter().filter(|pool| !is_allowed(&&topology[*pool].groups)).map(Member::Pool);
+    let groups = cx.policy.smallest_groups(topology, &blocking.collect());
     let rule = format!("{{port: {port}/tcp, from: {}}}", fix::word(&topology[*from].name));
-    let add = |group: GroupId| edit::add_rules(&topology[group].name, Direction::Inbound, [rule.clone()]);
+    let add = |group: GroupRef| edit::add_rules(&cx.policy[group].name, Direction::Inbound, [rule.clone()]);
     groups.into_iter().map(add).collect()
 }
 

@@ -16,6 +16,8 @@ mod system_port_taken;
 mod unheard_traffic;
 mod unreachable_listener;
 
+pub(crate) use name_elsewhere::{address_help, node_elsewhere};
+
 use super::Family;
 
 /// Lints about ports.

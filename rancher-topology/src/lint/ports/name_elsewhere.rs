@@ -6,6 +6,7 @@ use super::container_address_unknown::LINT;
 use crate::diagnostic::{Diagnostic, Edit};
 use crate::flow::{FlowEndpoint, Route};
 use crate::lint::Context;
+use crate::lint::implied::{Gaps, declare_named};
 use crate::lint::mentions::mentions;
 use crate::product::{Place, settings};
 use crate::topology::{DatabaseId, EnvironmentValue, NodeId, ServiceId, ServiceNetwork};
@@ -24,19 +25,27 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
     let pairs = mentions(topology)
         .into_iter()
         .flat_map(|(client, servers)| servers.into_iter().map(move |server| (client, server)));
-    let found = pairs.filter_map(|(client, server)| match server {
-        FlowEndpoint::Service(id) => {
-            let node = node_elsewhere(cx, client, id)?;
-            finding(cx, client, &topology[id].name, Named::Service(id, node))
+    let gaps = std::cell::LazyCell::new(|| Gaps::of(cx));
+    let found = pairs.filter_map(|(client, server)| {
+        let named = match server {
+            FlowEndpoint::Service(id) => Named::Service(id, node_elsewhere(cx, client, id)?),
+            FlowEndpoint::Database(id) => Named::Database(id),
+            _ => return None,
+        };
+        let mut finding = finding(cx, client, server.name(topology), named)?;
+        if let Some(declaration) = declare_named(&gaps, client, server) {
+            finding.help = finding.help.map(|help| format!("{help}; and {}", declaration.help));
+            if let Some(fix) = &mut finding.fix {
+                fix.edits.extend(declaration.edits);
+            }
         }
-        FlowEndpoint::Database(id) => finding(cx, client, &topology[id].name, Named::Database(id)),
-        _ => None,
+        Some(finding)
     });
     found.collect()
 }
 
 /// Returns a node of the server if a node of the client cannot resolve the server's name.
-fn node_elsewhere(cx: &Context<'_>, client: ServiceId, server: ServiceId) -> Option<NodeId> {
+pub(crate) fn node_elsewhere(cx: &Context<'_>, client: ServiceId, server: ServiceId) -> Option<NodeId> {
     let topology = cx.topology;
     let own: BTreeSet<NodeId> = topology[server].placement.iter().copied().collect();
     let is_local = topology[client].placement.iter().all(|node| own.contains(node));
@@ -155,7 +164,13 @@ fn finding(cx: &Context<'_>, client: ServiceId, name: &str, server: Named) -> Op
 }
 
 /// Returns the help for a server on another node.
-fn address_help(topology: &crate::Topology, client: &str, name: &str, id: ServiceId, node: NodeId) -> String {
+pub(crate) fn address_help(
+    topology: &crate::Topology,
+    client: &str,
+    name: &str,
+    id: ServiceId,
+    node: NodeId,
+) -> String {
     let (address, node) = (topology[node].address, &topology[node].name);
     let publish = topology[topology.namespace_service(id)]
         .publish

@@ -46,7 +46,7 @@ fn check(cx: &Context, findings: &mut Findings) {
         connections(cx, &namespaces, FlowEndpoint::Service(id), &topology[id].traffic_to, findings);
     }
     for id in topology.external_ids() {
-        connections(cx, &namespaces, FlowEndpoint::External(id), &topology[id].traffic_to, findings);
+        connections(cx, &namespaces, FlowEndpoint::client(topology, id), &topology[id].traffic_to, findings);
     }
     from_public_addresses(cx, findings);
     for id in topology.pool_ids() {
@@ -59,7 +59,7 @@ fn from_public_addresses(cx: &Context, findings: &mut Findings) {
     let reach = LazyCell::new(|| Reach::of(cx.topology, &cx.flows, &cx.policy));
     let mut reported = BTreeSet::new();
     for flow in cx.flows.flows() {
-        let FlowEndpoint::External(client) = flow.client else { continue };
+        let Some(client) = flow.external(cx.topology) else { continue };
         let Some(refusal) = reach.missing_route(client, flow).filter(|_| reported.insert(flow.span)) else {
             continue;
         };
@@ -303,7 +303,7 @@ fn no_route(cx: &Context, client: FlowEndpoint, traffic: &Traffic, listening: &[
     };
     LINT.finding(message, traffic.span).here(listener_label(topology, listening)).why(why).help(
         match client {
-            FlowEndpoint::External(_) => publish_it(topology, traffic, listening),
+            FlowEndpoint::External(_) | FlowEndpoint::Internet => publish_it(topology, traffic, listening),
             _ => format!("{}, or {instead}", publish_it(topology, traffic, listening)),
         },
     )

@@ -7,8 +7,9 @@ use super::{Written, forgotten_peer, list, remedy, ssh_endpoint, words};
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity, Span};
 use crate::flow::Flow;
 use crate::lint::{Context, Findings, Found, Lint, edit};
-use crate::policy::{Blocked, Differs, Direction, GroupRef, Member, NearMiss, Services, ShutOut, StatedRule};
-use crate::scalar::{Peer, Ports, Traffic};
+use crate::policy::{
+    Blocked, Differs, Direction, Gates, GroupRef, Member, NearMiss, Services, ShutOut, StatedRule,
+};
 use crate::topology::Origin;
 
 pub(super) const LINT: Lint = Lint {
@@ -99,7 +100,7 @@ pub(super) fn report(cx: &Context<'_>, findings: &mut Findings, lint: &'static L
                 remedy.on(with_flows(cx, finding.also_up_to(labels, private), &blocked, 4))
             }
             (Some(mistyped), None) => mistyped.explained(cx, finding, &blocked, &services),
-            (None, None) => missed(cx, finding, &blocked, &services, group.filter(|span| *span != place)),
+            (None, None) => missed(cx, finding, &blocked, group.filter(|span| *span != place)),
         });
     }
 }
@@ -153,14 +154,13 @@ fn missed(
     cx: &Context<'_>,
     finding: Diagnostic,
     blocked: &[&Blocked],
-    services: &Services,
     group_place: Option<Span>,
 ) -> Diagnostic {
     let mut finding = with_flows(cx, finding.here(between(cx, blocked[0])), &blocked[1..], 4);
     if let Some(span) = group_place {
         finding = finding.also(span, "this group needs the rule");
     }
-    let mut finding = remedy::rules(cx, blocked, services).on(finding);
+    let mut finding = remedy::rules(cx, blocked).on(finding);
     if let (Some(help), Some(other)) = (&mut finding.help, ssh_endpoint::instead_of_group(cx, blocked[0])) {
         *help = format!("{help}. {other}");
     }
@@ -195,25 +195,13 @@ impl<'a> MistypedRule<'a> {
         blocked: &[&Blocked],
         services: &Services,
     ) -> Diagnostic {
-        let instead = match self.differs {
-            Differs::Protocol => match self.rule.traffic {
-                // Keep the whole range: other flows may need some of its ports.
-                Traffic::Ports(ports) => Ports { protocol: ports.protocol.other(), ..ports }.to_string(),
-                Traffic::Icmp | Traffic::Any | Traffic::Protocol(_) => services.to_string(),
-            },
-            Differs::Ports => services.to_string(),
-            Differs::Peer => {
-                if let Some(explained) = self.client_forgotten(cx, &finding, blocked) {
-                    return explained;
-                }
-                match remedy::peers(cx, blocked, self.rule.group).as_slice() {
-                    [one] => one.clone(),
-                    // Lists of peers cannot be nested.
-                    several if self.written.peers.len() == 1 => format!("[{}]", several.join(", ")),
-                    _ => return missed(cx, finding, blocked, services, None),
-                }
-            }
-            Differs::Group => return self.moved(cx, finding, blocked),
+        if self.differs == Differs::Peer
+            && let Some(explained) = self.client_forgotten(cx, &finding, blocked)
+        {
+            return explained;
+        }
+        let Some(instead) = self.correction(cx, blocked, services) else {
+            return self.replaced(cx, finding, blocked);
         };
         let finding = finding.here(format!("did you mean `{instead}`?"));
         let finding = with_flows(cx, finding, blocked, 5).help(format!(
@@ -223,33 +211,39 @@ impl<'a> MistypedRule<'a> {
         finding.suggest(vec![Edit::replace(self.place, instead)])
     }
 
-    /// Suggests moving a rule that is in the wrong group.
-    fn moved(&self, cx: &Context<'_>, finding: Diagnostic, blocked: &[&Blocked]) -> Diagnostic {
-        let direction = self.rule.direction;
-        let Some(group) = remedy::groups(cx, blocked).first().copied() else { return finding };
-        let name = cx.policy[group].name.as_str();
-        // `self` has a different meaning in the new group.
-        let peers = match self.written.peer(self.rule).map(|peer| &peer.value) {
-            Some(Peer::Itself) | None => remedy::peers(cx, blocked, group),
-            Some(other) => vec![other.to_string()],
+    /// Returns the text to write at the mistake. `None` if the corrected rule would allow more than the flows need.
+    fn correction(&self, cx: &Context<'_>, blocked: &[&Blocked], services: &Services) -> Option<String> {
+        let is_uniform = blocked.iter().all(|one| one.services == *services) && services.ranges().len() == 1;
+        if !is_uniform || remedy::groups(cx, blocked) != [self.rule.group] {
+            return None;
+        }
+        let is_alone = self.written.peers.len() == 1;
+        match self.differs {
+            Differs::Protocol | Differs::Ports => {
+                let gates = Gates::of(cx.topology, &cx.policy);
+                (is_alone && gates.needs_peers_of(&cx.flows, blocked, self.rule))
+                    .then(|| services.to_string())
+            }
+            Differs::Peer if *services == self.rule.traffic.into() => {
+                match remedy::peers(cx, blocked, self.rule.group).as_slice() {
+                    [one] => Some(one.clone()),
+                    // Lists of peers cannot be nested.
+                    several => is_alone.then(|| format!("[{}]", several.join(", "))),
+                }
+            }
+            Differs::Peer | Differs::Group => None,
+        }
+    }
+
+    /// Suggests the missing rules in place of this one.
+    fn replaced(&self, cx: &Context<'_>, finding: Diagnostic, blocked: &[&Blocked]) -> Diagnostic {
+        let label = match (self.differs, remedy::groups(cx, blocked).first()) {
+            (Differs::Group, Some(group)) => format!("should this rule be in `{}`?", cx.policy[*group].name),
+            _ => "no declared connection uses this rule".to_owned(),
         };
-        let rules: Vec<String> = Services::from(self.rule.traffic)
-            .ranges()
-            .into_iter()
-            .map(|range| edit::rule(range, direction, &peers))
-            .collect();
-        let finding = finding.here(format!("should this rule be in `{name}`?"));
-        with_flows(cx, finding, blocked, 5)
-            .help(format!(
-                "remove this unused rule ({}), and add to `{}` of `{name}`: `- {}`",
-                words(self.rule, &self.written),
-                direction.as_str(),
-                rules.join("`, `- "),
-            ))
-            .suggest(vec![
-                Edit::Remove { span: self.written.place(self.rule) },
-                edit::add_rules(name, direction, rules),
-            ])
+        let group = &cx.policy[self.rule.group].name;
+        let remedy = remedy::rules(cx, blocked).instead_of(self.rule, &self.written, group);
+        remedy.on(with_flows(cx, finding.here(label), blocked, 5))
     }
 }
 
@@ -348,7 +342,7 @@ security-groups:
             ("{port: 3280/tcp, from: self}", "2380/tcp"),
             ("{port: 2390/tcp, from: self}", "2380/tcp"),
             ("{port: 2380/udp, from: self}", "2380/tcp"),
-            ("{port: 2300-2399/udp, from: self}", "2300-2399/tcp"),
+            ("{port: 2300-2399/udp, from: self}", "2380/tcp"),
             ("{port: 2380/tcp, from: other}", "self"),
             ("{port: 2380/tcp, from: 10.0.9.0/24}", "self"),
             ("{port: 2380/tcp, from: 172.20.1.0/24}", "self"),

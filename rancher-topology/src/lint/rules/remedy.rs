@@ -1,17 +1,17 @@
 //! Suggests changes that allow a blocked flow.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 
-use super::{Written, list};
+use super::{Written, list, words};
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, edit};
 use crate::policy::haproxy::balancer_endpoints;
 use crate::policy::{
-    Blocked, Direction, EffectiveRule, GroupRef, Member, RulePeer, SecurityPolicy, ServiceRange, Services,
-    ShutOut, Usage, public,
+    Blocked, Direction, EffectiveRule, Endpoints, Gates, GroupRef, Member, RulePeer, SecurityPolicy,
+    ServiceRange, Services, ShutOut, StatedRule, Usage, public,
 };
 use crate::product::private::{self, Private};
 use crate::topology::{LoadBalancerId, Origin, Topology};
@@ -23,6 +23,20 @@ pub(super) struct Remedy {
 }
 
 impl Remedy {
+    /// Puts the removal of an unused rule of `group` before this remedy.
+    pub(super) fn instead_of(mut self, rule: &StatedRule, written: &Written<'_>, group: &str) -> Self {
+        self.help = format!("remove this unused rule ({}), and {}", words(rule, written), self.help);
+        let span = written.place(rule);
+        // A list cannot lose its only rule and get another one in two edits.
+        let successor = self.edits.iter_mut().filter(|_| span == written.span).find_map(|edit| match edit {
+            Edit::Append { keys, items, .. } if keys.get(1).is_some_and(|name| name == group) => items.pop(),
+            _ => None,
+        });
+        self.edits.retain(|edit| !matches!(edit, Edit::Append { items, .. } if items.is_empty()));
+        self.edits.insert(0, successor.map_or(Edit::Remove { span }, |rule| Edit::replace(span, rule)));
+        self
+    }
+
     /// Adds the help and its edits to a finding.
     pub(super) fn on(self, finding: Diagnostic) -> Diagnostic {
         let finding = finding.help(self.help);
@@ -31,13 +45,25 @@ impl Remedy {
 }
 
 /// Suggests the missing rules for blocked flows, in the groups that need them.
-pub(super) fn rules(cx: &Context<'_>, blocked: &[&Blocked], services: &Services) -> Remedy {
+pub(super) fn rules(cx: &Context<'_>, blocked: &[&Blocked]) -> Remedy {
     let direction = blocked[0].direction;
+    let mut same_ports: BTreeMap<&Services, Vec<&Blocked>> = BTreeMap::new();
+    for one in blocked {
+        same_ports.entry(&one.services).or_default().push(one);
+    }
+    let mut of_groups: BTreeMap<GroupRef, Vec<String>> = BTreeMap::new();
+    for (services, blocked) in same_ports {
+        for group in groups(cx, &blocked) {
+            let is_here =
+                |one: &&Blocked| blocking(one).any(|member| cx.policy.groups_of(member).contains(&group));
+            let peers = peers(cx, &blocked.iter().copied().filter(is_here).collect::<Vec<_>>(), group);
+            let rules = services.ranges().into_iter().map(|range| edit::rule(range, direction, &peers));
+            of_groups.entry(group).or_default().extend(rules);
+        }
+    }
     let (mut lines, mut edits) = (Vec::new(), Vec::new());
-    for group in groups(cx, blocked) {
-        let (name, peers) = (cx.policy[group].name.as_str(), peers(cx, blocked, group));
-        let rules: Vec<String> =
-            services.ranges().into_iter().map(|range| edit::rule(range, direction, &peers)).collect();
+    for (group, rules) in of_groups {
+        let name = cx.policy[group].name.as_str();
         let written: Vec<String> = rules.iter().map(|rule| format!("`- {rule}`")).collect();
         lines.push(format!("to `{}` of `{name}`: {}", direction.as_str(), written.join(", ")));
         edits.push(edit::add_rules(name, direction, rules));
@@ -66,7 +92,7 @@ pub(super) fn at_public_load_balancer(
         .collect();
     let first = *balancers.first()?;
     if let Some(private) = balancers.iter().find_map(|id| private_server(cx, *id, services)) {
-        return Some(internal(cx, blocked, services, &balancers, private));
+        return Some(internal(cx, blocked, &balancers, private));
     }
     let clients: Vec<&ShutOut> = blocked.iter().flat_map(|one| &one.from).collect();
     if clients.iter().any(|client| matches!(client.party, FlowEndpoint::Internet | FlowEndpoint::External(_)))
@@ -130,7 +156,6 @@ fn private_server<'t>(cx: &Context<'t>, id: LoadBalancerId, services: &Services)
 fn internal(
     cx: &Context<'_>,
     blocked: &[&Blocked],
-    services: &Services,
     balancers: &BTreeSet<LoadBalancerId>,
     private: Private<'_>,
 ) -> Remedy {
@@ -163,7 +188,7 @@ fn internal(
         })
         .collect();
     if !inside.is_empty() {
-        let rules = rules(cx, &inside, services);
+        let rules = rules(cx, &inside);
         help = format!("{help}; and {}", rules.help);
         edits.extend(rules.edits);
     }
@@ -182,56 +207,24 @@ fn names_its_clients(cx: &Context<'_>, blocked: &Blocked) -> bool {
     members.into_iter().all(|member| cx.policy.groups_of(member).iter().any(named))
 }
 
-/// Returns the groups that need a new rule: one common group of all blocking endpoints, or else one group for each.
+/// Returns the members whose rules block a flow.
+fn blocking(blocked: &Blocked) -> impl Iterator<Item = Member> {
+    let ends = match blocked.direction {
+        Direction::Inbound => &blocked.to,
+        Direction::Outbound => &blocked.from,
+    };
+    ends.iter().filter_map(|end| Member::of(end.party))
+}
+
+/// Returns the groups that need a new rule.
 pub(super) fn groups(cx: &Context<'_>, blocked: &[&Blocked]) -> Vec<GroupRef> {
-    let ends = blocked.iter().flat_map(|one| match one.direction {
-        Direction::Inbound => &one.to,
-        Direction::Outbound => &one.from,
-    });
-    let members: BTreeSet<Member> = ends.filter_map(|end| Member::of(end.party)).collect();
-    let of = |member: &Member| cx.policy.groups_of(*member).iter().copied();
-    let smallest = |group: &GroupRef| cx.policy[*group].members.len();
-    let all = members.first().into_iter().flat_map(of);
-    let common = all.filter(|group| members.iter().all(|member| of(member).any(|own| own == *group)));
-    if let Some(group) = common.min_by_key(smallest) {
-        return vec![group];
-    }
-    let mut groups: Vec<GroupRef> =
-        members.iter().filter_map(|member| of(member).min_by_key(smallest)).collect();
-    groups.sort_unstable();
-    groups.dedup();
-    groups
+    cx.policy.smallest_groups(cx.topology, &blocked.iter().flat_map(|one| blocking(one)).collect())
 }
 
 /// Returns the peers that a rule in the group `own` needs for the blocked flows, in the syntax of the topology file.
 pub(super) fn peers(cx: &Context<'_>, blocked: &[&Blocked], own: GroupRef) -> Vec<String> {
-    let others = blocked.iter().flat_map(|one| match one.direction {
-        Direction::Inbound => &one.from,
-        Direction::Outbound => &one.to,
-    });
-    // A public load balancer has public addresses for its clients, and private ones towards its targets.
-    let is_public = |party| blocked[0].direction == Direction::Outbound && public(cx.topology, party);
-    let mut peers: Vec<String> = Vec::new();
-    for end in others {
-        if let FlowEndpoint::External(id) = end.party {
-            peers.push(cx.topology[id].name.to_string());
-            continue;
-        }
-        let Some(member) = Member::of(end.party).filter(|_| !is_public(end.party)) else {
-            return vec!["internet".to_owned()];
-        };
-        let groups = cx.policy.groups_of(member);
-        let stated = groups.iter().filter(|group| cx.policy[**group].origin == Origin::Stated);
-        let named = stated.min_by_key(|group| cx.policy[**group].members.len());
-        match named {
-            _ if groups.contains(&own) => peers.push("self".to_owned()),
-            Some(group) => peers.push(cx.policy[*group].name.to_string()),
-            None => peers.extend(subnets_of(cx.topology, blocked[0].direction, &[member])),
-        }
-    }
-    let mut known = BTreeSet::new();
-    peers.retain(|peer| known.insert(peer.clone()));
-    peers
+    let peers = Gates::of(cx.topology, &cx.policy).missing_peers(&cx.flows, blocked, own);
+    peers.iter().map(ToString::to_string).collect()
 }
 
 /// Returns the generated rules of `member`, which has no declared group, that `group` does not cover.
@@ -292,20 +285,20 @@ pub(crate) fn written(
         RulePeer::Group(group) if policy[group].origin == Origin::Stated => {
             vec![policy[group].name.to_string()]
         }
-        RulePeer::Group(group) => subnets_of(topology, direction, &policy[group].members),
+        RulePeer::Group(group) => networks_of(topology, direction, &policy[group].members),
     };
     let ranges = Services::from(rule.traffic).ranges().into_iter();
     ranges.map(|range| edit::rule(range, direction, &peers)).collect()
 }
 
-/// Returns the subnets that the members may be in, in file order. A load balancer on nodes has exact addresses.
-fn subnets_of(topology: &Topology, direction: Direction, members: &[Member]) -> Vec<String> {
-    if let [Member::LoadBalancer(id)] = members
-        && topology[*id].haproxy.is_some()
-    {
-        let networks = balancer_endpoints(topology, *id, direction.peer_side()).as_networks();
-        return networks.iter().map(ToString::to_string).collect();
-    }
-    let ids: BTreeSet<_> = members.iter().flat_map(|member| member.subnets(topology)).collect();
-    ids.into_iter().map(|id| topology[id].cidr.to_string()).collect()
+/// Returns the addresses of the members, or the subnets of those without fixed addresses.
+fn networks_of(topology: &Topology, direction: Direction, members: &[Member]) -> Vec<String> {
+    let addresses = members.iter().map(|member| match *member {
+        Member::Pool(id) => Endpoints::hosts(topology[id].nodes.iter().map(|node| topology[*node].address)),
+        Member::LoadBalancer(id) if topology[id].haproxy.is_some() => {
+            balancer_endpoints(topology, id, direction.peer_side())
+        }
+        _ => Endpoints::networks(member.subnets(topology).into_iter().map(|id| topology[id].cidr.into())),
+    });
+    Endpoints::union_of(addresses).as_networks().iter().map(ToString::to_string).collect()
 }

@@ -3,6 +3,7 @@
 use ipnet::IpNet;
 
 use crate::diagnostic::{Edit, MOST_PLACES};
+use crate::flow::FlowEndpoint;
 use crate::lint::Context;
 use crate::policy::{Blocked, Direction, Member, RulePeer};
 use crate::scalar::{PortNumber, Traffic};
@@ -61,13 +62,23 @@ pub(super) fn instead_of_group(cx: &Context<'_>, blocked: &Blocked) -> Option<St
         Member::Pool(pool) if cx.topology[*pool].groups.len() == 1 => Some(*pool),
         _ => None,
     });
-    let addresses = crate::fix::list(ranges.iter().map(String::as_str));
-    let (text, _) = endpoint(cx, &addresses, &pools.collect::<Option<Vec<_>>>()?);
-    Some(format!(
-        "A pool with `groups` gets no derived inbound rules. To derive them all and add SSH, remove the group `{}` and \
-         the pools' `groups` instead, and write {text}",
+    let pools = pools.collect::<Option<Vec<_>>>()?;
+    let advice = format!(
+        "A pool with `groups` gets no derived inbound rules. To derive them all, with SSH, remove the group `{}` and \
+         the pools' `groups` instead",
         group.name
-    ))
+    );
+    let has_client = |pool: &PoolId| {
+        let mut flows = cx.flows.to(FlowEndpoint::Pool(*pool));
+        flows.any(|flow| {
+            matches!(flow.client, FlowEndpoint::External(_)) && flow.ports == PortNumber::SSH.tcp()
+        })
+    };
+    if pools.iter().all(has_client) {
+        return Some(advice);
+    }
+    let (text, _) = endpoint(cx, &crate::fix::list(ranges.iter().map(String::as_str)), &pools);
+    Some(format!("{advice}, and write {text}"))
 }
 
 #[cfg(test)]

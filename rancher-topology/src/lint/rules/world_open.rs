@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Written, list, words};
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::document::{Document, Scheme, Spanned};
-use crate::flow::FlowEndpoint;
+use crate::flow::{FlowEndpoint, Reason};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::{Exposure, Extent, Member, RuleId, ServiceRange, Usage};
 use crate::product::private;
@@ -42,6 +42,7 @@ security-groups:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     check_listeners(cx, findings);
+    check_public_clients(cx, findings);
     let allowance = |id: RuleId| {
         let rule = &cx.admission[id];
         Written::of(cx, rule).and_then(|written| cx.allowed(&LINT, written.place(rule)))
@@ -92,6 +93,31 @@ fn check_listeners(cx: &Context<'_>, findings: &mut Findings) {
                 .here(format!("`{}` is internet-facing and has no `groups`", balancer.name))
                 .why(server.danger)
                 .help("write `scheme: internal`, or add a group that allows only your users' network"),
+            );
+        }
+    }
+}
+
+/// Reports private servers that an endpoint with `addresses: internet` opens in derived rules.
+fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
+    let topology = cx.topology;
+    let mut reported = BTreeSet::new();
+    for flow in cx.flows.from(FlowEndpoint::Internet).filter(|flow| flow.reason == Reason::Stated) {
+        let Some(wire) = flow.wire(topology) else { continue };
+        // `check_listeners` reports internet-facing load balancers.
+        let is_public = |member| matches!(member, Member::LoadBalancer(id) if *topology[id].scheme == Scheme::InternetFacing);
+        let members = wire.to.iter().filter_map(|to| Member::of(*to));
+        let mut derived =
+            members.filter(|member| !cx.policy.is_in_stated_group(*member) && !is_public(*member));
+        let Some(server) = derived.find_map(|member| private::reached_on(topology, member, wire.ports))
+        else {
+            continue;
+        };
+        if reported.insert(flow.span) {
+            findings.push(
+                LINT.finding(format!("the whole internet may reach {} ({})", wire.ports, server.what), flow.span)
+                    .why(server.danger)
+                    .help("move the entry to an endpoint with your users' network, as in `addresses: 203.0.113.0/24`"),
             );
         }
     }

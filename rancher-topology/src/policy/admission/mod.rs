@@ -10,6 +10,7 @@ mod excess;
 mod exposed;
 mod hosts;
 mod least;
+mod missing;
 mod near_miss;
 mod need;
 mod passage;

@@ -55,6 +55,11 @@ impl Need {
         Self::all(space, flows, may_run_on)
     }
 
+    /// Like [`Self::lasting`], for one flow. `None` if it does not cross the network.
+    pub(super) fn lasting_of(space: &Space<'_>, flows: &FlowGraph, id: FlowId) -> Option<Self> {
+        Self::of(space, flows, id, may_run_on)
+    }
+
     /// Returns the needs of all flows that cross the network.
     fn all(space: &Space<'_>, flows: &FlowGraph, nodes: Nodes) -> Vec<Self> {
         flows.flow_ids().filter_map(|id| Self::of(space, flows, id, nodes)).collect()

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use super::Resolver;
 use super::vpc::enabled;
+use crate::diagnostic::Span;
 use crate::document::{self, Deploy, Provider};
-use crate::provider::arn::ecr_repository;
+use crate::provider::arn::{ecr_repository, log_group};
 use crate::topology::{Access, Known, PoolId, Topology};
 
 /// The characters that a managed policy has for ARNs: 6,144 (IAM User Guide, "IAM and AWS STS quotas"), less the actions.
@@ -34,6 +35,33 @@ impl Resolver<'_> {
         }
     }
 
+    /// Returns the log groups of a pool's services, and those that Docker creates.
+    fn log_groups(&mut self, topology: &Topology, id: PoolId, span: Span) -> [BTreeSet<String>; 2] {
+        let (mut all, mut new) = (BTreeSet::new(), BTreeSet::new());
+        for service in topology.services_on(id).into_iter().map(|own| &topology[own]) {
+            let region = service.logging.option("awslogs-region").or(topology.region());
+            let Some(arn) =
+                region.zip(service.log_group()).and_then(|(region, name)| log_group(region, name))
+            else {
+                continue;
+            };
+            // The words that Go's `ParseBool` reads as true.
+            let creates = service.logging.option("awslogs-create-group");
+            if creates.is_some_and(|word| ["1", "t", "true"].contains(&word.to_ascii_lowercase().as_str())) {
+                new.insert(arn.clone());
+            }
+            all.insert(arn);
+        }
+        if all.is_empty() && topology.services.iter().all(|own| !own.placement.is_empty()) {
+            self.contradiction(
+                span,
+                format!("no service of `{}` logs to a valid group of CloudWatch Logs", topology[id].name),
+                "remove `logs`, or give a service `logging: {driver: awslogs, options: {awslogs-group: NAME}}`",
+            );
+        }
+        [all, new]
+    }
+
     fn pool_access(&mut self, topology: &Topology, id: PoolId, spec: &document::Access) -> Access {
         let has_agent = *topology.deploy == Deploy::SystemsManager;
         if let Some(off) = spec.session_manager.as_ref().filter(|flag| has_agent && !flag.value) {
@@ -58,7 +86,11 @@ impl Resolver<'_> {
                 );
             }
         }
+        let [log_groups, new_log_groups] =
+            enabled(spec.logs.as_ref()).map(|span| self.log_groups(topology, id, span)).unwrap_or_default();
         Access {
+            log_groups,
+            new_log_groups,
             session_manager: Known::or(
                 spec.session_manager.as_ref().map(|flag| flag.value),
                 || has_agent,

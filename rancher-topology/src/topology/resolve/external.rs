@@ -14,7 +14,10 @@ impl Resolver<'_> {
         let document = self.document;
         let mut all = Vec::new();
         for (name, spec) in &document.endpoints {
-            self.add_target(name, name.span, TrafficTarget::External(ExternalId(all.len())));
+            let is_internet = is_internet(name, spec);
+            if !(is_internet && name.as_str() == "internet") {
+                self.add_target(name, name.span, TrafficTarget::External(ExternalId(all.len())));
+            }
             if let Some((group, _)) = document.security_groups.get_key_value(name) {
                 self.error(
                     Diagnostic::error(
@@ -27,16 +30,17 @@ impl Resolver<'_> {
                     .help("rename the endpoint"),
                 );
             }
-            if spec.addresses.is_empty() && !self.lost.values {
+            if spec.addresses.is_empty() && !is_internet && !self.lost.values {
                 self.without_addresses(name, spec);
             }
-            for range in &spec.addresses {
+            let ranges = if is_internet { &[] } else { &spec.addresses[..] };
+            for range in ranges {
                 self.check_range(range.value.0, range.span, nodes);
             }
             all.push(External {
                 name: name.value.clone(),
                 title: spec.title.as_ref().map(|title| title.value.clone()),
-                addresses: sorted(spec.addresses.iter().map(|range| range.value.0.trunc())),
+                addresses: sorted(ranges.iter().map(|range| range.value.0.trunc())),
                 host: spec.host.as_ref().map(|host| host.value.clone()),
                 ports: sorted(spec.ports.iter().filter_map(|port| self.served_ports(port))),
                 traffic_to: Vec::new(),
@@ -50,7 +54,7 @@ impl Resolver<'_> {
     fn without_addresses(&mut self, name: &Spanned<Name>, spec: &document::External) {
         let Some(host) = &spec.host else {
             let message = format!("endpoint `{}` has neither `addresses` nor `host`", name.value);
-            let help = "write `addresses: 203.0.113.0/24` or `host: smtp.example.com`";
+            let help = "write `addresses: 203.0.113.0/24`, `addresses: internet` or `host: smtp.example.com`";
             return self.error(Diagnostic::error("missing-key", message, name.span).help(help));
         };
         let rules = self.document.security_groups.values().flat_map(|group| &group.inbound);
@@ -65,7 +69,9 @@ impl Resolver<'_> {
                 )
                 .also(span, "used as a client here")
                 .why("a rule cannot match a DNS name, so it would let the whole internet in")
-                .help("add the `addresses` that it connects from, or write a rule with `from: internet`"),
+                .help(
+                    "add the `addresses` that it connects from; for a public port, replace `host` with `addresses: internet`",
+                ),
             );
         }
     }
@@ -78,7 +84,7 @@ impl Resolver<'_> {
             self.error(
                 Diagnostic::error("wrong-value", format!("`{range}` is a large part of the internet"), span)
                     .why("the endpoint's name would hide that ports are public")
-                    .help("write a smaller range, or use `internet` in rules and in `traffic-to`"),
+                    .help("write a smaller range; for a public port, write `addresses: internet`, without `host`"),
             );
         }
         let inside: Vec<&Node> =
@@ -134,6 +140,12 @@ impl Resolver<'_> {
         self.error(Diagnostic::error("wrong-value", message, traffic.span).help(help));
         false
     }
+}
+
+/// Returns whether an endpoint stands for the whole internet, by its addresses or else by its name.
+fn is_internet(name: &Name, spec: &document::External) -> bool {
+    let has_all = spec.addresses.iter().any(|range| range.value.0 == IpNet::default());
+    spec.host.is_none() && (has_all || spec.addresses.is_empty() && name.as_str() == "internet")
 }
 
 fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {

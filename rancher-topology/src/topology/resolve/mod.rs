@@ -42,7 +42,7 @@ use super::references::Checker;
 use super::{GroupId, Instance, InstanceId, NodeId, ServiceId, SubnetId, Topology, TrafficTarget};
 use crate::diagnostic::{Diagnostic, Edit, MOST_MISTAKES, Span, nearest};
 use crate::document::{Document, Lost, Named, Spanned};
-use crate::scalar::Name;
+use crate::scalar::{Name, means_internet};
 
 /// The maximum number of containers in a topology.
 ///
@@ -294,10 +294,4 @@ impl<'d> Resolver<'d> {
             }
         }
     }
-}
-
-/// Returns whether other tools use this word for "any address".
-fn means_internet(name: &Name) -> bool {
-    let words = ["internet", "any", "anywhere", "all", "world", "everyone", "everybody", "public"];
-    words.contains(&name.to_ascii_lowercase().as_str())
 }

@@ -197,6 +197,11 @@ impl Resolver<'_> {
             .container_networks
             .as_ref()
             .map(|list| list.iter().map(|net| self.without_host_bits(net)).collect());
+        let interface_prefixes = if self.is_on_aws() && spec.interfaces.is_none() {
+            os.platform().interface_prefixes_on_aws
+        } else {
+            &[]
+        };
         Pool {
             name: name.value.clone(),
             endpoint: name.to_string(),
@@ -205,11 +210,17 @@ impl Resolver<'_> {
             os,
             engine: spec.engine.value.clone(),
             groups: self.group_list(&spec.groups),
+            interface_prefixes,
             interfaces: if let Some(first) = os.platform().interface_on_aws.filter(|_| self.is_on_aws()) {
                 Known::or(
                     interfaces,
                     || vec![word(first)],
                     "this operating system's first interface on AWS; the firewall does not load if the name differs",
+                )
+            } else if !interface_prefixes.is_empty() {
+                Known::assumed(
+                    Vec::new(),
+                    "the firewall covers all Ethernet interfaces, because the instance type decides their names",
                 )
             } else if spec.engine.is_none() {
                 Known::or(

@@ -181,9 +181,8 @@ impl Resolver<'_> {
 
     fn public_clients(&mut self, topology: &Topology) {
         // A DNS name as a client has its own error.
-        for client in
-            topology.externals.iter().filter(|own| !own.is_anywhere() && own.is_public(topology.network.cidr))
-        {
+        let clients = topology.externals.iter().filter(|own| own.is_internet() || !own.is_anywhere());
+        for client in clients.filter(|own| own.is_public(topology.network.cidr)) {
             for traffic in client.traffic_to.iter().filter(|traffic| traffic.through.is_none()) {
                 let nodes: Vec<_> = match &traffic.to {
                     TrafficTarget::Pool(id) => topology[*id].nodes.iter().collect(),

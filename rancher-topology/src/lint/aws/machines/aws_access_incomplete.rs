@@ -1,18 +1,21 @@
-//! A role that lacks a permission, or whose permissions cannot be used.
+//! A role that lacks a permission, or a service of AWS that the nodes have no route to.
 
-use crate::diagnostic::{Edit, Severity};
-use crate::document::{Deploy, VpcEndpoint};
-use crate::lint::{Context, Findings, Found, Lint, edit};
-use crate::policy::reaches_aws;
-use crate::provider::arn::ecr_repository;
-use crate::topology::{Access, PoolId, ServiceNetwork};
+use super::aws_role_exposed;
+use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
+use crate::document::Deploy;
+use crate::lint::aws::needs;
+use crate::lint::aws::network::aws_no_internet;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::provider::arn::{ecr_repository, log_group};
+use crate::topology::{PoolId, ServiceNetwork};
 
 pub(super) const LINT: Lint = Lint {
     id: "aws-access-incomplete",
     severity: Severity::Warning,
     summary: "Nodes or their containers cannot use a service of AWS that the file names.",
-    reason: "A pull from ECR needs `ecr: true` under `access`. A container behind a bridge gets the role's credentials \
-             only with `containers: true`. Every service of AWS needs outbound HTTPS.",
+    reason: "A pull from ECR needs `ecr: true` under `access`, and the logging driver `awslogs` needs `logs: true`. A \
+             container behind a bridge gets the role's credentials only with `containers: true`. Nodes without a route \
+             to the internet need a VPC endpoint for each service, and cannot pull from other registries.",
     source: "Amazon EC2 User Guide, \"Access instance metadata for an EC2 instance\"; Amazon ECR User Guide, \"Private \
              registry authentication\".",
     bad: on_aws!(
@@ -49,70 +52,107 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
+    let public = std::cell::LazyCell::new(|| aws_role_exposed::public_services(cx));
     for (id, declared) in topology.pool_ids().zip(cx.document.nodes.values()) {
+        permissions(cx, id, findings);
+        if aws_no_internet::depends_on_endpoints(cx, id) {
+            routes(cx, id, findings);
+        }
         let pool = &topology[id];
-        let services = || {
-            topology.services.iter().filter(|own| own.placement.iter().any(|node| topology[*node].pool == id))
-        };
-        let enable = |key| vec![Edit::set(None, ["nodes", pool.name.as_str(), "access", key], "true")];
-        // With the playbook and without `access`, the user manages the nodes' role.
-        let cannot_pull = pool
-            .access
-            .as_ref()
-            .map_or(*topology.deploy == Deploy::SystemsManager, |access| access.repositories.is_empty());
-        if cannot_pull
-            && let Some(service) =
-                services().find(|own| own.registry.is_none() && ecr_repository(&own.image).is_some())
-        {
-            findings.push(
-                LINT.finding(format!("the nodes of `{}` may not pull from ECR", pool.name), pool.span)
-                    .also(service.span, "its image is in ECR")
-                    .why("the pull fails, so the container never starts")
-                    .help("write `ecr: true` under `access` of the pool")
-                    .suggest(enable("ecr")),
-            );
-        }
         let (Some(access), Some(written)) = (&pool.access, &declared.access) else { continue };
+        let services = topology.services_on(id);
         let only_bridged =
-            services().next().is_some() && services().all(|own| own.network != ServiceNetwork::Host);
-        if has_buckets(access) && only_bridged && written.containers.is_none() {
-            findings.push(
-                LINT.finding(format!("no container of `{}` can use these buckets", pool.name), written.span)
-                    .why("the role's credentials do not pass Docker's bridge")
-                    .help(
-                        "write `containers: true`, which also lets every container read the node's secrets; or \
-                         `containers: false`, if only the node uses the buckets",
-                    )
-                    .suggest(enable("containers")),
-            );
+            !services.is_empty() && services.iter().all(|own| topology[*own].network != ServiceNetwork::Host);
+        if !access.has_buckets() || !only_bridged || written.containers.is_some() {
+            continue;
         }
-        if let Some(service) = unreachable(cx, id, access) {
-            let finding = LINT
-                .finding(format!("the nodes of `{}` cannot connect to {service}", pool.name), written.span)
-                .why("a service of AWS needs a route, and an outbound rule for HTTPS")
-                .help("add `internet:443` to `traffic-to` of the pool. Private nodes also need `nat` or `vpc-endpoints`");
-            let add = edit::add(["nodes", &pool.name], "traffic-to", "internet:443");
-            findings.push(if topology.has_internet_route(id) { finding.suggest(vec![add]) } else { finding });
-        }
+        let finding = LINT
+            .finding(format!("no container of `{}` can use these buckets", pool.name), written.span)
+            .why("the role's credentials do not pass Docker's bridge");
+        let otherwise = "`containers: false`, if only the node uses the buckets";
+        let mut exposed = services.iter().filter(|own| public.contains(own));
+        findings.push(match exposed.find_map(|own| aws_role_exposed::at_stake(cx, *own, id)) {
+            Some(stake) => finding.help(format!(
+                "first {}, because a public container would also get {}. Then write `containers: true`; or write {otherwise}",
+                stake.remedy, stake.what
+            )),
+            None => finding
+                .help(format!(
+                    "write `containers: true`, which also lets every container read the node's secrets; or {otherwise}"
+                ))
+                .suggest(enable(cx, id, "containers")),
+        });
     }
 }
 
-fn has_buckets(access: &Access) -> bool {
-    !access.read_buckets.is_empty() || !access.write_buckets.is_empty()
+fn enable(cx: &Context<'_>, pool: PoolId, key: &str) -> Vec<Edit> {
+    vec![Edit::set(None, ["nodes", cx.topology[pool].name.as_str(), "access", key], "true")]
 }
 
-/// Returns a service that the role allows and the network blocks. Other lints report blocked default connections.
-fn unreachable(cx: &Context<'_>, pool: PoolId, access: &Access) -> Option<&'static str> {
-    if cx.topology[pool].traffic_to.is_assumed() {
-        return None;
+/// Reports the permissions that Docker lacks.
+fn permissions(cx: &Context<'_>, id: PoolId, findings: &mut Findings) {
+    let topology = cx.topology;
+    let (pool, services) = (&topology[id], topology.services_on(id));
+    // With the playbook and without `access`, the user manages the nodes' role.
+    if pool.access.is_none() && *topology.deploy != Deploy::SystemsManager {
+        return;
     }
-    let pulls = !access.repositories.is_empty();
-    let needs = [
-        (*access.session_manager, VpcEndpoint::SystemsManager, "Systems Manager"),
-        (pulls, VpcEndpoint::Ecr, "ECR"),
-        (pulls || has_buckets(access), VpcEndpoint::S3, "S3"),
-    ];
-    needs.into_iter().find_map(|(is_needed, service, title)| {
-        (is_needed && !reaches_aws(cx.topology, &cx.policy, pool, service)).then_some(title)
-    })
+    let services = || services.iter().map(|own| &topology[*own]);
+    let report = |finding: Diagnostic, key: &str| {
+        finding.help(format!("write `{key}: true` under `access` of the pool")).suggest(enable(cx, id, key))
+    };
+    if pool.access.as_ref().is_none_or(|access| access.repositories.is_empty())
+        && let Some(service) =
+            services().find(|own| own.registry.is_none() && ecr_repository(&own.image).is_some())
+    {
+        let finding = LINT
+            .finding(format!("the nodes of `{}` may not pull from ECR", pool.name), pool.span)
+            .also(service.span, "its image is in ECR")
+            .why("the pull fails, so the container never starts");
+        findings.push(report(finding, "ecr"));
+    }
+    let mut logging = services().filter(|own| own.logging.option("awslogs-credentials-endpoint").is_none());
+    if pool.access.as_ref().is_none_or(|access| access.log_groups.is_empty())
+        && let Some(service) =
+            logging.find(|own| own.log_group().and_then(|name| log_group(topology.region()?, name)).is_some())
+    {
+        let finding = LINT
+            .finding(format!("the nodes of `{}` may not write to CloudWatch Logs", pool.name), pool.span)
+            .also(service.span, "its logging driver is `awslogs`")
+            .why("Docker cannot create the log stream, so the container never starts");
+        findings.push(report(finding, "logs"));
+    }
+}
+
+/// Reports each service and registry that the VPC endpoints do not serve.
+fn routes(cx: &Context<'_>, id: PoolId, findings: &mut Findings) {
+    let pool = &cx.topology[id];
+    let nat = "give the nodes a NAT gateway or a public address";
+    let no_route =
+        |to: &str| LINT.finding(format!("the nodes of `{}` have no route to {to}", pool.name), pool.span);
+    for need in needs::of(cx, id).into_iter().filter(|need| !need.has_route(cx.topology, id)) {
+        let cause = Some((need.span, "needs it".to_owned())).filter(|_| need.span != pool.span);
+        let finding = no_route(need.service)
+            .also_up_to(MOST_PLACES, cause)
+            .why(format!("the nodes need it {}", need.purpose));
+        findings.push(match need.endpoint {
+            Some(endpoint) => finding
+                .help(format!("add `{}` to `vpc-endpoints` under `network`, or {nat}", endpoint.as_str()))
+                .suggest(vec![Edit::append(
+                    None,
+                    ["network", "vpc-endpoints"],
+                    [endpoint.as_str().to_owned()],
+                )]),
+            None => finding.help(format!("{nat}: no entry of `vpc-endpoints` serves this connection")),
+        });
+    }
+    let images = aws_no_internet::images(cx, id, |image| ecr_repository(image).is_some());
+    if !images.is_empty() {
+        findings.push(
+            no_route("the registries of their images")
+                .also_up_to(MOST_PLACES, images)
+                .why("VPC endpoints serve only ECR, so the pull fails")
+                .help(format!("copy the images to ECR in the network's region, or {nat}")),
+        );
+    }
 }

@@ -2,6 +2,7 @@
 
 mod aws_access_incomplete;
 mod aws_instance_type;
+mod aws_role_exposed;
 mod aws_root_volume;
 
 use crate::lint::Family;
@@ -9,5 +10,10 @@ use crate::lint::Family;
 /// Lints about AWS instances.
 pub const FAMILY: Family = Family {
     name: "AWS instances",
-    lints: &[&aws_instance_type::LINT, &aws_root_volume::LINT, &aws_access_incomplete::LINT],
+    lints: &[
+        &aws_instance_type::LINT,
+        &aws_root_volume::LINT,
+        &aws_access_incomplete::LINT,
+        &aws_role_exposed::LINT,
+    ],
 };

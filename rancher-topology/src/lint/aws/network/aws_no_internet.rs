@@ -55,25 +55,16 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.pool_ids() {
-        let pool = &cx.topology[id];
         let Some((name, declared)) = cx.document.nodes.get_index(id.position()) else { continue };
         if cx.topology.has_internet_route(id) {
             continue;
         }
-        let mut needs = connections(cx, id);
-        if pool.traffic_to.origin != Origin::Stated {
-            needs.extend(images(cx, id));
-            needs.extend(packages(cx, id));
-            if cx.topology.is_private(id) {
-                needs.push((declared.os.span, "its packages come from the internet".to_owned()));
-            }
-        }
+        let needs = needs(cx, id);
         if needs.is_empty() {
             continue;
         }
-        let place = declared.public_address.as_ref().map_or(name.span, |public| public.span);
         let finding = LINT
-            .finding(format!("the nodes of `{}` have no route to the internet", name.value), place)
+            .finding(format!("the nodes of `{}` have no route to the internet", name.value), place(cx, id))
             .also_up_to(MOST_PLACES, needs)
             .why("a node without a public address needs a private subnet with a NAT gateway");
         let otherwise =
@@ -91,6 +82,36 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 .suggest(vec![Edit::set(Some(declared.span), ["public-address"], "true")]),
         });
     }
+}
+
+fn place(cx: &Context<'_>, id: PoolId) -> Span {
+    let written =
+        cx.document.nodes.get_index(id.position()).and_then(|(_, pool)| pool.public_address.as_ref());
+    written.map_or(cx.topology[id].span, |public| public.span)
+}
+
+/// Returns the reasons why a pool needs the internet.
+fn needs(cx: &Context<'_>, id: PoolId) -> Vec<(Span, String)> {
+    let mut needs = connections(cx, id);
+    if cx.topology[id].traffic_to.origin != Origin::Stated {
+        needs.extend(images(cx, id, |image| has_endpoints(cx, image)));
+        needs.extend(packages(cx, id));
+        let written = cx.document.nodes.get_index(id.position()).filter(|_| cx.topology.is_private(id));
+        needs.extend(
+            written.map(|(_, pool)| (pool.os.span, "its packages come from the internet".to_owned())),
+        );
+    }
+    needs
+}
+
+/// Returns whether a pool without a route to the internet depends on VPC endpoints alone.
+///
+/// That is not so while this lint reports the pool. If it is allowed in a network without endpoints, the nodes have a
+/// route of their own.
+pub(in crate::lint::aws) fn depends_on_endpoints(cx: &Context<'_>, id: PoolId) -> bool {
+    let is_allowed = || cx.allowed(&LINT, place(cx, id)).is_some();
+    !cx.topology.has_internet_route(id)
+        && (!cx.topology.network.vpc_endpoints.is_empty() && is_allowed() || needs(cx, id).is_empty())
 }
 
 /// Returns the best `nat` for which the network has public subnets.
@@ -126,14 +147,18 @@ fn connections(cx: &Context<'_>, pool: PoolId) -> Vec<(Span, String)> {
         .collect()
 }
 
-/// The images of a pool's services that come from a registry outside the network.
-fn images(cx: &Context<'_>, pool: PoolId) -> Vec<(Span, String)> {
+/// The images of a pool's services that come from a registry outside the network, except those that are served.
+pub(in crate::lint::aws) fn images(
+    cx: &Context<'_>,
+    pool: PoolId,
+    is_served: impl Fn(&str) -> bool,
+) -> Vec<(Span, String)> {
     // `zip` leaves out the tunnels, which follow the services of the topology file.
     let services = cx.topology.service_ids().zip(cx.document.services.values());
     let here = services.filter(|(id, _)| runs_on(cx, &cx.topology[*id].placement, pool));
     let outside = here
         .filter(|(_, declared)| declared.has_image() && !is_internal(Image::of(&declared.image).registry()));
-    let places = outside.filter(|(_, declared)| !has_endpoints(cx, &declared.image)).map(|(_, declared)| {
+    let places = outside.filter(|(_, declared)| !is_served(&declared.image)).map(|(_, declared)| {
         (declared.image.span, format!("comes from {}", Image::of(&declared.image).registry()))
     });
     places.collect()

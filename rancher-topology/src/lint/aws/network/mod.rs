@@ -2,7 +2,7 @@
 
 mod aws_cidr_size;
 mod aws_group_name;
-mod aws_no_internet;
+pub(super) mod aws_no_internet;
 mod aws_regions;
 mod aws_reserved_address;
 mod aws_zone;

@@ -110,14 +110,16 @@ leads_out() { # INTERFACE
 # Name patterns of the guest interfaces, which the rules skip. `+` matches any suffix.
 GUESTS=$(sed -n "s/^-A $CHAIN -i \([^ ]*\) -j RETURN\$/\1/p" "$HERE/rules.v4")
 
-is_guest() { # INTERFACE: succeeds if the name matches a pattern in GUESTS
+matches() { # INTERFACE PATTERNS: succeeds if the name matches one of the patterns
     local pattern
-    for pattern in $GUESTS; do
+    for pattern in $2; do
         # shellcheck disable=SC2254
         case $1 in ${pattern/%+/*}) return 0 ;; esac
     done
     return 1
 }
+
+is_guest() { matches "$1" "$GUESTS"; } # INTERFACE
 
 # Lists the external interfaces that need extra rules: bridges, and names that match a guest pattern, such as `br-lan`.
 own_interfaces() {
@@ -160,15 +162,15 @@ for_this_host() { # FILE
     grep -v '^[#*:]' "$1"
 }
 
-# Without `interfaces`, the firewall covers tunnels too. Warns about them, because the user may be connected through
-# one.
+# Without named interfaces, the firewall can cover tunnels and further network cards too. Warns about them, because the
+# user may be connected through one.
 tell_others() {
     local name word known others=''
-    if [ -n "$INTERFACES" ]; then return; fi
+    case $INTERFACES in *[!+]) return ;; esac
     known=" $(default_devices | tr '\n' ' ')"
     for word in $ADDRESSES; do known="$known$(device_of "$word") "; done
     for name in $(ip -o addr show scope global | awk '{ print $2 }' | sort -u); do
-        if is_guest "$name"; then continue; fi
+        if is_guest "$name" || ! covered "$name"; then continue; fi
         case $known in *" $name "*) ;; *) others="$others $name" ;; esac
     done
     if [ -n "$others" ]; then
@@ -338,7 +340,7 @@ settled() {
 # --- preflight checks ---------------------------------------------------------------------------------------------
 
 covered() { # INTERFACE: succeeds if the rules apply to it
-    case " ${INTERFACES:-$1} " in *" $1 "*) return 0 ;; *) return 1 ;; esac
+    matches "$1" "${INTERFACES:-+}"
 }
 
 # At boot, interfaces and addresses can appear late. The rules apply to them as soon as they exist.
@@ -352,7 +354,7 @@ preflight() { # [start]
     done
     if [ -n "$SETS" ] && ! command -v ipset >/dev/null 2>&1; then die "ipset is missing: install the package ipset"; fi
     for word in $INTERFACES; do
-        if [ "${1:-}" = start ]; then break; fi
+        if [ "${1:-}" = start ] || [ "${word%+}" != "$word" ]; then continue; fi
         # `ip` also finds an interface by its `altname`, but iptables matches only the primary name.
         ip -o link show dev "$word" 2>/dev/null | grep -q "^[0-9]*: ${word}[:@]" ||
             die "there is no interface $word here: correct \`interfaces\` in the topology"

@@ -1,0 +1,22 @@
+//! Lints about connections that follow from the file, although no `traffic-to` declares them.
+//!
+//! `addresses` finds hosts and ports in text, `servers` turns them into connections, and `gaps` compares those with
+//! the rules. The connections are reported and never derived: a text can name an address for another reason, and a
+//! guess must not open a port.
+
+mod addresses;
+mod gaps;
+mod servers;
+mod undeclared_connection;
+mod undeclared_node_connection;
+
+pub(crate) use gaps::Gaps;
+pub(crate) use undeclared_connection::declare_named;
+
+use super::Family;
+
+/// Lints about connections that the file implies.
+pub const FAMILY: Family = Family {
+    name: "Implied connections",
+    lints: &[&undeclared_connection::LINT, &undeclared_node_connection::LINT],
+};
