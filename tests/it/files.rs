@@ -125,7 +125,7 @@ impl Runner {
 
     /// Runs a command, checks that it prints nothing private, and returns its exit code and output.
     fn run(&self, command: &str) -> (i32, String) {
-        let ran = rancher_gen(&self.path("project/deploy"), &Vec::from_iter(command.split(' ')));
+        let ran = rancher_gen(&self.path("project/deploy"), &command.split(' ').collect::<Vec<_>>());
         let printed = ran.out + &ran.err;
         assert!(!printed.contains(Self::MARK), "{command}: {printed}");
         (ran.code.unwrap(), printed)

@@ -151,7 +151,7 @@ fn a_port_that_opens_above_a_rate_limit_is_not_closed() {
         family: Family::V4,
         back_end: BackEnd::Nft,
         rules,
-        sets: Default::default(),
+        sets: String::new(),
         packets,
         fresh: false,
     };

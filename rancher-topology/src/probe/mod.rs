@@ -118,7 +118,7 @@ impl Probes {
         Self {
             blocked: matrix
                 .as_ref()
-                .map(|own| blocked(topology, own, &Vec::from_iter(inbound)))
+                .map(|own| blocked(topology, own, &inbound.collect::<Vec<_>>()))
                 .unwrap_or_default(),
             clients,
             flows: own.into_iter().map(|id| (id, ends(topology, flows[id].server))).collect(),

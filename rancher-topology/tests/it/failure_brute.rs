@@ -294,7 +294,7 @@ proptest! {
         let topology = load(&small.text()).unwrap();
         let simulation = Simulation::of(&topology);
         let [whole, short] = [simulation.search(1), simulation.search_losses(1)].map(|search| {
-            Vec::from_iter(search.singles.into_iter().map(|one| (one.failures, one.outcome.losses)))
+            search.singles.into_iter().map(|one| (one.failures, one.outcome.losses)).collect::<Vec<_>>()
         });
         prop_assert_eq!(whole, short, "{}", small.text());
     }

@@ -65,10 +65,10 @@ fn reasons(closed: &Closed) -> String {
             let _ = writeln!(out, "       {} earlier rules (--format json), and", earlier.len());
         }
         for one in last {
-            out += &match &one.rule {
-                Some((line, text)) => numbered(*line, text),
-                None => format!("       the policy DROP of {} in table {}\n", one.chain, one.table),
-            };
+            match &one.rule {
+                Some((line, text)) => out.push_str(&numbered(*line, text)),
+                None => _ = writeln!(out, "       the policy DROP of {} in table {}", one.chain, one.table),
+            }
         }
     }
     if closed.lacks_listener {
