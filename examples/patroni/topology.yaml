@@ -63,7 +63,12 @@ services:
     certificate: {folder: /etc/patroni/tls, owner: postgres, names: 10.60.1.100}
     files: {/etc/patroni/config.yml: {source: patroni.yml}}
     on-change: reload
-    health: {probe: {command: [pg_isready, --username, postgres]}}
+    health: # a replica is healthy only while it replicates; `pg_isready` would pass without that
+      probe:
+        command: >-
+          runuser -u postgres -- psql -XAtc
+          "select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where status = 'streaming')"
+          | grep -qx t
     environment:
       PATRONI_SUPERUSER_PASSWORD: {secret: POSTGRES_PASSWORD}
       PATRONI_REPLICATION_PASSWORD: {secret: REPLICATION_PASSWORD}

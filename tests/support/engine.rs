@@ -89,8 +89,13 @@ impl Engine {
                 fs::copy(file, target).unwrap();
             }
         }
+        self.import(root.path(), name);
+    }
+
+    /// Builds an image from a folder, with a `/data` volume.
+    pub fn import(&self, root: &Path, name: &str) {
         let archive = self.folder.path().join("image.tar");
-        run(program("tar").arg("-C").arg(root.path()).arg("-cf").arg(&archive).arg("."));
+        run(program("tar").arg("-C").arg(root).arg("-cf").arg(&archive).arg("."));
         self.docker(&["import", "--change", "VOLUME /data", archive.to_str().unwrap(), name]);
     }
 

@@ -5,8 +5,11 @@ use std::path::PathBuf;
 
 use rancher_gen::exit::Exit;
 use rancher_topology::diagnostic::nearest;
-use rancher_topology::document::{PortRisk, Product, ProductPort, ProductSizes, Quorum, Spanned};
-use rancher_topology::scalar::{Name, Text};
+use rancher_topology::document::{
+    FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductFile, ProductLimit, ProductPort,
+    ProductReady, ProductSizes, Quorum, Spanned,
+};
+use rancher_topology::scalar::{Duration, FileOwner, Name, Text};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,7 +20,7 @@ use super::{Failure, Format};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   rancher-gen products                       list all products
-  rancher-gen products etcd                  ports, quorum, sizes, data and sources
+  rancher-gen products etcd                  ports, quorum, data, needs and sources
   rancher-gen products --file cluster.yaml   include the products that the file defines
   rancher-gen products etcd --format json    an entry to copy under `products` and adapt")]
 pub(super) struct Args {
@@ -45,10 +48,19 @@ struct Entry<'p> {
     roles: Vec<&'p str>,
     ports: Vec<Port<'p>>,
     quorum: Quorum,
+    majority_when: &'p [Text],
     voters: Vec<&'p str>,
     active_passive: bool,
     sizes: Option<&'p ProductSizes>,
     data: Vec<Data<'p>>,
+    user: Option<&'p FileOwner>,
+    announce: &'p [ProductAnnounce],
+    member_names: &'p [Text],
+    sysctls: &'p [ProductLimit],
+    ulimits: &'p [ProductLimit],
+    files: &'p [ProductFile],
+    ready: Option<&'p ProductReady>,
+    active: Option<&'p ProductActive>,
     restart_warning: Option<&'p str>,
     notes: Vec<&'p str>,
     unchecked: Vec<&'p str>,
@@ -56,6 +68,7 @@ struct Entry<'p> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 struct Port<'p> {
     #[serde(rename = "port")]
     number: String,
@@ -63,6 +76,7 @@ struct Port<'p> {
     from: Vec<&'p str>,
     feature: Vec<&'p str>,
     private: Option<PortRisk>,
+    idle_timeout: Option<Duration>,
     title: Option<&'p str>,
     purpose: Option<&'p str>,
 }
@@ -129,6 +143,7 @@ fn entry(product: &Product) -> Entry<'_> {
         roles: names(&product.roles),
         ports: product.ports.iter().map(port).collect(),
         quorum: product.quorum,
+        majority_when: &product.majority_when,
         voters: names(&product.voters),
         active_passive: product.active_passive,
         sizes: product.sizes.as_deref(),
@@ -137,6 +152,14 @@ fn entry(product: &Product) -> Entry<'_> {
             .iter()
             .map(|data| Data { folder: data.folder.as_str(), role: names(&data.role) })
             .collect(),
+        user: product.user.as_ref(),
+        announce: &product.announce,
+        member_names: &product.member_names,
+        sysctls: &product.sysctls,
+        ulimits: &product.ulimits,
+        files: &product.files,
+        ready: product.ready.as_ref(),
+        active: product.active.as_ref(),
         restart_warning: product.restart_warning.as_ref().map(Text::as_str),
         notes: product.notes.iter().map(Text::as_str).collect(),
         unchecked: product.unchecked.iter().map(Text::as_str).collect(),
@@ -151,6 +174,7 @@ fn port(port: &ProductPort) -> Port<'_> {
         from: names(&port.from),
         feature: port.feature.iter().map(Name::as_str).collect(),
         private: port.private,
+        idle_timeout: port.idle_timeout,
         title: port.title.as_ref().map(Text::as_str),
         purpose: port.purpose.as_ref().map(Text::as_str),
     }
@@ -169,17 +193,18 @@ fn described(name: &str, entry: &Entry<'_>) -> String {
     });
     let ports =
         narrow_table(["port", "role", "from", "feature", "public", "purpose"], &ports.collect::<Vec<_>>());
-    let of = |what: &str, roles: &[&str]| {
-        if roles.is_empty() { what.to_owned() } else { format!("{what} ({})", roles.join(", ")) }
-    };
     let quorum = match entry.quorum {
         Quorum::Majority => "majority",
         Quorum::One if entry.active_passive => "one member, with the others on standby",
         Quorum::One => "one member",
     };
     let mut lines = vec![("roles", entry.roles.join(", ")), ("quorum", of(quorum, &entry.voters))];
+    if !entry.majority_when.is_empty() {
+        lines.push(("quorum", format!("majority{}", condition(entry.majority_when, &[]))));
+    }
     lines.extend(entry.sizes.map(|own| ("sizes", sizes(own))));
     lines.extend(entry.data.iter().map(|data| ("data", of(data.folder, &data.role))));
+    lines.extend(needs(entry));
     lines.extend(entry.restart_warning.map(|warning| ("restart", warning.to_owned())));
     lines.extend(entry.notes.iter().map(|note| ("note", (*note).to_owned())));
     lines.push(("unchecked", entry.unchecked.join(", ")));
@@ -187,6 +212,67 @@ fn described(name: &str, entry: &Entry<'_>) -> String {
     lines.retain(|(_, text)| !text.is_empty());
     let lines: String = lines.iter().map(|(key, text)| paragraph(&format!("{key:<11}"), text)).collect();
     format!("{name}: {}\n\n{ports}{lines}", entry.title)
+}
+
+fn of(what: &str, roles: &[&str]) -> String {
+    if roles.is_empty() { what.to_owned() } else { format!("{what} ({})", roles.join(", ")) }
+}
+
+fn quoted<'t>(words: impl IntoIterator<Item = &'t Text>) -> String {
+    words.into_iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(" or ")
+}
+
+fn condition(when: &[Text], unless: &[Text]) -> String {
+    let parts =
+        [(", with ", when), (", unless it has ", unless)].into_iter().filter(|(_, all)| !all.is_empty());
+    parts.flat_map(|(word, all)| [word.to_owned(), quoted(all)]).collect()
+}
+
+/// Returns a line for each thing that the product needs.
+fn needs(entry: &Entry<'_>) -> Vec<(&'static str, String)> {
+    let mut lines = Vec::new();
+    lines.extend(entry.user.map(|user| ("user", user.to_string().trim_end_matches(":0").to_owned())));
+    for row in entry.announce {
+        let text = format!("{}{}", row.write.value, condition(&row.when, &row.unless));
+        lines.push(("announce", of(&text, &names(&row.role))));
+    }
+    lines.push(("resolves", quoted(entry.member_names)));
+    for (key, rows) in [("sysctl", entry.sysctls), ("ulimit", entry.ulimits)] {
+        for row in rows {
+            let least = row.least.filter(|least| *least != row.value);
+            let least = least.map_or_else(String::new, |least| format!(", at least {least}"));
+            let text =
+                format!("{}: {}{least}{}", row.name.value, row.value, condition(&row.when, &row.unless));
+            lines.push((key, of(&text, &names(&row.role))));
+        }
+    }
+    for row in entry.files {
+        let key = if *row.must_be == FileNeed::Private { "private" } else { "writes" };
+        let set = (!row.set_by.is_empty()).then(|| format!("the file of {}", quoted(&row.set_by)));
+        let paths: Vec<String> = set.into_iter().chain(row.path.iter().map(ToString::to_string)).collect();
+        lines.push((key, of(&paths.join(", or "), &names(&row.role))));
+    }
+    if let Some(ready) = entry.ready {
+        lines.push(("ready", of(&format!("not while {}", ready.not_while), &names(&ready.role))));
+        for check in &ready.checks {
+            let scheme = if check.tls { "HTTPS" } else { "HTTP" };
+            let request =
+                check.port.zip(check.path.as_ref()).map(|(port, path)| format!("{scheme} {port} {path}"));
+            let test = request.or(check.command.as_ref().map(ToString::to_string)).unwrap_or_default();
+            let kind =
+                check.container.map_or("", |only| if only { ", in a container" } else { ", on a host" });
+            lines.push(("check", format!("{test}{kind}{}", condition(&check.when, &check.unless))));
+        }
+    }
+    lines.extend(entry.active.map(|active| {
+        let check = active.health_check.as_ref();
+        let text = check.map_or_else(|| "no check finds the active member".to_owned(), ToString::to_string);
+        ("active", format!("{text}; a standby also accepts connections on {}", active.port))
+    }));
+    for port in &entry.ports {
+        lines.extend(port.idle_timeout.map(|idle| ("idle", format!("{idle} on {}", port.number))));
+    }
+    lines
 }
 
 fn sizes(sizes: &ProductSizes) -> String {

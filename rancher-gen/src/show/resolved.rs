@@ -535,6 +535,8 @@ fn product(service: &Service, own: &mut Fields) {
     own.list("product-role", product.roles.iter().map(text));
     own.add("cluster", known(&product.cluster, text));
     own.list("features", product.features.iter().map(text));
+    let additions = product.additions.iter().map(|(key, value)| text(&format!("{key}: {value}")));
+    own.list("added-by-product", additions.map(|shown| of_product(true, shown)));
 }
 
 /// Marks a value as a default if it comes from the service's product.

@@ -15,6 +15,7 @@ mod files;
 mod forms;
 mod logging;
 mod merge;
+mod needs;
 mod network;
 mod nodes;
 mod one_or_many;
@@ -42,6 +43,10 @@ pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind
 pub use external::External;
 pub use files::ConfigFile;
 pub use logging::Logging;
+pub use needs::{
+    FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductReady,
+    SettingPlace,
+};
 pub use network::{Network, Overlay, Provider, Subnet};
 pub use nodes::Pool;
 pub use one_or_many::OneOrMany;

@@ -12,7 +12,8 @@ use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};
 pub(crate) const ONE_OR_MANY: &str = "$rancher_topology::OneOrMany";
 
 /// One value or a list of them.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
+#[serde(transparent)]
 pub struct OneOrMany<T>(pub Vec<T>);
 
 impl<T> Default for OneOrMany<T> {

@@ -3,11 +3,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{OneOrMany, Quorum, Spanned};
+use super::{
+    OneOrMany, ProductActive, ProductAnnounce, ProductFile, ProductLimit, ProductReady, Quorum, Spanned,
+};
 use crate::product::Recognition;
-use crate::scalar::{Name, Ports, Text, Traffic};
+use crate::scalar::{Duration, FileOwner, Name, Ports, Text, Traffic};
 
-/// A server product: its ports and their users, its quorum, its sizes and its data.
+/// A server product: its ports and their users, its quorum, its data, and the things that it needs in order to work.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -23,6 +25,10 @@ pub struct Product {
     /// The number of members that must be up. Default: `one`.
     #[serde(default)]
     pub quorum: Quorum,
+    /// Words of a service's settings that show that its members need a majority, if they do not always:
+    /// `majority-when: --join`.
+    #[serde(default)]
+    pub majority_when: OneOrMany<Text>,
     /// The roles that `quorum` and `sizes` apply to: `voters: manager`. Default: all roles.
     #[serde(default)]
     pub voters: OneOrMany<Spanned<Name>>,
@@ -35,6 +41,32 @@ pub struct Product {
     /// The folders in which members store data: `data: {folder: /var/lib/etcd}`.
     #[serde(default)]
     pub data: OneOrMany<ProductData>,
+    /// The user that the server runs as, and that owns its data: a name for host processes, or a number, which also
+    /// applies to containers.
+    #[serde(default)]
+    pub user: Option<FileOwner>,
+    /// The settings with the address that members announce.
+    #[serde(default)]
+    pub announce: OneOrMany<ProductAnnounce>,
+    /// The settings whose values are hosts that members must resolve: `member-names: --seeds`. The word `hostname`
+    /// means that members connect to each other's host names.
+    #[serde(default)]
+    pub member_names: OneOrMany<Text>,
+    /// The kernel settings that the nodes need: `sysctls: {name: vm.max_map_count, value: 262144}`.
+    #[serde(default)]
+    pub sysctls: OneOrMany<ProductLimit>,
+    /// The process limits that the server needs: `ulimits: {name: nofile, value: 65536}`.
+    #[serde(default)]
+    pub ulimits: OneOrMany<ProductLimit>,
+    /// The files that the server must write or keep private: `files: {set-by: --key-file, must-be: private}`.
+    #[serde(default)]
+    pub files: OneOrMany<ProductFile>,
+    /// The health checks that tell a ready member from one that only runs.
+    #[serde(default)]
+    pub ready: Option<ProductReady>,
+    /// The check by which a load balancer tells the active member from a standby.
+    #[serde(default)]
+    pub active: Option<ProductActive>,
     /// A warning that `plan` prints when members restart: `restart-warning: it starts with an empty cache`.
     #[serde(default)]
     pub restart_warning: Option<Text>,
@@ -72,6 +104,9 @@ pub struct ProductPort {
     /// Marks a port that must never be public, with the access that it gives to an attacker.
     #[serde(default)]
     pub private: Option<PortRisk>,
+    /// The time for which a session on this port can be idle. It is the default `idle-timeout` of an HAProxy in front.
+    #[serde(default)]
+    pub idle_timeout: Option<Duration>,
     /// The port's name in findings. Default: the product's title.
     #[serde(default)]
     pub title: Option<Text>,

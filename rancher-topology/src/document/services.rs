@@ -55,8 +55,9 @@ pub struct Service {
     /// The location of the value of `command`.
     #[serde(skip)]
     pub command_span: Option<crate::diagnostic::Span>,
-    /// The product that the service runs: `product: etcd`. It adds the connections between members, and sets the defaults
-    /// of `listen`, `publish`, `quorum`, `active-passive` and `data`. `rancher-gen products` lists the products.
+    /// The product that the service runs: `product: etcd`. It adds the connections between members, sets the defaults
+    /// of `listen`, `publish`, `quorum`, `active-passive` and `data`, and adds settings that the product needs.
+    /// `rancher-gen products` lists the products.
     #[serde(default)]
     pub product: Option<Spanned<Name>>,
     /// The service's roles, if its product has roles: `product-role: manager`.

@@ -22,6 +22,7 @@ pub mod load_balancer;
 pub mod names;
 pub mod placement;
 pub mod ports;
+mod products;
 pub mod references;
 pub mod rules;
 pub mod services;
@@ -30,6 +31,7 @@ mod text;
 pub mod tunnels;
 
 pub use context::{Context, Findings, Unchecked};
+pub(crate) use mentions::words;
 
 use serde::Serialize;
 
@@ -194,6 +196,7 @@ const GENERAL: &[Family] = &[
     ports::FAMILY,
     placement::FAMILY,
     data::FAMILY,
+    products::FAMILY,
     rules::FAMILY,
     implied::FAMILY,
     entrances::FAMILY,

@@ -2,8 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use super::Server;
 use super::settings::{Setting, Value, settings};
+use super::{Configuration, Server};
+use crate::scalar::Text;
 use crate::scalar::interpolation::COMPACT_ADDRESS;
 use crate::topology::{EnvironmentValue, ServiceId, Topology};
 
@@ -34,9 +35,15 @@ pub(crate) fn listen_settings(topology: &Topology, id: ServiceId) -> Vec<ListenS
     let server = Server::of(topology, id);
     let product = server.as_ref().and_then(|server| server.known.listens.as_ref());
     let all = settings(&topology[id]);
-    let is_set = |name: &String| all.iter().any(|setting| setting.is(name));
-    let advertise = product.filter(|listens| !listens.advertise.iter().any(is_set));
-    let advertise = advertise.and_then(|listens| Some(listens.advertise.first()?.as_str()));
+    let advertise = server.as_ref().and_then(|server| {
+        let row = server.product.announce.first()?;
+        let configuration = Configuration::on(topology, &topology[id], *topology[id].placement.first()?);
+        // Other members may join this one, although its own settings show no cluster.
+        let may_be_joined = row.automatic && !row.to_clients;
+        let is_missing = configuration.values(&row.set_by).is_empty()
+            && (may_be_joined || row.when.is_empty() || configuration.has_one_of(&row.when));
+        row.set_by.first().map(Text::as_str).filter(|_| is_missing)
+    });
     let address = product.and_then(|listens| listens.everywhere.as_deref()).unwrap_or("0.0.0.0");
     let variable =
         server.as_ref().and_then(|server| server.image.listen_everywhere.as_deref()?.split_once('='));
@@ -65,7 +72,7 @@ pub(crate) fn listen_settings(topology: &Topology, id: ServiceId) -> Vec<ListenS
 /// Returns whether a setting is named like a listen address: `LISTEN_ADDRESS`, `--bind`, `httpListenAddr`.
 ///
 /// Clients have similar names for other things: `EVENT_LISTENER_URL`, `LDAP_BIND_DN`.
-fn is_about_listening(name: &str) -> bool {
+pub(super) fn is_about_listening(name: &str) -> bool {
     const ADDRESS: [&str; 13] = [
         "address",
         "addresses",

@@ -1,11 +1,17 @@
-//! Known server products: their ports, data folders and quorum behaviour.
+//! Known server products: their ports, data folders and quorum behaviour, and the things that they need.
 //!
 //! `products.yaml` has the facts and their sources. They set defaults only in a service with `product`. For lints,
 //! [`Server::of`] also recognises a product by its image and command.
 
+mod announced;
 mod answers;
+mod behind;
+mod configuration;
 mod data;
+mod files;
 mod listening;
+mod names;
+mod needs;
 pub(crate) mod private;
 mod server;
 mod settings;
@@ -18,13 +24,19 @@ use serde::Deserialize;
 
 use crate::document::decode::decode;
 use crate::document::{Named, Product, source};
-use crate::scalar::{Name, Ports};
+use crate::scalar::{FileOwner, Name, Ports};
 use crate::topology::{ServiceId, Topology};
 
+pub(crate) use announced::{Unreachable, inner_port};
 pub use answers::Question;
 pub(crate) use answers::question;
+pub(crate) use behind::{behind, long_sessions};
+pub(crate) use configuration::Configuration;
 pub(crate) use data::{DataFolder, Kept, contains, data_folders, is_of_system, written_volumes};
+pub(crate) use files::{Given, GivenBy};
 pub(crate) use listening::{Everywhere, ListenSetting, listen_settings};
+pub(crate) use names::{HOSTNAME, HostNames};
+pub(crate) use needs::{Needs, OPEN_FILES, rank};
 pub(crate) use server::Server;
 pub(crate) use settings::{Place, settings};
 
@@ -54,6 +66,12 @@ pub(crate) fn named_or_recognised(topology: &Topology, id: ServiceId) -> Option<
     named.or_else(|| Server::of(topology, id).map(|server| server.product))
 }
 
+/// Returns the product of a database engine, with the client settings that turn TLS off and on.
+pub(crate) fn of_engine(engine: &str) -> Option<(&'static Product, &'static [[String; 2]])> {
+    let (product, known) = recognisable().find(|(_, known)| known.engines.iter().any(|own| own == engine))?;
+    Some((product, &known.without_tls))
+}
+
 /// The images, settings and port numbers by which lints recognise a product.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -71,6 +89,27 @@ pub(crate) struct Recognition {
     ports: Vec<Ports>,
     votes: Option<Votes>,
     listens: Option<Listens>,
+    #[serde(default)]
+    users: Vec<ImageUser>,
+    /// The engines of `databases` that are this product.
+    #[serde(default)]
+    engines: Vec<String>,
+    /// Client settings that turn TLS off, each with the one that turns it on.
+    #[serde(default)]
+    without_tls: Vec<[String; 2]>,
+}
+
+/// The user that some images run their server as.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+struct ImageUser {
+    names: Vec<String>,
+    /// A part of the tag, if the row is only for that variant.
+    tag: Option<String>,
+    since: Option<u32>,
+    user: FileOwner,
+    #[serde(default)]
+    starts_as_root: bool,
 }
 
 /// Images with the same properties.
@@ -90,6 +129,8 @@ struct Image {
     data: Vec<Data>,
     /// The variable that makes the server listen on all addresses: `NAME=VALUE`.
     listen_everywhere: Option<String>,
+    /// The variable or option with the announced address, if it differs from the product's.
+    announce: Option<String>,
 }
 
 /// A folder in which a server stores data.
@@ -131,8 +172,6 @@ struct Listens {
     #[serde(default)]
     unless: Vec<String>,
     everywhere: Option<String>,
-    #[serde(default)]
-    advertise: Vec<String>,
 }
 
 const fn yes() -> bool {

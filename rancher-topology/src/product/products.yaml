@@ -3,8 +3,11 @@
 # To add or correct a product, change its row and run `cargo test -p rancher-topology --lib product`. Rendered firewalls follow the
 # ports of a row, so a new port of a released product needs a `feature`.
 #
+# A port's `idle-timeout` is a little above the longest silence that the server or its clients allow. Servers without a limit have
+# 8 hours, which is MySQL's.
+#
 # Only these rows have the key `recognition`. Lints use it to recognise a product in a service without `product`. Nothing is
-# rendered from it.
+# rendered for such a service.
 #
 #   as-of      the date of the sources that these facts were last checked against
 #   ports      the private ports whose number alone identifies the product. Other programs often use the others (8080)
@@ -26,6 +29,7 @@
 #       named-by     NAME=VALUE of the variable that stops the server from storing data under the container's host name
 #     listen-everywhere  NAME=VALUE of the variable that makes the server listen on all addresses, if it takes its address from a list of
 #                  all members
+#     announce     the variable or option with the announced address, if the image has its own
 #   latest     the major version that the tag `latest` had on that date; only where versions differ
 #   tag-prefix the text before the major version in tags: `pg` in `2.17.2-pg16`
 #   upgrade    what to do with data of another major version, if the server does not start with it
@@ -37,7 +41,11 @@
 #     set-by       settings with the address. Names such as `LISTEN_ADDRESS` and `--bind` need no entry
 #     everywhere   the value for all addresses, if it is not 0.0.0.0
 #     unless       words that show that the server listens on all addresses, although `set-by` names one
-#     advertise    settings with the address that other members connect to. Without one, they get the address that the server listens on
+#   users      the user that an image runs its server as. The first row that fits applies:
+#     names tag since  the images as under `images`, a part of their tag, and their first major version with this user
+#     starts-as-root   `true` if the start script takes over the data folders as root, and then changes to the user
+#   engines    the engines of `databases` that are this product
+#   without-tls  settings of a client that turn TLS off, each with the setting that turns it on
 #
 # Matching ignores case and extra whitespace. An option or `NAME=VALUE` must match completely; a plain name matches as a
 # prefix. `NAME=!VALUE` matches a setting whose values all differ from `VALUE`.
@@ -52,6 +60,16 @@ etcd:
   quorum: majority
   sizes: {usual: [3, 5], min: 3, max: 7}
   data: {folder: /var/lib/etcd}
+  user: etcd
+  announce:
+    - {set-by: [--initial-advertise-peer-urls], write: "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://${{ address }}:2380", into: environment, when: [initial-cluster, INITIAL_CLUSTER]}
+    - {set-by: [--advertise-client-urls], write: "ETCD_ADVERTISE_CLIENT_URLS=http://${{ address }}:2379", into: environment, to-clients: true, when: [initial-cluster, INITIAL_CLUSTER]}
+  ready:
+    not-while: it has no leader
+    weak: [/livez, /version, /metrics]
+    checks:
+      - {port: 2381, path: /health, when: [listen-metrics-urls, LISTEN_METRICS_URLS]}
+      - {port: 2379, path: /health, unless: [https://]}
   notes:
     - "Quorum: a majority of the members; without it no writes and no linearisable reads."
     - "Data: ${name}.etcd; in the working directory; Debian's package uses /var/lib/etcd/default."
@@ -60,6 +78,7 @@ etcd:
     - etcd-io/website content/en/docs/v3.6/op-guide/configuration.md and faq.md
     - bitnami/containers bitnami/etcd/README.md
     - Debian package etcd-server 3.4.23 (etcd.service)
+    - etcd-io/website content/en/docs/v3.6/op-guide/monitoring.md
   recognition:
     as-of: 2026-08-20
     images:
@@ -70,6 +89,8 @@ etcd:
         data: [{folder: /bitnami/etcd, set-by: [--data-dir, ETCD_DATA_DIR]}]
     votes: {unless: [grpc-proxy start, gateway start]}
     ports: [2379, 2380]
+    users:
+      - {names: [bitnami/etcd, bitnamilegacy/etcd], user: "1001:0"}
 
 zookeeper:
   title: ZooKeeper
@@ -82,9 +103,12 @@ zookeeper:
   quorum: majority
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /var/lib/zookeeper}
+  user: zookeeper
+  member-names: [ZOO_SERVERS, ZOOKEEPER_SERVERS]
   notes:
     - "Quorum: a majority of the members; without it sessions are refused."
     - "Data: sample file says /tmp/zookeeper, which is lost at a reboot; the docs use /var/lib/zookeeper."
+  unchecked: [the user of Confluent's image]
   sources:
     - 31z4/zookeeper-docker Dockerfile
     - docker-library/docs zookeeper/content.md, "Where to store data"
@@ -116,6 +140,10 @@ zookeeper:
       set-by: [ZOO_SERVERS, ZOOKEEPER_SERVERS]
       unless: [quorumListenOnAllIPs=true, ZOO_LISTEN_ALLIPS_ENABLED=yes, ZOO_LISTEN_ALLIPS_ENABLED=true, ZOOKEEPER_QUORUM_LISTEN_ON_ALL_IPS=true]
     ports: [2181, 2888, 3888]
+    users:
+      - {names: [zookeeper], user: "1000:1000", starts-as-root: true}
+      - {names: [bitnami/zookeeper, bitnamilegacy/zookeeper], user: "1001:0"}
+      - {names: [confluentinc/cp-zookeeper], user: "1000:1000", since: 6}
 
 consul:
   title: Consul
@@ -126,8 +154,8 @@ consul:
     - {port: 8301/udp, from: members, private: coordination, title: Consul's gossip, purpose: gossip in the datacentre}
     - {port: 8302, role: server, from: server, private: coordination, title: Consul's gossip between datacentres, purpose: gossip between datacentres}
     - {port: 8302/udp, role: server, from: server, private: coordination, title: Consul's gossip between datacentres, purpose: gossip between datacentres}
-    - {port: 8500, from: clients, private: coordination, purpose: HTTP API and UI; loopback by default}
-    - {port: 8501, from: clients, feature: tls, private: coordination, title: Consul's API, purpose: HTTPS API}
+    - {port: 8500, from: clients, private: coordination, purpose: HTTP API and UI; loopback by default, idle-timeout: 11m}
+    - {port: 8501, from: clients, feature: tls, private: coordination, title: Consul's API, purpose: HTTPS API, idle-timeout: 11m}
     - {port: 8502, from: clients, feature: grpc, private: coordination, title: Consul's API, purpose: gRPC}
     - {port: 8503, from: [clients, members], purpose: gRPC with TLS}
     - {port: 8600, from: clients, purpose: DNS; loopback by default}
@@ -137,10 +165,15 @@ consul:
   voters: server
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /opt/consul, role: server}
+  user: consul
+  announce:
+    - {set-by: [-advertise, advertise_addr], write: "-advertise=${{ address }}", into: command, automatic: true, when: [retry-join, retry_join, -join, start_join]}
+  member-names: [-retry-join, -join]
   notes:
     - "Quorum: a majority of the servers."
     - "Sizes: servers; one client on each host."
     - "Data: the folder of HashiCorp's package; -data-dir is mandatory outside dev mode."
+  unchecked: [the user of the package, the idle timeout, the announced address]
   sources:
     - hashicorp/docker-consul 0.X/Dockerfile
     - hashicorp/consul .release/linux/package/etc/consul.d/consul.hcl
@@ -162,14 +195,16 @@ consul:
       when: [-server, -bootstrap-expect, '"server":true', '"bootstrap_expect"', CONSUL_BOOTSTRAP_EXPECT, CONSUL_AGENT_MODE=server]
       peers: [8300]
       unless: [-dev]
-    listens: {set-by: [-client, client_addr], advertise: [-advertise, advertise_addr]}
+    listens: {set-by: [-client, client_addr]}
     ports: [8300, 8301, 8301/udp, 8302, 8302/udp, 8500]
+    users:
+      - {names: [bitnami/consul, bitnamilegacy/consul], user: "1001:0"}
 
 nomad:
   title: Nomad
   roles: [server, client]
   ports:
-    - {port: 4646, from: [clients, client], private: management, title: Nomad's API, purpose: API and UI; migration of ephemeral disks}
+    - {port: 4646, from: [clients, client], private: management, title: Nomad's API, purpose: API and UI; migration of ephemeral disks, idle-timeout: 11m}
     - {port: 4647, role: server, from: members, private: coordination, title: Nomad's servers}
     - {port: 4648, role: server, from: server, private: coordination, title: Nomad's gossip}
     - {port: 4648/udp, role: server, from: server, private: coordination, title: Nomad's gossip}
@@ -179,6 +214,10 @@ nomad:
   voters: server
   sizes: {usual: [3, 5], min: 3, max: 7}
   data: {folder: /opt/nomad/data, role: server}
+  announce:
+    - {set-by: [advertise], write: "advertise { http = \"${{ address }}\" rpc = \"${{ address }}\" serf = \"${{ address }}\" }", into: file, when: [retry-join, retry_join, -join, -servers]}
+  member-names: [-retry-join, -join, -servers]
+  unchecked: [the idle timeout, the announced address]
   sources:
     - hashicorp/web-unified-docs nomad requirements and consensus
     - hashicorp/nomad website/content/docs/install/production/requirements.mdx
@@ -189,7 +228,6 @@ nomad:
     images:
       - {names: [hashicorp/nomad], programs: [agent]}
     votes: {when: [-server, -bootstrap-expect], unless: [-dev, -dev-connect]}
-    listens: {advertise: [advertise]}
     ports: [4646, 4647, 4648, 4648/udp]
 
 vault:
@@ -200,15 +238,25 @@ vault:
   quorum: majority
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /opt/vault/data}
-  restart-warning: >-
-    without auto-unseal, it restarts sealed: unseal each member before the next one restarts. A sealed member passes a TCP check,
-    so use an HTTP or command check of /v1/sys/health?standbyok=true
+  user: vault
+  announce:
+    - {set-by: [cluster_addr], write: "VAULT_CLUSTER_ADDR=https://${{ address }}:8201", into: environment, when: [raft, consul], unless: [-dev, VAULT_CLUSTER_INTERFACE]}
+  ready:
+    not-while: it is sealed
+    required: true
+    weak: [/sys/seal-status, /sys/init, sealedcode=2, /ui]
+    checks:
+      - port: 8200
+        path: &vault-health "/v1/sys/health?standbyok=true&perfstandbyok=true&uninitcode=200"
+        when: [tls_disable=true, tls_disable=1, 'tls_disable="true"', 'tls_disable="1"', '"tls_disable":true', '"tls_disable":1']
+      - {port: 8200, path: *vault-health, tls: true, unless: [-dev, -dev-tls]}
+  restart-warning: "without auto-unseal, it restarts sealed: unseal each member before the next one restarts"
   notes:
     - HashiCorp Vault (integrated storage).
     - "Quorum: a majority of the voters; without it nothing is served."
     - "Sizes: five recommended."
     - "Data: the folder of HashiCorp's package; path of the raft storage has no default."
-    - "Health: /v1/sys/health also fails until Vault is initialised, unless you add uninitcode=200."
+  unchecked: [the user of the package]
   sources:
     - hashicorp/vault Dockerfile
     - hashicorp/vault .release/linux/package/etc/vault.d/vault.hcl
@@ -230,32 +278,51 @@ redis-sentinel:
   title: Redis Sentinel
   roles: [redis, sentinel]
   ports:
-    - {port: 6379, role: redis, from: [clients, members], private: database, purpose: data and replication}
-    - {port: 26379, role: sentinel, from: [clients, sentinel], private: coordination, purpose: sentinels}
+    - {port: 6379, role: redis, from: [clients, members], private: database, purpose: data and replication, idle-timeout: 8h}
+    - {port: 26379, role: sentinel, from: [clients, sentinel], private: coordination, purpose: sentinels, idle-timeout: 8h}
   quorum: majority
   voters: sentinel
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /var/lib/redis, role: redis}
+  user: redis
+  announce:
+    - {set-by: [announce-ip], write: "sentinel announce-ip ${{ address }}", into: file, role: sentinel, to-clients: true}
+  sysctls: {name: vm.overcommit_memory, value: 1, role: redis}
+  files:
+    - {role: sentinel, must-be: writable, set-by: [redis-sentinel, valkey-sentinel, redis-server, valkey-server], path: [/etc/redis/sentinel.conf, /etc/valkey/sentinel.conf]}
+  ready:
+    not-while: it loads its data or has no link to its master
+    weak: [ping, PING]
+    role: redis
+    checks:
+      command: "redis-cli info | tr -d '\\r' | grep -cxE 'loading:0|role:master|master_link_status:up' | grep -qx 2"
+      unless: [requirepass, REDIS_PASSWORD, aclfile, tls-port, valkey-server]
+  active: {port: 6379}
   notes:
     - "Quorum: a majority of the sentinels; setting `quorum` only decides that the master is down; the failover itself needs a majority."
+    - "Announce: a replica needs no replica-announce-ip if it publishes its port under the same number."
     - "Sizes: sentinels on separate hosts; one master with one or more replicas."
   sources:
     - redis/redis-doc docs/management/sentinel.md
     - firewalld/firewalld config/services/redis.xml, redis-sentinel.xml
     - Debian package redis-server 7.0.15 (redis.conf)
+    - redis/redis-doc docs/management/admin.md
   recognition:
     as-of: 2026-08-20
     images:
       - {names: [redis, valkey/valkey, valkey, redis/redis-stack-server], programs: [redis-sentinel, valkey-sentinel, --sentinel], default: false}
       - {names: [redis-sentinel, valkey-sentinel]}
+      - {names: [bitnami/redis-sentinel, bitnamilegacy/redis-sentinel], announce: "REDIS_SENTINEL_ANNOUNCE_IP=${{ address }}"}
     votes: {}
     ports: [26379]
+    users:
+      - {names: [redis], user: "999:999", starts-as-root: true}
 
 rke2:
   title: RKE2
   roles: [server, agent]
   ports:
-    - {port: 6443, role: server, from: [members, clients], purpose: Kubernetes API}
+    - {port: 6443, role: server, from: [members, clients], purpose: Kubernetes API, idle-timeout: 1h}
     - {port: 9345, role: server, from: members, private: coordination, title: RKE2's supervisor, purpose: supervisor; joining and tunnels}
     - {port: 2379, role: server, from: server, private: coordination, purpose: etcd clients}
     - {port: 2380, role: server, from: server, private: coordination, purpose: etcd peers}
@@ -281,6 +348,7 @@ rke2:
   notes:
     - "Quorum: a majority of the servers (etcd); with an external datastore the quorum is the datastore's."
     - "Sizes: servers; agents any number."
+  unchecked: [the idle timeout]
   sources:
     - rancher/rke2-docs docs/install/requirements.md and ha.md
     - rancher/rke2-docs docs/install/registry_mirror.md
@@ -295,7 +363,7 @@ k3s:
   title: K3s
   roles: [server, agent]
   ports:
-    - {port: 6443, role: server, from: [members, clients], purpose: Kubernetes API and supervisor}
+    - {port: 6443, role: server, from: [members, clients], purpose: Kubernetes API and supervisor, idle-timeout: 1h}
     - {port: 2379-2380, role: server, from: server, private: management, purpose: etcd}
     - {port: 8472/udp, from: members, private: management, purpose: flannel VXLAN (default backend)}
     - {port: 51820/udp, from: members, feature: wireguard, purpose: flannel WireGuard IPv4}
@@ -312,6 +380,7 @@ k3s:
   notes:
     - "Quorum: a majority of the servers (embedded etcd); none among servers with an external SQL datastore."
     - "Sizes: two servers are enough with an external datastore."
+  unchecked: [the idle timeout]
   sources:
     - k3s-io/k3s package/Dockerfile
     - k3s-io/docs docs/datastore/ha-embedded.md and ha.md
@@ -330,7 +399,7 @@ kubernetes:
   title: Kubernetes
   roles: [control-plane, worker]
   ports:
-    - {port: 6443, role: control-plane, from: [members, clients], purpose: API server}
+    - {port: 6443, role: control-plane, from: [members, clients], purpose: API server, idle-timeout: 1h}
     - {port: 2379-2380, role: control-plane, from: control-plane, private: coordination, purpose: etcd clients (API servers) and peers}
     - {port: 10250, from: control-plane, private: management, title: the kubelet, purpose: kubelet API}
     - {port: 10259, role: control-plane, from: local, private: coordination, title: Kubernetes' scheduler, purpose: scheduler}
@@ -343,13 +412,16 @@ kubernetes:
   voters: control-plane
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /var/lib/etcd, role: control-plane}
+  sysctls: {name: net.ipv4.ip_forward, value: 1}
   notes:
     - Kubernetes (upstream, kubeadm).
     - "Quorum: a majority of the etcd members; without it the API is dead; running pods go on."
     - "Sizes: control plane with stacked etcd."
+  unchecked: [the idle timeout]
   sources:
     - kubernetes/website content/en/docs/reference/networking/ports-and-protocols.md
     - kubernetes/kubernetes cmd/kubeadm/app/apis/kubeadm/v1beta3/defaults.go
+    - kubernetes/website content/en/docs/setup/production-environment/container-runtimes.md
   recognition:
     as-of: 2026-08-20
     ports: [10250, 10257, 10259, 8472/udp]
@@ -397,16 +469,39 @@ rancher:
   title: Rancher 2.x
   ports:
     - {port: 80, from: clients, purpose: redirect to 443 and ACME challenges}
-    - {port: 443, from: clients, purpose: UI and API; agents of downstream clusters}
+    - {port: 443, from: clients, purpose: UI and API; agents of downstream clusters, idle-timeout: 30m}
   sizes: {usual: [3], min: 2}
   notes:
     - Rancher 2.x (on RKE2 or K3s).
     - "Quorum: state lives in the cluster below it (etcd majority there)."
     - "Sizes: replicas of the chart."
-    - "Data: kubernetes API of the local cluster."
+    - "Data: kubernetes API of the local cluster. A single container has that cluster in /var/lib/rancher."
+  unchecked: [the idle timeout]
   sources:
     - rancher/rancher-docs docs/getting-started/installation-and-upgrade/installation-requirements/port-requirements.md
     - rancher/rancher chart/values.yaml
+    - rancher/rancher-docs docs/reference-guides/single-node-rancher-in-docker/advanced-options.md, "Persistent Data"
+  recognition:
+    as-of: 2026-12-25
+    images:
+      - {names: [rancher/rancher], volumes: [/var/lib/rancher], data: [{folder: /var/lib/rancher}]}
+
+rancher-server:
+  title: Rancher 1.x
+  ports:
+    - {port: 8080, from: clients, purpose: UI and API; agents}
+  notes:
+    - "Data: a MySQL server in the container, unless the settings name an external database."
+    - These ports are for a single server. The key `rancher-1` describes a highly available one.
+  sources:
+    - rancher/rancher server/Dockerfile
+  recognition:
+    as-of: 2026-12-25
+    images:
+      - names: [rancher/server]
+        programs: [s6-svscan, entry]
+        volumes: [/var/lib/mysql, /var/lib/cattle]
+        data: [{folder: /var/lib/mysql, unless: [--db-host, CATTLE_DB_CATTLE_MYSQL_HOST, CATTLE_HA_]}]
 
 mesos:
   title: Apache Mesos
@@ -446,9 +541,15 @@ marathon:
 postgresql:
   title: PostgreSQL
   ports:
-    - {port: 5432, from: [clients, members], private: database}
+    - {port: 5432, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 8008, from: [members, operators], feature: patroni, private: management, title: Patroni}
   data: {folder: /var/lib/postgresql}
+  user: postgres:postgres
+  files: {set-by: ssl_key_file, must-be: private}
+  ready:
+    not-while: it starts or recovers
+    checks: {command: pg_isready}
+  active: {port: 5432, when: [primary_conninfo, pg_basebackup, REPLICATION_MODE, REPMGR_]}
   sources:
     - docker-library/postgres Dockerfile-debian.template and docker-entrypoint.sh
     - docker-library/docs postgres/content.md, "PGDATA"
@@ -457,6 +558,8 @@ postgresql:
     - percona/percona-docker percona-distribution-postgresql-17/Dockerfile
     - Debian package postgresql-common 248 (pg_createcluster)
     - Debian package patroni 3.0.2 (pg_createconfig_patroni, examples/haproxy.cfg)
+    - postgres/postgres src/backend/libpq/be-secure-common.c
+    - docker-library/postgres Dockerfile-alpine.template
   recognition:
     as-of: 2026-08-21
     latest: 18
@@ -482,17 +585,36 @@ postgresql:
         data: [{folder: /data/db, set-by: [PGDATA, -D]}]
     listens: {set-by: [-h]}
     ports: [5432]
+    users:
+      - {names: [postgres, postgis/postgis], user: "70:70", tag: alpine, starts-as-root: true}
+      - {names: [postgres, postgis/postgis, pgvector/pgvector], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/postgresql, bitnamilegacy/postgresql, bitnami/postgresql-repmgr, bitnamilegacy/postgresql-repmgr], user: "1001:0"}
+    engines: [postgres]
+    without-tls: [[sslmode=disable, sslmode=verify-full], [PGSSLMODE=disable, PGSSLMODE=verify-full]]
 
 patroni:
   title: Patroni
   ports:
-    - {port: 5432, from: [clients, members], private: database, purpose: SQL and replication}
+    - {port: 5432, from: [clients, members], private: database, purpose: SQL and replication, idle-timeout: 8h}
     - {port: 8008, from: [members, operators], private: management, purpose: "Patroni REST API; health: /primary, /replica"}
   active-passive: true
   sizes: {usual: [2, 3], min: 2}
   data: {folder: /var/lib/postgresql}
+  user: postgres:postgres
+  announce:
+    - {set-by: [connect_address], write: "connect_address: ${{ address }}:PORT", into: file, when: [restapi]}
+  files: {set-by: ssl_key_file, must-be: private}
+  ready:
+    not-while: it is a replica that does not replicate
+    required: true
+    weak: [pg_isready, /health, /liveness, /read-only, /patroni]
+    checks:
+      - {container: false, command: "runuser -u postgres -- psql -U postgres -XAtc \"select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where status = 'streaming')\" | grep -qx t"}
+      - {command: "psql -U postgres -XAtc \"select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where status = 'streaming')\" | grep -qx t"}
+  active: {port: 5432, health-check: "HTTP:8008/primary", weak: [/health, /liveness, /readiness, /read-only, /patroni, /metrics]}
   notes:
     - "Quorum: a majority of the store beside it (etcd, Consul, ZooKeeper); the primary steps down when that store has no majority."
+    - "Health: /readiness also tests replication, but only from Patroni 4.1."
     - "Sizes: plus three members of the store."
     - "Data: /var/lib/postgresql/VERSION/CLUSTER; Debian's layout; Patroni itself requires postgresql.data_dir."
   sources:
@@ -501,18 +623,24 @@ patroni:
     - zalando/patroni docs/rest_api.rst
     - firewalld/firewalld config/services/postgresql.xml
     - Debian package postgresql-common 248 (pg_createcluster)
+    - zalando/patroni docs/ENVIRONMENT.rst and docs/releases.rst
+    - postgres/postgres src/backend/libpq/be-secure-common.c
 
 # Tags have the Citus version, unless they have a suffix as in `13.0.2-pg16`. `14.1.0` has PostgreSQL 18.
 citus:
   title: Citus
   ports:
-    - {port: 5432, from: [clients, members], private: database, title: PostgreSQL}
+    - {port: 5432, from: [clients, members], private: database, title: PostgreSQL, idle-timeout: 8h}
   data: {folder: /var/lib/postgresql}
+  user: postgres:postgres
+  files: {set-by: ssl_key_file, must-be: private}
   notes:
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
+  unchecked: [the user of the image]
   sources:
     - citusdata/docker README.md, Dockerfile, postgres-17/Dockerfile and pkgvars
     - citusdata/citus_docs installation/multi_node_debian.rst
+    - postgres/postgres src/backend/libpq/be-secure-common.c
   recognition:
     as-of: 2026-12-19
     latest: 14
@@ -536,14 +664,23 @@ citus:
         volumes: [/var/lib/postgresql/data]
         data: [{folder: /var/lib/postgresql/data, set-by: [PGDATA, -D, data_directory]}]
     listens: {set-by: [-h]}
+    users:
+      - {names: [citusdata/citus], user: "70:70", tag: alpine, starts-as-root: true}
+      - {names: [citusdata/citus], user: "999:999", starts-as-root: true}
 
 mysql:
   title: MySQL
   ports:
-    - {port: 3306, from: clients, private: database, purpose: SQL}
-    - {port: 33060, from: clients, feature: x-protocol, private: database, title: MySQL's X protocol}
+    - {port: 3306, from: clients, private: database, purpose: SQL, idle-timeout: 8h}
+    - {port: 33060, from: clients, feature: x-protocol, private: database, title: MySQL's X protocol, idle-timeout: 8h}
   sizes: {usual: [1], min: 2}
   data: {folder: /var/lib/mysql}
+  majority-when: [gcomm://, group_replication_group_name, group-replication-group-name]
+  user: mysql:mysql
+  announce:
+    - {set-by: [wsrep_node_address, GALERA_NODE_ADDRESS], write: "--wsrep-node-address=${{ address }}", into: command, when: [gcomm://, CLUSTER_JOIN]}
+  member-names: [wsrep_cluster_address]
+  active: {port: 3306, when: [REPLICATION_MODE, MARIADB_MASTER_HOST]}
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
     - "Quorum: managed services (RDS Multi-AZ) fail over by themselves."
@@ -555,6 +692,7 @@ mysql:
     - MariaDB documentation, "Quorum Control with Weighted Votes"; MySQL Reference Manual, "Group Replication"
     - firewalld/firewalld config/services/mysql.xml
     - Debian package mariadb-server 10.11.19 (postinst)
+    - codership/documentation galeracluster docker.rst and monitoring-cluster.rst
   recognition:
     as-of: 2026-08-21
     images:
@@ -570,11 +708,22 @@ mysql:
         data: [{folder: /config}]
     votes: {when: [wsrep, gcomm://, group_replication, group-replication], peers: [4567, 33061]}
     ports: [3306, 33060]
+    users:
+      - {names: [mysql, mariadb], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/mysql, bitnamilegacy/mysql, bitnami/mariadb, bitnamilegacy/mariadb], user: "1001:0"}
+    engines: [mysql, mariadb]
+    without-tls:
+      - [--ssl-mode=DISABLED, --ssl-mode=VERIFY_IDENTITY]
+      - [ssl-mode=DISABLED, ssl-mode=VERIFY_IDENTITY]
+      - [sslMode=DISABLED, sslMode=VERIFY_IDENTITY]
+      - [useSSL=false, sslMode=VERIFY_IDENTITY]
+      - [--skip-ssl, --ssl]
+      - [tls=false, tls=true]
 
 mariadb-galera:
   title: Galera Cluster
   ports:
-    - {port: 3306, from: clients, private: database, purpose: SQL}
+    - {port: 3306, from: clients, private: database, purpose: SQL, idle-timeout: 8h}
     - {port: 4567, from: members, private: database, title: Galera's replication, purpose: replication}
     - {port: 4567/udp, from: members, feature: multicast, private: database, title: Galera's replication, purpose: replication by multicast}
     - {port: 4568, from: members, private: database, title: Galera's state transfer, purpose: incremental state transfer}
@@ -582,6 +731,14 @@ mariadb-galera:
   quorum: majority
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /var/lib/mysql}
+  user: mysql:mysql
+  announce:
+    - {set-by: [wsrep_node_address, GALERA_NODE_ADDRESS], write: "--wsrep-node-address=${{ address }}", into: command, when: [gcomm://, CLUSTER_JOIN]}
+  member-names: [wsrep_cluster_address]
+  ready:
+    not-while: it is not in sync with the cluster
+    weak: [admin ping]
+    checks: {container: false, command: "mysql -NBe \"show status like 'wsrep_local_state_comment'\" | grep -qw Synced"}
   notes:
     - "Quorum: a majority of the weights of the last known members; the minority refuses queries."
     - "Sizes: an arbitrator (garbd) may be the third."
@@ -591,10 +748,12 @@ mariadb-galera:
     - percona/percona-docker percona-xtradb-cluster-8.0/Dockerfile
     - firewalld/firewalld config/services/galera.xml
     - Debian package mariadb-server 10.11.19 (postinst)
+    - codership/documentation galeracluster docker.rst and monitoring-cluster.rst
   recognition:
     as-of: 2026-08-20
     images:
       - names: [bitnami/mariadb-galera, bitnamilegacy/mariadb-galera]
+        announce: MARIADB_GALERA_NODE_ADDRESS=${{ address }}
         data: [{folder: /bitnami/mariadb, set-by: [MARIADB_DATA_DIR]}]
       - names: [percona/percona-xtradb-cluster, percona-xtradb-cluster]
         programs: [mysqld]
@@ -602,14 +761,22 @@ mariadb-galera:
         data: [{folder: /var/lib/mysql, set-by: [--datadir]}]
     votes: {}
     ports: [4567, 4567/udp, 4568]
+    users:
+      - {names: [bitnami/mariadb-galera, bitnamilegacy/mariadb-galera], user: "1001:0"}
 
 cockroachdb:
   title: CockroachDB
   ports:
-    - {port: 26257, from: [clients, members], private: database}
+    - {port: 26257, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 8080, from: operators, private: database, title: CockroachDB's console, purpose: DB Console}
   quorum: majority
   sizes: {min: 3}
+  announce:
+    - {set-by: [--advertise-addr, --advertise-host], write: "--advertise-addr=${{ address }}", into: command, automatic: true, when: [--join], unless: [--listen-addr, --host]}
+  member-names: [--join]
+  ready:
+    not-while: it drains or cannot reach the cluster
+    checks: {port: 8080, path: "/health?ready=1"}
   notes:
     - "Quorum: a majority of the copies of each range. With three copies, even a larger cluster survives only one failure at a time."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
@@ -619,6 +786,7 @@ cockroachdb:
     - "CockroachDB documentation, cockroach start: --store, --join"
     - https://cockroachlabs.com/docs/v23.2/deploy-cockroachdb-on-premises-insecure
     - cockroachdb/docs src/current/v23.2/architecture/replication-layer.md
+    - cockroachdb/docs monitoring-and-alerting.md, "/health?ready=1"
   recognition:
     as-of: 2026-08-20
     images:
@@ -627,18 +795,21 @@ cockroachdb:
         data: [{folder: /cockroach/cockroach-data, set-by: [--store, -s], unless: [type=mem, "type=mem,"]}]
         default: false
     votes: {when: [--join]}
-    listens: {set-by: [--host, --http-addr, --sql-addr], advertise: [--advertise-addr, --advertise-host]}
+    listens: {set-by: [--host, --http-addr, --sql-addr]}
     ports: [26257]
 
 sql-server:
   title: SQL Server
   ports:
-    - {port: 1433, from: clients, private: database}
+    - {port: 1433, from: clients, private: database, idle-timeout: 8h}
   data: {folder: /var/opt/mssql}
+  user: mssql:mssql
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
+  unchecked: [the user of the package]
   sources:
     - MicrosoftDocs/sql-docs docs/linux/sql-server-linux-docker-container-configure.md and sql-server-linux-configure-mssql-conf.md
+    - MicrosoftDocs/sql-docs docs/linux/sql-server-linux-docker-container-security.md
   recognition:
     as-of: 2026-08-20
     images:
@@ -647,12 +818,14 @@ sql-server:
           - {folder: /var/opt/mssql}
           - {folder: /var/opt/mssql/data, set-by: [MSSQL_DATA_DIR], when: [MSSQL_DATA_DIR]}
     ports: [1433]
+    users:
+      - {names: [mssql/server], user: "10001:0", since: 2019}
 
 oracle:
   title: Oracle Database
   ports:
-    - {port: 1521, from: clients, private: database, title: Oracle}
-    - {port: 2484, from: clients, feature: tls, private: database, title: Oracle, purpose: listener with TLS}
+    - {port: 1521, from: clients, private: database, title: Oracle, idle-timeout: 8h}
+    - {port: 2484, from: clients, feature: tls, private: database, title: Oracle, purpose: listener with TLS, idle-timeout: 8h}
     - {port: 5500, from: operators, feature: console, private: database, title: Oracle Enterprise Manager Express}
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
@@ -668,16 +841,31 @@ oracle:
       - {names: [gvenzl/oracle-xe], since: 12, data: [{folder: /opt/oracle/oradata}]}
       - {names: [gvenzl/oracle-xe], until: 11, data: [{folder: /u01/app/oracle/oradata}]}
     ports: [1521]
+    users:
+      - {names: [database/free, database/express, database/enterprise, gvenzl/oracle-free, gvenzl/oracle-xe], user: "54321:54321"}
 
 # ------------------------------------------------------------------------------------------------------ other databases
 redis:
   title: Redis
   ports:
-    - {port: 6379, from: [clients, members], private: database}
+    - {port: 6379, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 16379, from: members, feature: cluster, private: database, title: Redis Cluster's bus}
   data: {folder: /var/lib/redis}
+  majority-when: [cluster-enabled yes, cluster-enabled=yes]
+  user: redis
+  announce:
+    - {set-by: [cluster-announce-ip, cluster-announce-hostname], write: "--cluster-announce-ip ${{ address }}", into: command, automatic: true, to-clients: true, when: [cluster-enabled yes, cluster-enabled=yes, REDIS_NODES]}
+  sysctls: {name: vm.overcommit_memory, value: 1}
+  ready:
+    not-while: it loads its data or has no link to its master
+    weak: [ping, PING]
+    checks:
+      command: "redis-cli info | tr -d '\\r' | grep -cxE 'loading:0|role:master|master_link_status:up' | grep -qx 2"
+      when: [replicaof, slaveof, REPLICATION_MODE]
+      unless: [requirepass, REDIS_PASSWORD, aclfile, tls-port, valkey-server]
+  active: {port: 6379, when: [replicaof, slaveof, REPLICATION_MODE]}
   notes:
-    - "Quorum: none, even with the feature `cluster`. The products `redis-cluster` and `redis-sentinel` have one."
+    - "Quorum: none without cluster-enabled. The product `redis-sentinel` has one."
   sources:
     - docker-library/redis Dockerfile.template
     - docker-library/docs redis/content.md
@@ -685,6 +873,8 @@ redis:
     - dragonflydb/dragonfly tools/docker/Dockerfile.ubuntu-prod
     - bitnami/containers bitnami/redis/docker-compose.yml
     - Debian package redis-server 7.0.15 (redis.conf)
+    - redis/redis-doc docs/management/admin.md
+    - redis/redis-doc docs/management/scaling.md
   recognition:
     as-of: 2026-08-21
     images:
@@ -693,19 +883,34 @@ redis:
         volumes: [/data]
         data: [{folder: /data, set-by: [--dir], unless: ['--save ""', "--save ''", --save --]}]
       - names: [bitnami/redis, bitnami/redis-cluster, bitnamilegacy/redis, bitnamilegacy/redis-cluster]
+        announce: REDIS_CLUSTER_ANNOUNCE_IP=${{ address }}
         data: [{folder: /bitnami/redis/data, set-by: [REDIS_DATA_DIR]}]
       - names: [bitnami/valkey, bitnami/valkey-cluster, bitnamilegacy/valkey, bitnamilegacy/valkey-cluster]
+        announce: VALKEY_CLUSTER_ANNOUNCE_IP=${{ address }}
         data: [{folder: /bitnami/valkey/data, set-by: [VALKEY_DATA_DIR]}]
     ports: [6379, 16379]
+    users:
+      - {names: [redis], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/redis, bitnamilegacy/redis, bitnami/redis-cluster, bitnamilegacy/redis-cluster, bitnami/valkey, bitnamilegacy/valkey, bitnami/valkey-cluster, bitnamilegacy/valkey-cluster], user: "1001:0"}
+    engines: [redis, valkey]
+    without-tls: [[redis://, rediss://], [valkey://, valkeys://], [tls=false, tls=true], [ssl=false, ssl=true]]
 
 redis-cluster:
   title: Redis Cluster
   ports:
-    - {port: 6379, from: [clients, members], private: database, purpose: data; resharding between members}
+    - {port: 6379, from: [clients, members], private: database, purpose: data; resharding between members, idle-timeout: 8h}
     - {port: 16379, from: members, private: database, purpose: cluster bus (data port + 10000)}
   quorum: majority
   sizes: {usual: [6], min: 6}
   data: {folder: /var/lib/redis}
+  user: redis
+  announce:
+    - {set-by: [cluster-announce-ip, cluster-announce-hostname], write: "--cluster-announce-ip ${{ address }}", into: command, automatic: true, to-clients: true, when: [cluster-enabled yes, cluster-enabled=yes, REDIS_NODES]}
+  sysctls: {name: vm.overcommit_memory, value: 1}
+  ready:
+    not-while: its cluster is down
+    weak: [ping, PING]
+    checks: {command: "redis-cli cluster info | grep -q cluster_state:ok", unless: [requirepass, REDIS_PASSWORD, aclfile, tls-port, valkey-server]}
   notes:
     - "Quorum: a majority of the masters."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
@@ -713,28 +918,34 @@ redis-cluster:
   sources:
     - redis/redis-doc docs/management/scaling.md
     - Debian package redis-server 7.0.15 (redis.conf)
+    - redis/redis-doc docs/management/admin.md
 
 mongodb:
   title: MongoDB
   roles: [mongod, shard, config, router]
   ports:
-    - {port: 27017, role: [mongod, router], from: [clients, members], private: database, purpose: database and replication; also routers (mongos)}
+    - {port: 27017, role: [mongod, router], from: [clients, members], private: database, purpose: database and replication; also routers (mongos), idle-timeout: 8h}
     - {port: 27018, role: shard, from: members, private: database, title: MongoDB's shards, purpose: shard member}
     - {port: 27019, role: config, from: members, private: database, title: MongoDB's config servers, purpose: config server}
   quorum: majority
   voters: [mongod, shard, config]
   sizes: {usual: [3, 5, 7], min: 3, max: 50}
   data: {folder: /var/lib/mongodb, role: [mongod, shard, config]}
+  user: mongodb:mongodb
+  ulimits: {name: nofile, value: 64000}
+  files: {set-by: keyFile, must-be: private}
   notes:
     - "Quorum: a majority of the voting members; without it no primary and so no writes."
     - "Sizes: at most seven vote."
     - "Data: /data/db; packages use /var/lib/mongodb (Debian, Ubuntu) or /var/lib/mongo (RHEL, SUSE)."
+  unchecked: [the user of the package]
   sources:
     - docker-library/mongo Dockerfile-linux.template
     - docker-library/docs mongo/content.md, "Where to Store Data"
     - mongodb/docs source/reference/default-mongodb-port.txt and source/core/replica-set-architectures.txt
     - bitnami/containers bitnami/mongodb/docker-compose.yml
     - https://blog.csdn.net/bg1017759447/article/details/115028965 (translation of the vendor's table of data paths)
+    - mongodb/docs source/tutorial/deploy-replica-set-with-keyfile-access-control.txt and source/reference/ulimit.txt
   recognition:
     as-of: 2026-08-21
     images:
@@ -748,6 +959,9 @@ mongodb:
         data: [{folder: /bitnami/mongodb, set-by: [MONGODB_DATA_DIR]}]
     votes: {when: [--replSet, replSetName, MONGODB_REPLICA_SET], peers: [27017, 27018, 27019]}
     ports: [27017, 27018, 27019]
+    users:
+      - {names: [mongo], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/mongodb, bitnamilegacy/mongodb, bitnami/mongodb-sharded, bitnamilegacy/mongodb-sharded], user: "1001:0"}
 
 cassandra:
   title: Cassandra
@@ -757,6 +971,12 @@ cassandra:
     - {port: 9042, from: clients, private: database}
     - {port: 7001, from: members, feature: tls, private: coordination, title: Cassandra's gossip, purpose: separate port for TLS between members}
   data: {folder: /var/lib/cassandra}
+  user: cassandra:cassandra
+  announce:
+    - {set-by: [CASSANDRA_BROADCAST_ADDRESS, broadcast_address], write: "CASSANDRA_BROADCAST_ADDRESS=${{ address }}", into: environment, automatic: true, when: [seeds]}
+  member-names: [seeds]
+  sysctls: {name: vm.max_map_count, value: 1048576}
+  ulimits: {name: nofile, value: 100000}
   notes:
     - "Quorum: each request chooses how many copies must answer. Write `quorum: majority` if clients use QUORUM."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
@@ -765,14 +985,19 @@ cassandra:
     - docker-library/docs cassandra/content.md
     - scylladb/scylladb dist/docker
     - apache/cassandra conf/cassandra-env.sh, debian/dirs and doc/modules/cassandra/pages/architecture/dynamo.adoc
+    - docker-library/cassandra docker-entrypoint.sh
+    - apache/cassandra debian/cassandra-sysctl.conf and debian/cassandra.conf
   recognition:
     as-of: 2026-08-21
     images:
       - {names: [cassandra], programs: [cassandra], volumes: [/var/lib/cassandra], data: [{folder: /var/lib/cassandra}]}
-      - {names: [scylladb/scylla, scylla], data: [{folder: /var/lib/scylla}]}
+      - {names: [scylladb/scylla, scylla], announce: "--broadcast-address ${{ address }}", data: [{folder: /var/lib/scylla}]}
       - {names: [bitnami/cassandra, bitnamilegacy/cassandra], data: [{folder: /bitnami/cassandra}]}
-    listens: {everywhere: auto, advertise: [CASSANDRA_BROADCAST_ADDRESS]}
+    listens: {everywhere: auto}
     ports: [7199, 9042]
+    users:
+      - {names: [cassandra], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/cassandra, bitnamilegacy/cassandra], user: "1001:0"}
 
 couchdb:
   title: CouchDB
@@ -781,9 +1006,12 @@ couchdb:
     - {port: 4369, from: members, feature: cluster, private: management, title: Erlang's port mapper, purpose: peer discovery (epmd)}
     - {port: 9100, from: members, feature: cluster, private: management, title: CouchDB's nodes, purpose: between members}
   data: {folder: /var/lib/couchdb}
+  user: couchdb:couchdb
+  member-names: [NODENAME]
+  files: {path: /opt/couchdb/.erlang.cookie, must-be: private}
   notes:
     - "Ports: the image fixes 9100. Elsewhere, set inet_dist_listen_min and inet_dist_listen_max in vm.args, or the port is random."
-  unchecked: the quorum of a cluster
+  unchecked: [the quorum of a cluster, the user of the package, the cookie file]
   sources:
     - apache/couchdb-docker Dockerfile
     - docker-library/docs couchdb/content.md, "Where to Store Data"
@@ -795,6 +1023,9 @@ couchdb:
       - {names: [couchdb, apache/couchdb], volumes: [/opt/couchdb/data], data: [{folder: /opt/couchdb/data}]}
       - {names: [bitnami/couchdb, bitnamilegacy/couchdb], volumes: [/bitnami/couchdb], data: [{folder: /bitnami/couchdb}]}
     ports: [5984]
+    users:
+      - {names: [couchdb, apache/couchdb], user: "5984:5984", starts-as-root: true}
+      - {names: [bitnami/couchdb, bitnamilegacy/couchdb], user: "1001:0"}
 
 couchbase:
   title: Couchbase
@@ -805,6 +1036,7 @@ couchbase:
     - {port: 11207, from: clients, feature: tls, private: database, purpose: data with TLS}
     - {port: 18091-18097, from: clients, feature: tls, private: database, purpose: 8091-8097 with TLS}
   data: {folder: /opt/couchbase/var}
+  ulimits: {name: nofile, value: 200000}
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
   sources:
@@ -819,13 +1051,15 @@ couchbase:
 neo4j:
   title: Neo4j
   ports:
-    - {port: 7687, from: clients, private: database}
+    - {port: 7687, from: clients, private: database, idle-timeout: 1h}
     - {port: 7474, from: clients, private: database, purpose: HTTP API and Browser}
     - {port: 7473, from: clients, feature: tls, private: database, purpose: the same with TLS}
     - {port: 6362, from: operators, feature: backup, private: database, purpose: online backup; loopback by default}
   data: {folder: /var/lib/neo4j/data}
+  user: neo4j
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
+  unchecked: [the user of the package, the idle timeout]
   sources:
     - neo4j/docker-neo4j docker-image-src
     - docker-library/docs neo4j/content.md
@@ -836,6 +1070,9 @@ neo4j:
       - {names: [neo4j], programs: [neo4j], volumes: [/data, /logs], data: [{folder: /data, set-by: [NEO4J_server_directories_data, NEO4J_dbms_directories_data]}]}
       - {names: [bitnami/neo4j, bitnamilegacy/neo4j], data: [{folder: /bitnami/neo4j}]}
     ports: [7687]
+    users:
+      - {names: [neo4j], user: "7474:7474", starts-as-root: true}
+      - {names: [bitnami/neo4j, bitnamilegacy/neo4j], user: "1001:0"}
 
 arangodb:
   title: ArangoDB
@@ -860,13 +1097,18 @@ arangodb:
 rethinkdb:
   title: RethinkDB
   ports:
-    - {port: 28015, from: clients, private: database}
+    - {port: 28015, from: clients, private: database, idle-timeout: 8h}
     - {port: 29015, from: members, private: database, title: RethinkDB's nodes, purpose: between members}
     - {port: 8080, from: operators, private: database, title: RethinkDB's console, purpose: administration}
   data: {folder: /var/lib/rethinkdb}
+  majority-when: [--join]
+  announce:
+    - {set-by: [--canonical-address], write: "--canonical-address ${{ address }}", into: command, when: [--join]}
+  member-names: [--join]
   unchecked: the quorum of a cluster
   sources:
     - rethinkdb/rethinkdb-dockerfiles Dockerfile
+    - RethinkDB documentation, command line options
     - rethinkdb/rethinkdb packaging/assets/config/default.conf.sample
   recognition:
     as-of: 2023-12-13
@@ -904,23 +1146,28 @@ influxdb:
       - {names: [influxdb], since: 3, programs: [influxdb3, serve], data: [{folder: /home/influxdb3/.influxdb3, set-by: [--data-dir, INFLUXDB3_DATA_DIR]}]}
       - {names: [bitnami/influxdb, bitnamilegacy/influxdb], volumes: [/bitnami/influxdb], data: [{folder: /bitnami/influxdb}]}
     ports: [8086]
+    users:
+      - {names: [bitnami/influxdb, bitnamilegacy/influxdb], user: "1001:0"}
 
 clickhouse:
   title: ClickHouse
   ports:
     - {port: 8123, from: clients, private: database}
-    - {port: 9000, from: [clients, members], private: database, purpose: native protocol; distributed queries}
+    - {port: 9000, from: [clients, members], private: database, purpose: native protocol; distributed queries, idle-timeout: 1h}
     - {port: 9009, from: members, feature: replication, private: database, purpose: replication}
     - {port: 9010, from: members, feature: replication-tls, private: database, purpose: replication with TLS}
     - {port: 8443, from: clients, feature: tls, private: database, purpose: HTTPS}
-    - {port: 9440, from: [clients, members], feature: tls, private: database, purpose: native protocol with TLS}
+    - {port: 9440, from: [clients, members], feature: tls, private: database, purpose: native protocol with TLS, idle-timeout: 1h}
     - {port: 9004, from: clients, feature: mysql, private: database, purpose: MySQL protocol}
     - {port: 9005, from: clients, feature: postgresql, private: database, purpose: PostgreSQL protocol}
     - {port: 9363, from: operators, feature: metrics, private: database, purpose: metrics}
   data: {folder: /var/lib/clickhouse}
+  user: clickhouse:clickhouse
+  ulimits: {name: nofile, value: 262144}
   notes:
     - "Declare ZooKeeper or ClickHouse Keeper (9181, 9234) as a separate service with its own quorum."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
+  unchecked: [the idle timeout]
   sources:
     - ClickHouse/ClickHouse docker/server/Dockerfile.alpine
     - docker-library/docs clickhouse/content.md
@@ -931,6 +1178,9 @@ clickhouse:
     images:
       - {names: [clickhouse, clickhouse/clickhouse-server, clickhouse-server, yandex/clickhouse-server], volumes: [/var/lib/clickhouse], data: [{folder: /var/lib/clickhouse}]}
       - {names: [bitnami/clickhouse, bitnamilegacy/clickhouse], data: [{folder: /bitnami/clickhouse}]}
+    users:
+      - {names: [clickhouse, clickhouse/clickhouse-server], user: "101:101", starts-as-root: true}
+      - {names: [bitnami/clickhouse, bitnamilegacy/clickhouse], user: "1001:0"}
 
 elasticsearch:
   title: Elasticsearch
@@ -941,10 +1191,19 @@ elasticsearch:
   quorum: majority
   sizes: {usual: [3], min: 3}
   data: {folder: /var/lib/elasticsearch}
+  user: elasticsearch:elasticsearch
+  announce:
+    - {set-by: [network.publish_host, publish_host, PUBLISH__HOST, ADVERTISED_HOSTNAME], write: "network.publish_host=${{ address }}", into: environment, automatic: true, when: [seed_hosts, SEED__HOSTS, unicast.hosts, CLUSTER_HOSTS]}
+  member-names: [seed_hosts, unicast.hosts]
+  sysctls: {name: vm.max_map_count, value: 1048576, least: 262144, unless: [discovery.type=single-node, "discovery.type:single-node", allow_mmap=false, "allow_mmap:false"]}
+  ulimits:
+    - {name: nofile, value: 65536, least: 65535}
+    - {name: memlock, value: -1, least: -1, when: [memory_lock=true, "memory_lock:true"], unless: [discovery.type=single-node, "discovery.type:single-node"]}
   notes:
     - "Quorum: a majority of the master-eligible members."
     - "Sizes: master-eligible; data members any number."
     - "Data: packages; an unpacked archive uses data/ in its own folder."
+  unchecked: [the user of the package]
   sources:
     - elastic/elasticsearch docs/reference/setup/install/docker.asciidoc
     - elastic/elasticsearch docs/reference/modules/discovery/quorums.asciidoc
@@ -959,14 +1218,18 @@ elasticsearch:
     images:
       - {names: [elasticsearch], data: [{folder: /usr/share/elasticsearch/data, set-by: [path.data, -Epath.data]}]}
       - {names: [opensearch, opensearchproject/opensearch], data: [{folder: /usr/share/opensearch/data, set-by: [path.data, -Epath.data]}]}
-      - {names: [bitnami/elasticsearch, bitnamilegacy/elasticsearch], data: [{folder: /bitnami/elasticsearch/data, set-by: [ELASTICSEARCH_DATA_DIR_LIST]}]}
-      - {names: [bitnami/opensearch, bitnamilegacy/opensearch], data: [{folder: /bitnami/opensearch/data, set-by: [OPENSEARCH_DATA_DIR_LIST]}]}
+      - {names: [bitnami/elasticsearch, bitnamilegacy/elasticsearch], announce: "ELASTICSEARCH_ADVERTISED_HOSTNAME=${{ address }}", data: [{folder: /bitnami/elasticsearch/data, set-by: [ELASTICSEARCH_DATA_DIR_LIST]}]}
+      - {names: [bitnami/opensearch, bitnamilegacy/opensearch], announce: "OPENSEARCH_ADVERTISED_HOSTNAME=${{ address }}", data: [{folder: /bitnami/opensearch/data, set-by: [OPENSEARCH_DATA_DIR_LIST]}]}
     votes:
       when: [discovery.seed_hosts, cluster.initial_master_nodes, cluster.initial_cluster_manager_nodes, discovery.zen.minimum_master_nodes, CLUSTER_HOSTS]
       peers: [9300]
       unless: [discovery.type=single-node, node.master=false, node.roles=!master]
-    listens: {set-by: [network.host, -Enetwork.host, http.host, -Ehttp.host, transport.host, -Etransport.host], advertise: [network.publish_host, -Enetwork.publish_host]}
+    listens: {set-by: [network.host, -Enetwork.host, http.host, -Ehttp.host, transport.host, -Etransport.host]}
     ports: [9200, 9300]
+    users:
+      - {names: [elasticsearch], user: "1000:0", since: 8}
+      - {names: [opensearch, opensearchproject/opensearch], user: "1000:1000"}
+      - {names: [bitnami/elasticsearch, bitnamilegacy/elasticsearch, bitnami/opensearch, bitnamilegacy/opensearch], user: "1001:0"}
 
 opensearch:
   title: OpenSearch
@@ -979,9 +1242,18 @@ opensearch:
   voters: node
   sizes: {usual: [3], min: 3}
   data: {folder: /var/lib/opensearch, role: node}
+  user: opensearch:opensearch
+  announce:
+    - {set-by: [network.publish_host, publish_host, PUBLISH__HOST, ADVERTISED_HOSTNAME], write: "network.publish_host=${{ address }}", into: environment, automatic: true, when: [seed_hosts, SEED__HOSTS, unicast.hosts, CLUSTER_HOSTS], role: node}
+  member-names: [seed_hosts, unicast.hosts]
+  sysctls: {name: vm.max_map_count, value: 1048576, least: 262144, unless: [discovery.type=single-node, "discovery.type:single-node", allow_mmap=false, "allow_mmap:false"], role: node}
+  ulimits:
+    - {name: nofile, value: 65536, least: 65535, role: node}
+    - {name: memlock, value: -1, least: -1, when: [memory_lock=true, "memory_lock:true"], unless: [discovery.type=single-node, "discovery.type:single-node"], role: node}
   notes:
     - "Quorum: a majority of the cluster-manager-eligible nodes."
     - "Sizes: cluster managers."
+  unchecked: [the user of the package]
   sources:
     - opensearch-project/documentation-website _install-and-configure/install-opensearch/index.md
     - opensearch-project/documentation-website _install-and-configure/configuring-opensearch/network-settings.md
@@ -992,21 +1264,29 @@ solr:
   ports:
     - {port: 8983, from: clients, private: database}
   data: {folder: /var/solr}
+  user: solr:solr
+  announce:
+    - {set-by: [SOLR_HOST, SOLR_HOST_ADVERTISE, -Dhost], write: "SOLR_HOST=${{ address }}", into: environment, to-clients: true, when: [ZK_HOST]}
+  ulimits: {name: nofile, value: 65000}
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
+  unchecked: [the user of the package]
   sources:
     - apache/solr-docker Dockerfile
     - apache/solr solr/bin/install_solr_service.sh
+    - apache/solr solr/bin/solr and solr/bin/solr.in.sh
   recognition:
     as-of: 2026-03-03
     images:
       - {names: [solr], programs: [solr, solr-foreground, solr-precreate, solr-demo, solr-create], volumes: [/var/solr], data: [{folder: /var/solr, set-by: [SOLR_HOME]}]}
     ports: [8983]
+    users:
+      - {names: [solr], user: "8983:8983"}
 
 memcached:
   title: memcached
   ports:
-    - {port: 11211, from: clients, private: database}
+    - {port: 11211, from: clients, private: database, idle-timeout: 8h}
     - {port: 11211/udp, from: clients, feature: udp, private: database}
   sources:
     - docker-library/docs memcached/content.md
@@ -1021,8 +1301,8 @@ memcached:
 openldap:
   title: OpenLDAP
   ports:
-    - {port: 389, from: [clients, members], private: database, title: LDAP, purpose: LDAP and StartTLS; replication between servers}
-    - {port: 636, from: [clients, members], feature: tls, purpose: LDAP over TLS}
+    - {port: 389, from: [clients, members], private: database, title: LDAP, purpose: LDAP and StartTLS; replication between servers, idle-timeout: 8h}
+    - {port: 636, from: [clients, members], feature: tls, purpose: LDAP over TLS, idle-timeout: 8h}
     - {port: 389/udp, from: clients, feature: udp, private: database, title: LDAP}
   sizes: {usual: [2], min: 2}
   data: {folder: /var/lib/ldap}
@@ -1040,6 +1320,8 @@ openldap:
       - {names: [osixia/openldap, openldap], data: [{folder: /var/lib/ldap}, {folder: /etc/ldap/slapd.d, holds: the configuration with the access rules}]}
       - {names: [bitnami/openldap, bitnamilegacy/openldap], data: [{folder: /bitnami/openldap}]}
     ports: [389, 389/udp]
+    users:
+      - {names: [bitnami/openldap, bitnamilegacy/openldap], user: "1001:0"}
 
 active-directory:
   title: Active Directory domain controller
@@ -1093,6 +1375,14 @@ rabbitmq:
   quorum: majority
   sizes: {usual: [3, 5], min: 3}
   data: {folder: /var/lib/rabbitmq/mnesia}
+  user: rabbitmq:rabbitmq
+  member-names: [hostname]
+  ulimits: {name: nofile, value: 65536}
+  files: {path: /var/lib/rabbitmq/.erlang.cookie, must-be: private}
+  ready:
+    not-while: its application is stopped or paused
+    weak: [diagnostics ping, diagnostics -q ping]
+    checks: {command: rabbitmq-diagnostics -q check_running}
   notes:
     - "Quorum: a majority of the members; for quorum queues and cluster metadata."
     - "Sizes: two are advised against."
@@ -1100,6 +1390,8 @@ rabbitmq:
     - docker-library/rabbitmq Dockerfile-ubuntu.template
     - rabbitmq/rabbitmq-website docs/networking.md, docs/clustering.md, docs/relocate.md
     - bitnami/containers bitnami/rabbitmq/docker-compose.yml
+    - rabbitmq/rabbitmq-website docs/install-debian.md and docs/monitoring/index.md
+    - docker-library/rabbitmq Dockerfile-alpine.template
   recognition:
     as-of: 2026-06-15
     images:
@@ -1111,26 +1403,35 @@ rabbitmq:
     votes: {when: [cluster_formation, join_cluster, RABBITMQ_CLUSTER], peers: [25672]}
     listens: {set-by: [RABBITMQ_NODE_IP_ADDRESS]}
     ports: [4369, 25672, 15672, 15692]
+    users:
+      - {names: [rabbitmq], user: "100:101", tag: alpine, starts-as-root: true}
+      - {names: [rabbitmq], user: "999:999", starts-as-root: true}
+      - {names: [bitnami/rabbitmq, bitnamilegacy/rabbitmq], user: "1001:0"}
 
 kafka:
   title: Kafka
   roles: [broker, controller]
   ports:
-    - {port: 9092, role: broker, from: [clients, members], private: database, purpose: clients and replication}
+    - {port: 9092, role: broker, from: [clients, members], private: database, purpose: clients and replication, idle-timeout: 11m}
     - {port: 9093, role: controller, from: members, private: coordination, title: Kafka's controllers, purpose: controllers}
   quorum: majority
   voters: controller
   sizes: {usual: [3, 5], min: 3}
+  announce:
+    - {set-by: [KAFKA_ADVERTISED_LISTENERS, advertised.listeners, advertised.host.name], write: "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://${{ address }}:9092", into: environment, role: broker, to-clients: true, unless: [ROLES=controller]}
+  ulimits: {name: nofile, value: 100000}
   notes:
     - Apache Kafka (KRaft).
     - "Quorum: a majority of the controllers."
     - "Sizes: controllers; brokers at least as many as copies (3)."
     - "Data: sample files write below /tmp, which is lost at a reboot; set log.dirs."
+  unchecked: [the user of Confluent's images]
   sources:
     - apache/kafka docker/jvm/Dockerfile and config/kraft/server.properties
     - confluentinc/kafka-images kafka/Dockerfile
     - apache/kafka docs/ops.html, "KRaft"
     - bitnami/containers bitnami/kafka/docker-compose.yml
+    - apache/kafka docs/ops.html, "OS"; connections.max.idle.ms
   recognition:
     as-of: 2026-08-20
     images:
@@ -1141,26 +1442,38 @@ kafka:
         volumes: [/var/lib/kafka/data, /etc/kafka/secrets]
         data: [{folder: /var/lib/kafka/data, set-by: [KAFKA_LOG_DIRS]}]
       - names: [bitnami/kafka, bitnamilegacy/kafka]
+        announce: KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://${{ address }}:9092
         data: [{folder: /bitnami/kafka, set-by: [KAFKA_CFG_LOG_DIRS, KAFKA_CFG_LOG_DIR]}]
     votes: {when: [ROLES=controller, "ROLES=controller,broker", "ROLES=broker,controller"]}
-    listens: {advertise: [KAFKA_ADVERTISED_LISTENERS, KAFKA_CFG_ADVERTISED_LISTENERS, advertised.listeners]}
     ports: [9092]
+    users:
+      - {names: [apache/kafka, apache/kafka-native], user: "1000:1000"}
+      - {names: [confluentinc/cp-kafka, confluentinc/cp-server], user: "1000:1000", since: 6}
+      - {names: [bitnami/kafka, bitnamilegacy/kafka], user: "1001:0"}
 
 nats:
   title: NATS JetStream
   ports:
     - {port: 6222, from: members, private: coordination, title: NATS' cluster port}
-    - {port: 4222, from: clients, purpose: clients}
+    - {port: 4222, from: clients, purpose: clients, idle-timeout: 5m}
     - {port: 8222, from: operators, feature: monitoring, private: management, title: NATS' monitoring, purpose: HTTP monitoring}
   quorum: majority
   sizes: {usual: [3, 5], min: 3}
+  announce:
+    - {set-by: [--cluster_advertise, advertise], write: "--cluster_advertise ${{ address }}:6222", into: command, when: [-routes], unless: [--no_advertise]}
+  member-names: [--routes]
+  ready:
+    not-while: JetStream has not caught up
+    checks: {port: 8222, path: /healthz, when: [-m, --http_port, http_port, monitor_port]}
   notes:
     - "Quorum: a majority of the JetStream servers. Write `quorum: one` without JetStream."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
     - "Data: set store_dir, and write `data` for a host process."
+  unchecked: [the idle timeout]
   sources:
     - nats-io/nats.docs running-a-nats-service/configuration/clustering/jetstream_clustering/README.md
     - docker-library/docs nats/content.md
+    - nats-io/nats.docs running-a-nats-service/configuration/clustering/cluster_config.md and nats_admin/monitoring/README.md
   recognition:
     as-of: 2026-08-20
     images:
@@ -1170,14 +1483,21 @@ nats:
     ports: [6222]
 
 # ------------------------------------------------------------------------------------------------- files and registries
-# No `quorum`: with it, `plan` would assume that one remaining member can restore the data of the others.
+# `majority-when` in place of `quorum`: with that, `plan` would assume that one remaining member can restore the data of the others.
 minio:
   title: MinIO
   ports:
     - {port: 9000, from: [clients, members], purpose: S3 API}
     - {port: 9001, from: operators, feature: console, private: management, title: MinIO's console, purpose: console; the port is random without --console-address}
+  majority-when: [server http, "...}:", ":9000/", ":9001 http", MINIO_VOLUMES=http, MINIO_VOLUMES=https, 'MINIO_VOLUMES="http', MINIO_DISTRIBUTED_NODES]
+  ulimits: {name: nofile, value: 65536}
+  ready:
+    not-while: it has no write quorum
+    weak: [/health/live]
+    checks: {port: 9000, path: /minio/health/cluster}
+  sizes: {usual: [4, 6, 8, 12, 16]}
   notes:
-    - "Quorum: writes need over half of the drives of an erasure set, and more with low parity. Write `quorum: majority` for a cluster."
+    - "Quorum: writes need over half of the drives of an erasure set, and more with low parity."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
     - "Data: the drives in MINIO_VOLUMES. Write `data` for a host process."
   sources:
@@ -1185,12 +1505,15 @@ minio:
     - bitnami/containers bitnami/minio/docker-compose.yml
     - minio/docs source/operations/install-deploy-manage/deploy-minio-multi-node-multi-drive.rst
     - minio/docs source/operations/concepts/erasure-coding.rst
+    - minio/docs source/operations/monitoring/healthcheck-probe.rst and source/includes/linux/common-installation.rst
   recognition:
     as-of: 2026-08-20
     images:
       - {names: [minio, minio/minio], programs: [server], default: false, volumes: [/data], data: [{folder: /data, set-by: [server, MINIO_VOLUMES]}]}
       - {names: [bitnami/minio, bitnamilegacy/minio], volumes: [/bitnami/minio/data], data: [{folder: /bitnami/minio/data, set-by: [MINIO_DATA_DIR]}]}
     listens: {set-by: [--address, --console-address, MINIO_ADDRESS, MINIO_CONSOLE_ADDRESS]}
+    users:
+      - {names: [bitnami/minio, bitnamilegacy/minio], user: "1001:0"}
 
 nfs:
   title: NFS
@@ -1334,6 +1657,8 @@ nexus:
     as-of: 2026-08-20
     images:
       - {names: [sonatype/nexus3, nexus3], volumes: [/nexus-data], data: [{folder: /nexus-data, set-by: [NEXUS_DATA]}]}
+    users:
+      - {names: [sonatype/nexus3, nexus3], user: "200:200"}
 
 # ----------------------------------------------------------------------------------------------------------- monitoring
 prometheus:
@@ -1342,6 +1667,11 @@ prometheus:
     - {port: 9090, from: [operators, clients], private: management, purpose: UI and query API}
   sizes: {usual: [2], min: 2}
   data: {folder: /var/lib/prometheus}
+  user: prometheus:prometheus
+  ready:
+    not-while: it replays its write-ahead log
+    weak: [/-/healthy]
+    checks: {port: 9090, path: /-/ready}
   notes:
     - "Quorum: two equal servers scrape the same targets."
     - "Data: Debian's package uses /var/lib/prometheus/metrics2; other builds use data/ or --storage.tsdb.path."
@@ -1350,10 +1680,13 @@ prometheus:
     - firewalld/firewalld config/services/prometheus.xml
     - prometheus/docs docs/introduction/faq.md
     - Debian package prometheus 2.42.0 (manual page)
+    - prometheus/prometheus docs/management_api.md
   recognition:
     as-of: 2026-08-20
     images:
       - {names: [prom/prometheus, prometheus/prometheus, prometheus], volumes: [/prometheus], data: [{folder: /prometheus, set-by: [--storage.tsdb.path]}]}
+    users:
+      - {names: [prom/prometheus, prometheus/prometheus], user: "65534:65534"}
 
 alertmanager:
   title: Alertmanager
@@ -1363,6 +1696,10 @@ alertmanager:
     - {port: 9094/udp, from: members, private: management, purpose: gossip}
   sizes: {usual: [2, 3], min: 2}
   data: {folder: /var/lib/prometheus/alertmanager}
+  user: prometheus:prometheus
+  announce:
+    - {set-by: [--cluster.advertise-address], write: "--cluster.advertise-address=${{ address }}:9094", into: command, automatic: true, when: [--cluster.peer]}
+  member-names: [--cluster.peer]
   notes:
     - "Quorum: any member that is alive notifies."
     - "Sizes: no load balancer between Prometheus and the members."
@@ -1370,11 +1707,13 @@ alertmanager:
   sources:
     - prometheus/alertmanager Dockerfile and README.md
     - Debian package prometheus-alertmanager 0.25.0 (manual page)
+    - prometheus/alertmanager docs/high_availability.md
   recognition:
     as-of: 2026-08-20
     images:
       - {names: [prom/alertmanager, prometheus/alertmanager, alertmanager], volumes: [/alertmanager], data: [{folder: /alertmanager, set-by: [--storage.path]}]}
-    listens: {advertise: [--cluster.advertise-address]}
+    users:
+      - {names: [prom/alertmanager, prometheus/alertmanager], user: "65534:65534"}
 
 node-exporter:
   title: node exporter
@@ -1406,8 +1745,10 @@ grafana:
   ports:
     - {port: 3000, from: clients, purpose: UI and API}
   data: {folder: /var/lib/grafana}
+  user: grafana:grafana
   notes:
     - "These ports are for a single server."
+  unchecked: [the user of the package]
   sources:
     - grafana/grafana docs/sources/setup-grafana/installation/docker/index.md
     - grafana/grafana Dockerfile and packaging/deb/default/grafana-server
@@ -1416,6 +1757,8 @@ grafana:
     images:
       - {names: [grafana/grafana, grafana/grafana-oss, grafana/grafana-enterprise, grafana], data: [{folder: /var/lib/grafana, set-by: [GF_PATHS_DATA], unless: [GF_DATABASE_HOST, GF_DATABASE_URL]}]}
     listens: {set-by: [GF_SERVER_HTTP_ADDR]}
+    users:
+      - {names: [grafana/grafana, grafana/grafana-oss, grafana/grafana-enterprise], user: "472:0"}
 
 # ----------------------------------------------------------------------------------------------------------- dashboards
 kubernetes-dashboard:
@@ -1484,6 +1827,8 @@ pgadmin:
     as-of: 2026-08-21
     images:
       - {names: [dpage/pgadmin4, pgadmin4], volumes: [/var/lib/pgadmin], data: [{folder: /var/lib/pgadmin}]}
+    users:
+      - {names: [dpage/pgadmin4, pgadmin4], user: "5050:5050"}
 
 phpmyadmin:
   title: phpMyAdmin
@@ -1529,6 +1874,8 @@ jenkins:
     - {port: 50000, from: clients, feature: agents, private: management, title: Jenkins' agents}
     - {port: 8080, from: clients, purpose: UI and API}
   data: {folder: /var/lib/jenkins}
+  user: jenkins:jenkins
+  unchecked: [the user of the package]
   sources:
     - jenkinsci/docker debian/Dockerfile and README.md
     - jenkinsci/packaging systemd/jenkins.service
@@ -1536,6 +1883,8 @@ jenkins:
     as-of: 2026-08-18
     images:
       - {names: [jenkins/jenkins, jenkins], volumes: [/var/jenkins_home], data: [{folder: /var/jenkins_home, set-by: [JENKINS_HOME]}]}
+    users:
+      - {names: [jenkins/jenkins, jenkins], user: "1000:1000"}
 
 wordpress:
   title: WordPress

@@ -2,7 +2,7 @@
 
 use super::started::started;
 use super::words::Words;
-use super::{Data, Image, Recognition, recognisable};
+use super::{Data, Image, ImageUser, Recognition, recognisable};
 use crate::document::{PortRisk, Product};
 use crate::scalar::{self, Ports};
 use crate::topology::{EnvironmentValue, ServiceId, Topology, TrafficTarget};
@@ -24,15 +24,23 @@ impl<'t> Server<'t> {
     pub(crate) fn of(topology: &'t Topology, id: ServiceId) -> Option<Self> {
         let service = &topology[id];
         let reference = scalar::Image::of(&service.image);
+        // The stack of `rancher-1` runs many programs from this image, and always has an external database.
+        if topology.rancher_1.is_some() && reference.is("rancher/server") {
+            return None;
+        }
         let path = reference.path();
         let length = |image: &Image| image.length_of_name(path);
         let best = recognisable().flat_map(|(_, known)| &known.images).filter_map(length).max()?;
         let (product, known, image) = recognisable()
             .flat_map(|(product, known)| known.images.iter().map(move |image| (product, known, image)))
             .filter(|(_, _, image)| length(image) == Some(best))
-            .find(|(_, known, image)| {
+            .filter(|(_, known, image)| {
                 image.has_version(known.major_version(&reference))
                     && image.is_started_by(&service.arguments())
+            })
+            // If the tag does not show the version, the volumes do.
+            .min_by_key(|(_, known, image)| {
+                known.major_version(&reference).is_some() || !image.has_volume_of(&service.volumes)
             })?;
         let variables = service.environment.iter().map(|(name, value)| match value {
             EnvironmentValue::Literal(text) => format!("{name}={text}"),
@@ -70,6 +78,18 @@ impl<'t> Server<'t> {
         self.known.major_version(&scalar::Image::of(&self.topology[self.id].image))
     }
 
+    /// Returns the user of the image, if it is known.
+    pub(super) fn user(&self) -> Option<&'static ImageUser> {
+        let reference = scalar::Image::of(&self.topology[self.id].image);
+        let length = self.image.length_of_name(reference.path())?;
+        let name = &reference.path()[reference.path().len() - length..];
+        self.known.users.iter().find(|row| {
+            row.names.iter().any(|own| own == name)
+                && row.tag.as_ref().is_none_or(|part| reference.tag.is_some_and(|tag| tag.contains(part)))
+                && row.since.is_none_or(|since| self.major().is_none_or(|major| since <= major))
+        })
+    }
+
     /// Returns whether the members need a majority to work.
     pub(crate) fn votes(&self) -> bool {
         let Some(votes) = &self.known.votes else { return false };
@@ -97,17 +117,30 @@ impl<'t> Server<'t> {
 impl Recognition {
     /// Returns the major version in an image tag, if there is one.
     fn major_version(&self, image: &scalar::Image<'_>) -> Option<u32> {
-        let tag = match (image.tag, image.digest) {
-            (None | Some("latest"), None) => return self.latest,
-            (tag, _) => tag?,
-        };
+        if image.digest.is_none() && image.tag.is_none_or(is_newest) {
+            return self.latest;
+        }
+        let tag = image.tag?;
         let prefixed = self.tag_prefix.as_deref().and_then(|prefix| Some(tag.split_once(prefix)?.1));
         let number = prefixed.unwrap_or(tag).trim_start_matches('v');
         number.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
     }
 }
 
+/// Returns whether a tag only names a variant of the newest version: `latest`, `alpine3.22`, `trixie`.
+fn is_newest(tag: &str) -> bool {
+    const VARIANTS: [&str; 6] = ["alpine", "bookworm", "forky", "latest", "slim", "trixie"];
+    let is_version = |c: char| c.is_ascii_digit() || c == '.';
+    tag.split('-').all(|part| VARIANTS.contains(&part.trim_end_matches(is_version)))
+}
+
 impl Image {
+    /// Returns whether one of `volumes` is mounted on a folder that the image declares.
+    fn has_volume_of(&self, volumes: &[String]) -> bool {
+        let mut targets = volumes.iter().filter_map(|volume| volume.split(':').nth(1));
+        targets.any(|target| self.volumes.iter().any(|own| own == target.trim_end_matches('/')))
+    }
+
     /// Returns the length of this entry's longest name that `path` ends with. A longer name is a more specific match.
     pub(super) fn length_of_name(&self, path: &str) -> Option<usize> {
         let ends_path = |name: &&String| {
@@ -116,7 +149,7 @@ impl Image {
         self.names.iter().filter(ends_path).map(String::len).max()
     }
 
-    /// Returns whether the entry applies to a major version. An unknown version uses the first entry.
+    /// Returns whether the entry applies to a major version. An unknown version fits every entry.
     fn has_version(&self, major: Option<u32>) -> bool {
         major.is_none_or(|major| {
             self.since.is_none_or(|since| since <= major) && self.until.is_none_or(|until| major <= until)

@@ -41,6 +41,12 @@ pub(super) fn started(command: &[String]) -> Option<Vec<[&str; 2]>> {
     })
 }
 
+/// Returns whether a command runs a shell or a shell script, which need not pass further arguments on.
+pub(super) fn is_script(command: &[String]) -> bool {
+    let mut names = command.iter().filter_map(|word| word.rsplit('/').next());
+    names.any(|name| SHELLS.contains(&name) || name.rsplit_once('.').is_some_and(|(_, kind)| kind == "sh"))
+}
+
 /// The name of the program that these words start, without its folder, and its first argument.
 fn program<'w>(mut words: &[&'w str]) -> Option<[&'w str; 2]> {
     loop {

@@ -30,6 +30,17 @@ impl FileMode {
     /// Every user can read the file, and its owner can write it.
     pub const READABLE: Self = Self(0o644);
 
+    /// Only the owner can read and write the file.
+    pub(crate) const OWNER_ONLY: Self = Self(0o600);
+
+    pub(crate) const fn lets_group_read(self) -> bool {
+        self.0 & 0o040 != 0
+    }
+
+    pub(crate) const fn lets_others_read(self) -> bool {
+        self.0 & 0o004 != 0
+    }
+
     /// Returns whether the owner can execute the file.
     #[must_use]
     pub const fn is_executable(self) -> bool {
@@ -74,6 +85,14 @@ pub struct FileOwner {
 }
 
 impl FileOwner {
+    pub(crate) fn user(&self) -> &str {
+        &self.user
+    }
+
+    pub(crate) fn group(&self) -> &str {
+        &self.group
+    }
+
     /// Returns the first part that is a name. Its id can differ, or be missing, in each image and on each node.
     pub(crate) fn name(&self) -> Option<&str> {
         [self.user.as_str(), self.group.as_str()].into_iter().find(|part| part.parse::<u32>().is_err())

@@ -27,6 +27,8 @@ pub struct Membership {
     pub data: Vec<String>,
     /// `true` if the service's published ports come from the product.
     pub publishes: bool,
+    /// The values that the product adds to keys of the service, each with its key: `environment`, `extra-hosts`.
+    pub additions: Vec<(&'static str, String)>,
     /// The location of `product` in the topology file. Connections that follow from the product have it too.
     pub span: Span,
 }

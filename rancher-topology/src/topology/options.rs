@@ -36,6 +36,8 @@ pub struct ContainerOptions {
     pub sysctls: Vec<(Key, String)>,
     /// Further entries of `/etc/hosts`: a name, and an address or `host-gateway`.
     pub extra_hosts: Vec<(String, String)>,
+    /// The number of entries at the end of `extra_hosts` that come from the product.
+    pub(crate) member_hosts: usize,
     /// The signal that stops the container: `SIGINT`.
     pub stop_signal: Option<String>,
     /// The time between the stop signal and `SIGKILL`, in whole seconds.
@@ -128,6 +130,10 @@ impl ContainerOptions {
         for text in own.entrypoint.iter_mut().flatten().chain(&mut own.hostname) {
             *text = topology.text_on(node, text);
         }
+        // A server that binds its own host name needs the container's address, which Docker enters.
+        let mut members = own.extra_hosts.split_off(own.extra_hosts.len().saturating_sub(own.member_hosts));
+        members.retain(|(name, _)| Some(name) != own.hostname.as_ref());
+        own.extra_hosts.append(&mut members);
         own.stated()
     }
 }

@@ -2,5 +2,6 @@
 
 mod facts;
 mod model;
+mod needs;
 mod swarm;
 mod systems;

@@ -1,4 +1,5 @@
 //! Known products and operating systems.
 
+mod sentinel;
 mod swarm;
 mod systems;

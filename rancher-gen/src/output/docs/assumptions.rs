@@ -128,6 +128,9 @@ fn pool(pool: &Pool, aws: bool) -> Vec<Row> {
     let mut all = Rows::of(&pool.name);
     all.known("external interfaces", &pool.interfaces, |_| many::interfaces(&pool.interface_patterns()));
     all.known("container networks", &pool.container_networks, |all| many::listed(all));
+    for (name, value) in &pool.sysctls {
+        all.known("kernel parameter", value, |value| format!("{name} = {value}"));
+    }
     if aws {
         all.known("instance type", &pool.instance_type, ToString::to_string);
         all.known("root volume", &pool.root_volume, |size| format!("{size} GiB"));
@@ -252,11 +255,18 @@ fn product_rows(service: &Service, all: &mut Rows) {
     for (what, values) in rows.into_iter().filter(|(_, values)| !values.is_empty()) {
         all.because(what, values.join(", "), format!("the product is {}", product.facts.title));
     }
+    for added in product.additions.chunk_by(|one, other| one.0 == other.0) {
+        let values = many::some(added.iter().map(|(_, value)| value));
+        all.because(added[0].0, values, format!("{} needs it", product.facts.title));
+    }
 }
 
 fn service_rows(service: &Service) -> Vec<Row> {
     let mut all = Rows::of(&service.name);
     product_rows(service, &mut all);
+    if let Some(owner) = &service.options.volume_owner {
+        all.known("owner of its folders", owner, ToString::to_string);
+    }
     all.known("restart policy", &service.restart, |restart| {
         match restart {
             Restart::Always => "always",

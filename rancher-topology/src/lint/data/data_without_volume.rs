@@ -176,7 +176,7 @@ mod tests {
             "image: 'postgres:17.2', volumes: '/srv/pg:/pg', environment: {PGDATA: /pg/17}",
             "image: 'postgres:17.2', volumes: '/srv/pg:/var/lib/postgresql/data/', environment: {PGDATA: /var/lib/postgresql/data/pgdata}",
             "image: 'postgres:18.1', volumes: '/srv/pg:/var/lib/postgresql'",
-            "image: 'grafana/grafana:11.4.0', volumes: '/srv/lib:/var/lib'",
+            "image: 'grafana/grafana:11.4.0', volumes: '/srv/lib:/var/lib', volume-owner: 472",
             "image: 'postgres:17.2', command: [pg_dump, shop]",
             "image: 'postgres:17.2', command: [pg_dump, -U, postgres, -h, db]",
             "image: 'redis:7.4.1', command: [redis-server, --save, '']",

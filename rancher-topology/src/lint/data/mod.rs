@@ -2,6 +2,7 @@
 
 mod data_folder_shared;
 mod data_left_behind;
+mod data_owner;
 mod data_partly_in_container;
 mod data_under_host_name;
 mod data_volume_refused;
@@ -13,9 +14,9 @@ use super::{Context, Family};
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
-use crate::product::{DataFolder, Kept, contains};
-use crate::scalar::Name;
-use crate::topology::ServiceId;
+use crate::product::{DataFolder, Kept, Needs, contains};
+use crate::scalar::{FileOwner, Name};
+use crate::topology::{ServiceId, StartedBy};
 
 /// Lints about stored data.
 pub const FAMILY: Family = Family {
@@ -23,6 +24,7 @@ pub const FAMILY: Family = Family {
     lints: &[
         &data_without_volume::LINT,
         &data_volume_refused::LINT,
+        &data_owner::LINT,
         &data_partly_in_container::LINT,
         &data_under_host_name::LINT,
         &data_folder_shared::LINT,
@@ -45,7 +47,7 @@ fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> 
         all.filter_map(|volume| Some(volume.split(':').next()?.to_owned())).collect();
     let container = cx.topology.container_name(cx.topology.instances_of(id).next()?);
     let (mut mounts, mut steps, mut copies) = (BTreeSet::new(), Vec::new(), Vec::new());
-    let (mut added, mut edits) = (Vec::new(), Vec::new());
+    let (mut added, mut edits, mut has_folder) = (Vec::new(), Vec::new(), false);
     for folder in folders {
         let mount = folder.mount.as_str();
         if !mounts.insert(mount) {
@@ -78,7 +80,15 @@ fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> 
             };
             copies.push(format!("`docker cp -a {container}:{mount}/. {target}`"));
         }
+        has_folder |= on_node.starts_with('/');
         taken.push(on_node);
+    }
+    // `user` and `product` give the owner a default.
+    let is_open = has_folder && service.user.is_none() && service.product.is_none();
+    if let Some(owner) = owner_to_write(cx, id).filter(|_| is_open) {
+        let value = word(&owner.to_string());
+        steps.push(format!("write `volume-owner: {value}`"));
+        edits.push(Edit::set(None, ["services", &service.name, "volume-owner"], value));
     }
     if !added.is_empty() {
         edits.push(Edit::append(None, ["services", &service.name, "volumes"], added));
@@ -89,6 +99,15 @@ fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> 
         help += &copies.join(" and ");
     }
     Some((help, edits))
+}
+
+/// Returns the `volume-owner` that a service lacks if it stores data in a folder of the node.
+fn owner_to_write(cx: &Context<'_>, id: ServiceId) -> Option<FileOwner> {
+    let service = &cx.topology[id];
+    if service.options.volume_owner.is_some() || service.started_by != StartedBy::Person {
+        return None;
+    }
+    Needs::of(cx.topology, id)?.volume_owner()
 }
 
 /// Finds a volume that is mounted on a parent of `mount`, and returns it with its folder on the node. A volume on a

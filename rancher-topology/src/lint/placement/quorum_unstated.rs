@@ -2,8 +2,9 @@
 
 use super::placement_of;
 use crate::diagnostic::Severity;
+use crate::document::Quorum;
 use crate::lint::{Context, Findings, Found, Lint, edit};
-use crate::product::Server;
+use crate::product::{Needs, Server};
 use crate::topology::Origin;
 
 pub(super) const LINT: Lint = Lint {
@@ -32,11 +33,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.service_ids().take(cx.document.services.len()) {
         let service = &cx.topology[id];
         let members = service.placement.len();
-        if members < 2 || service.quorum.origin == Origin::Stated || service.product.is_some() {
+        if members < 2 || service.quorum.origin == Origin::Stated || *service.quorum == Quorum::Majority {
             continue;
         }
-        let Some(server) = Server::of(cx.topology, id).filter(Server::votes) else { continue };
-        let product = &server.product.title;
+        let Some(needs) = Needs::of(cx.topology, id) else { continue };
+        let votes =
+            service.product.is_none() && Server::of(cx.topology, id).is_some_and(|server| server.votes());
+        if !votes && !needs.needs_majority() {
+            continue;
+        }
+        let product = &needs.facts.title;
         let finding = LINT.finding(
             format!("`{}` has {members} members and no `quorum`", service.name),
             placement_of(cx, id),

@@ -145,6 +145,9 @@ impl<'d> Resolver<'d> {
         self.member_traffic(&mut topology);
         self.haproxies(&mut topology);
         self.populate(&mut topology);
+        if self.diagnostics.is_empty() {
+            products::needs::apply(document, &mut topology);
+        }
         self.vpc(&topology);
         self.access(&mut topology);
         self.namespaces(&topology);

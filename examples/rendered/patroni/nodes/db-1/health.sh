@@ -59,7 +59,7 @@ execute() { # SECONDS COMMAND...: one check; REASON says why it failed
 check() { # CONTAINER
     case $1 in
     etcd) ask "$1" 5 2381 /health ;;
-    patroni) execute 5 pg_isready --username postgres ;;
+    patroni) execute 5 /bin/sh -c 'runuser -u postgres -- psql -XAtc "select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where status = '\''streaming'\'')" | grep -qx t' ;;
     *)
         echo "health.sh: the topology has no health check for $1" >&2
         exit 2

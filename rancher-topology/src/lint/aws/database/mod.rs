@@ -6,6 +6,7 @@ mod aws_database_connections;
 mod aws_database_fixed_address;
 mod aws_database_memory;
 mod aws_database_name;
+mod aws_database_plaintext;
 mod aws_database_port;
 mod aws_database_storage;
 mod aws_database_tls;
@@ -30,6 +31,7 @@ pub const FAMILY: Family = Family {
         &aws_database_version_withdrawn::LINT,
         &aws_database_unsupported::LINT,
         &aws_database_tls::LINT,
+        &aws_database_plaintext::LINT,
         &aws_database_certificate::LINT,
         &aws_database_memory::LINT,
         &aws_database_class::LINT,

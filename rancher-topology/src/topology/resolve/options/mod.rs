@@ -45,6 +45,7 @@ impl Resolver<'_> {
             ulimits: self.ulimits(spec),
             sysctls: self.sysctls(spec),
             extra_hosts: self.extra_hosts(&spec.extra_hosts),
+            member_hosts: 0,
             stop_signal: spec.stop_signal.as_ref().and_then(|signal| {
                 let name = format!("SIG{}", signal.trim().to_ascii_uppercase().trim_start_matches("SIG"));
                 self.one_of("stop signal", name, signal.span, words::SIGNALS)
@@ -191,10 +192,14 @@ impl Resolver<'_> {
         Some(Duration { milliseconds: time.milliseconds.next_multiple_of(1_000) })
     }
 
+    pub(super) fn ulimit_name(&mut self, name: String, span: Span) -> Option<String> {
+        self.one_of("ulimit", name, span, words::ULIMITS)
+    }
+
     fn ulimits(&mut self, spec: &document::Service) -> Vec<(String, Ulimit)> {
         let mut all: Vec<(String, Ulimit)> = Vec::new();
         for (key, limit) in &spec.ulimits {
-            let Some(name) = self.one_of("ulimit", key.to_ascii_lowercase(), key.span, words::ULIMITS) else {
+            let Some(name) = self.ulimit_name(key.to_ascii_lowercase(), key.span) else {
                 continue;
             };
             if all.iter().any(|(other, _)| *other == name) {

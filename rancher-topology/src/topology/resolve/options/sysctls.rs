@@ -1,6 +1,7 @@
 //! Resolves the kernel parameters of containers and of nodes.
 
 use super::{Resolver, words};
+use crate::diagnostic::Span;
 use crate::document::{self, Spanned};
 use crate::scalar::Key;
 use crate::topology::Known;
@@ -26,20 +27,23 @@ impl Resolver<'_> {
         spec: &document::Pool,
     ) -> Vec<(Key, Known<String>)> {
         for (key, value) in &spec.sysctls {
-            let is_known = key.split_once('.').is_some_and(|(group, _)| GROUPS.contains(&group));
-            if is_known && key.split('.').all(words::is_plain) {
+            if self.check_sysctl_name(key, key.span) {
                 self.check_sysctl_value(key, value);
-            } else {
-                let message = format!("`{}` is not the name of a kernel parameter", key.value);
-                self.wrong_option(
-                    key.span,
-                    message,
-                    "write a name as `sysctl -a` prints it: `vm.swappiness`",
-                );
             }
         }
         let all = spec.sysctls.iter();
         all.map(|(key, value)| (key.value.clone(), Known::stated(value.trim().to_owned()))).collect()
+    }
+
+    /// Returns whether a text can be the name of a kernel parameter, and reports it if not.
+    pub(in crate::topology::resolve) fn check_sysctl_name(&mut self, name: &str, span: Span) -> bool {
+        let is_known = name.split_once('.').is_some_and(|(group, _)| GROUPS.contains(&group));
+        let is_valid = is_known && name.split('.').all(words::is_plain);
+        if !is_valid {
+            let message = format!("`{name}` is not the name of a kernel parameter");
+            self.wrong_option(span, message, "write a name as `sysctl -a` prints it: `vm.swappiness`");
+        }
+        is_valid
     }
 
     fn check_sysctl_value(&mut self, key: &Spanned<Key>, value: &str) {

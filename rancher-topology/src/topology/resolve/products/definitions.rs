@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
-use crate::document::{Product, ProductPort, Spanned};
-use crate::scalar::{Name, Text, Traffic};
+use crate::document::{Product, ProductPort, SettingPlace, Spanned};
+use crate::product::{OPEN_FILES, rank};
+use crate::scalar::interpolation::{NodeValue, Part, parts};
+use crate::scalar::{Key, Name, Text, Traffic};
 
 impl Resolver<'_> {
     pub(super) fn product_definitions(&mut self) -> Vec<(Name, Arc<Product>)> {
@@ -63,10 +65,72 @@ impl Resolver<'_> {
             self.chosen(name, "role", &data.role, &roles);
             self.check_data_folder(&data.folder);
         }
+        self.check_needs(name, product, &roles);
         if let Some(sizes) = &product.sizes
             && sizes.max.is_some_and(|max| sizes.usual.iter().chain(&sizes.min).any(|size| *size > max))
         {
             self.wrong_fact(sizes.span, "`max` is below another size", "raise `max`, or lower the others");
+        }
+    }
+
+    fn check_needs(&mut self, name: &Name, product: &Product, roles: &[&str]) {
+        let limits = || product.sysctls.iter().chain(&product.ulimits);
+        let of_rows = (product.announce.iter().map(|row| &row.role))
+            .chain(limits().map(|row| &row.role))
+            .chain(product.files.iter().map(|row| &row.role))
+            .chain(product.ready.iter().map(|row| &row.role));
+        for written in of_rows {
+            self.chosen(name, "role", written, roles);
+        }
+        for row in &product.sysctls {
+            self.check_sysctl_name(row.name.as_str(), row.name.span);
+        }
+        for row in &product.ulimits {
+            self.ulimit_name(row.name.to_string(), row.name.span);
+            if row.value < -1 || (row.value < 0 && row.name.as_str() == OPEN_FILES) {
+                self.wrong_fact(row.name.span, "the limit cannot have this value", "write 0 or more");
+            }
+        }
+        for row in limits().filter(|row| row.least.is_some_and(|least| rank(least) > rank(row.value))) {
+            self.wrong_fact(row.name.span, "`least` is above `value`", "raise `value`, or lower `least`");
+        }
+        for row in &product.announce {
+            let (write, span) = (row.write.as_str(), row.write.span);
+            let variable = write.split_once('=').filter(|(name, _)| name.parse::<Key>().is_ok());
+            let has_fault = parts(write).any(|(_, part)| {
+                !matches!(part, Part::Literal | Part::Own(NodeValue::Address | NodeValue::Name))
+            });
+            if row.set_by.is_empty() && !self.lost.values {
+                self.wrong_fact(span, "the setting has no name", "write its name under `set-by`");
+            } else if row.into == SettingPlace::Environment && variable.is_none() {
+                self.wrong_fact(span, "this is not a variable", "write `NAME=VALUE`");
+            } else if row.into == SettingPlace::File && row.automatic {
+                self.wrong_fact(span, "a line cannot be added to a file by default", "remove `automatic`");
+            } else if has_fault {
+                self.wrong_fact(
+                    span,
+                    "this reference cannot be announced",
+                    "write `${{ address }}` or `${{ node }}`",
+                );
+            }
+        }
+        for row in product
+            .files
+            .iter()
+            .filter(|row| row.set_by.is_empty() && row.path.is_empty() && !self.lost.values)
+        {
+            self.wrong_fact(row.must_be.span, "the file has no path", "write `set-by` or `path`");
+        }
+        for check in product.ready.iter().flat_map(|ready| &ready.checks) {
+            let is_whole = match (check.port, &check.path, &check.command) {
+                (Some(port), Some(path), None) => port > 0 && path.as_str().starts_with('/'),
+                (None, None, Some(_)) => true,
+                _ => self.lost.values,
+            };
+            if !is_whole {
+                let help = "write `port` with a `path` that starts with `/`, or only `command`";
+                self.wrong_fact(check.span, "the check is neither a request nor a command", help);
+            }
         }
     }
 

@@ -3,6 +3,7 @@
 mod clusters;
 mod defaults;
 mod definitions;
+pub(super) mod needs;
 
 use std::sync::Arc;
 
@@ -76,6 +77,7 @@ impl Resolver<'_> {
             features: self.chosen(name, "feature", &spec.features, &features),
             data: Vec::new(),
             publishes: false,
+            additions: Vec::new(),
             span: written.span,
         };
         if spec.data.is_empty() && (!service.is_container() || position < own.len()) {

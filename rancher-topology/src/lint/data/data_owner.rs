@@ -1,0 +1,51 @@
+//! A data folder that Docker creates for root, for a server that runs as another user.
+
+use super::owner_to_write;
+use crate::diagnostic::Severity;
+use crate::fix::word;
+use crate::lint::{Context, Findings, Found, Lint, edit};
+use crate::product::{Kept, data_folders};
+
+pub(super) const LINT: Lint = Lint {
+    id: "data-owner",
+    severity: Severity::Warning,
+    summary: "A server cannot write to its data folder on a new node.",
+    reason: "Docker creates a missing folder of the node for root. An image that runs as another user then exits with \
+             \"permission denied\". With `volume-owner`, the installer creates the folder for that user, and leaves a \
+             folder that has data alone. A service with `product` gets the user of its image by default.",
+    source: "Docker documentation, \"Bind mounts\"; the Dockerfile of each image: `rancher-gen products NAME`.",
+    bad: "\
+services:
+  boards: {image: grafana/grafana:11.4.0, placement: node-1, volumes: \"/srv/boards:/var/lib/grafana\"}
+",
+    good: "\
+services:
+  boards: {image: grafana/grafana:11.4.0, placement: node-1, volumes: \"/srv/boards:/var/lib/grafana\", volume-owner: \"472:0\"}
+",
+    instead_of: &[],
+    found: Found::Whole(check),
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    for (id, written) in cx.topology.service_ids().zip(cx.document.services.values()) {
+        let service = &cx.topology[id];
+        if service.writable_folders().next().is_none() {
+            continue;
+        }
+        let Some(owner) = owner_to_write(cx, id) else { continue };
+        let volume = data_folders(cx.topology, id).into_iter().find_map(|folder| {
+            let Kept::Volume(position, _) = folder.kept else { return None };
+            let volume = written.volumes.get(position)?;
+            let on_node = volume.split(':').next()?;
+            service.writable_folders().any(|own| own == on_node).then_some((volume.span, on_node))
+        });
+        let Some((place, on_node)) = volume else { continue };
+        let value = word(&owner.to_string());
+        findings.push(
+            LINT.finding(format!("`{}` cannot write to `{on_node}` on a new node", service.name), place)
+                .why(format!("Docker creates the folder for root, and the server runs as {owner}"))
+                .help(format!("write `volume-owner: {value}`"))
+                .suggest(vec![edit::set(["services", &service.name], "volume-owner", value)]),
+        );
+    }
+}

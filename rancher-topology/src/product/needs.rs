@@ -1,0 +1,113 @@
+//! Selects the rows of a product that apply to a service.
+
+use std::collections::BTreeSet;
+
+use super::Server;
+use super::configuration::Configuration;
+use crate::document::{Product, ProductCheck, ProductLimit, ProductReady, Spanned};
+use crate::scalar::{FileOwner, Name, Text};
+use crate::topology::{NodeId, Service, ServiceId, Topology};
+
+/// The limit of open files. Docker and the units of packages allow enough of them, and a default could only lower that.
+pub(crate) const OPEN_FILES: &str = "nofile";
+
+/// Returns a number by which process limits can be compared. -1 means unlimited.
+pub(crate) const fn rank(limit: i64) -> i64 {
+    if limit < 0 { i64::MAX } else { limit }
+}
+
+/// A service with the product that it names or that its image shows.
+#[derive(Debug)]
+pub(crate) struct Needs<'t> {
+    pub(super) topology: &'t Topology,
+    pub(super) id: ServiceId,
+    pub(crate) service: &'t Service,
+    pub(crate) facts: &'t Product,
+    pub(super) server: Option<Server<'t>>,
+    /// The settings on the service's first node.
+    pub(crate) configuration: Configuration,
+}
+
+impl<'t> Needs<'t> {
+    pub(crate) fn of(topology: &'t Topology, id: ServiceId) -> Option<Self> {
+        let service = &topology[id];
+        let server = Server::of(topology, id);
+        let named = service.product.as_ref().map(|product| &*product.facts);
+        let facts = named.or(server.as_ref().map(|server| server.product))?;
+        let configuration = Configuration::on(topology, service, *service.placement.first()?);
+        Some(Self { topology, id, service, facts, server, configuration })
+    }
+
+    /// Returns whether a row applies. The roles of a service without `product` are unknown, so all of them count.
+    pub(crate) fn applies(&self, role: &[Spanned<Name>], when: &[Text], unless: &[Text]) -> bool {
+        self.service.product.as_ref().is_none_or(|product| product.has_role(role))
+            && (when.is_empty() || self.configuration.has_one_of(when))
+            && !self.configuration.has_one_of(unless)
+    }
+
+    /// Returns the services of the cluster.
+    pub(super) fn members(&self) -> &[ServiceId] {
+        self.service.product.as_ref().map_or(std::slice::from_ref(&self.id), |product| &product.members)
+    }
+
+    /// Returns the nodes of the cluster.
+    pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
+        self.members().iter().flat_map(|id| &self.topology[*id].placement).copied().collect()
+    }
+
+    /// Returns whether the cluster has members on several nodes.
+    pub(crate) fn is_spread(&self) -> bool {
+        let mut nodes = self.members().iter().flat_map(|id| &self.topology[*id].placement);
+        nodes.any(|node| Some(node) != self.service.placement.first())
+    }
+
+    /// Returns whether the settings show that the members need a majority, although the product does not always.
+    pub(crate) fn needs_majority(&self) -> bool {
+        self.service.placement.len() > 1
+            && !self.facts.majority_when.is_empty()
+            && self.applies(&self.facts.voters, &self.facts.majority_when, &[])
+    }
+
+    /// Returns the user that the server runs as, unless that is root or unknown. It is numeric for a container.
+    pub(crate) fn user(&self) -> Option<FileOwner> {
+        let user = match &self.service.user {
+            Some(written) => written.parse().ok()?,
+            None => {
+                let of_image = self.server.as_ref().and_then(Server::user).map(|row| &row.user);
+                of_image.or(self.facts.user.as_ref())?.clone()
+            }
+        };
+        let is_usable = !self.service.is_container() || user.name().is_none();
+        (is_usable && user.user() != "0").then_some(user)
+    }
+
+    /// Returns whether the container starts as root, takes over its data folders, and then changes to its user.
+    pub(super) fn starts_as_root(&self) -> bool {
+        self.service.user.is_none()
+            && self.server.as_ref().and_then(Server::user).is_some_and(|row| row.starts_as_root)
+    }
+
+    /// Returns the user that the folders of the node must belong to, because the container cannot take them over.
+    pub(crate) fn volume_owner(&self) -> Option<FileOwner> {
+        self.user().filter(|_| self.service.is_container() && !self.starts_as_root())
+    }
+
+    /// Returns those of the product's `sysctls` or `ulimits` that apply.
+    pub(crate) fn limits(&self, rows: &'t [ProductLimit]) -> impl Iterator<Item = &'t ProductLimit> {
+        rows.iter().filter(|row| self.applies(&row.role, &row.when, &row.unless))
+    }
+
+    /// Returns the check that tells whether this server is ready.
+    pub(crate) fn ready(&self) -> Option<(&'t ProductReady, &'t ProductCheck)> {
+        let ready = self.facts.ready.as_ref().filter(|ready| self.applies(&ready.role, &[], &[]))?;
+        let listen = &self.service.listen;
+        let check = ready.checks.iter().find(|check| {
+            self.applies(&[], &check.when, &check.unless)
+                && check.container.is_none_or(|only| only == self.service.is_container())
+                && check
+                    .port
+                    .is_none_or(|port| listen.is_empty() || listen.iter().any(|own| own.range.contains(port)))
+        })?;
+        Some((ready, check))
+    }
+}

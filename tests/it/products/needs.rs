@@ -1,0 +1,489 @@
+//! The things that products need: a default with `product`, and otherwise a finding whose help ends the matter.
+
+use rancher_topology::fix::Editor;
+use rancher_topology::{Diagnostic, Severity, validate};
+
+use crate::support::examples::{self, rendered, topology};
+use crate::support::fixtures::products::{file, printed};
+
+/// Returns a file with the service `s` on the pool `n`. `rest` has further services and sections.
+fn with(keys: &str, rest: &str) -> String {
+    let placement = if keys.contains("placement") { "" } else { "placement: n, " };
+    file(&format!("services:\n  s: {{{placement}{keys}}}\n{rest}"))
+}
+
+#[track_caller]
+fn found(text: &str, id: &str) -> Vec<Diagnostic> {
+    let all = validate(text).findings;
+    assert!(all.iter().all(|one| one.severity != Severity::Error), "{text}{all:#?}");
+    all.into_iter().filter(|one| one.id == id).collect()
+}
+
+/// Checks that a lint says `expected`, or nothing if that is empty, and that its edit leaves no new finding.
+#[track_caller]
+fn says(text: &str, id: &str, expected: &str) {
+    let own = found(text, id);
+    let words: String = own
+        .iter()
+        .map(|one| format!("{} {:?} {}", one.message, one.why, one.help.as_ref().unwrap()))
+        .collect();
+    assert!(own.len() == usize::from(!expected.is_empty()) && words.contains(expected), "{text}{own:#?}");
+    let Some(fix) = own.first().and_then(|one| one.fix.as_ref()) else { return };
+    let fixed = Editor::new(text).unwrap().apply(&[fix]).unwrap();
+    let before: Vec<_> =
+        validate(text).findings.into_iter().map(|one| one.id).filter(|own| *own != id).collect();
+    let after = validate(&fixed).findings;
+    assert!(after.iter().all(|one| before.contains(&one.id)), "{fixed}{after:#?}");
+}
+
+fn of_node(text: &str, name: &str) -> String {
+    examples::file(&rendered(text).tree, &format!("nodes/n-2/{name}")).to_owned()
+}
+
+const SENTINEL: &str = "image: 'valkey/valkey:8.1.1', command: [valkey-sentinel, /data/s.conf]";
+const SEARCH: &str =
+    "image: 'opensearchproject/opensearch:3.1.0', environment: {discovery.seed_hosts: 10.0.1.10}";
+
+#[test]
+fn a_container_must_announce_its_node() {
+    for (keys, expected) in [
+        (SENTINEL.to_owned(), "`sentinel announce-ip ${{ address }}` in its configuration file"),
+        (format!("{SENTINEL}, network: host"), ""),
+        (format!("{SENTINEL}, placement: n-1"), ""),
+        (format!("{SENTINEL}, files: {{/a: 'sentinel announce-ip ${{{{ address }}}}'}}"), ""),
+        (format!("{SENTINEL}, files: {{/a: '# sentinel announce-ip 10.0.1.10'}}"), "announce-ip"),
+        (format!("{SENTINEL}, files: {{/a: 'sentinel announce-ip 10.0.1.10'}}"), "`n-3` announces the address of `n-1`"),
+        (format!("{SENTINEL}, volumes: '/srv/s.conf:/data/s.conf'"), ""),
+        (SEARCH.to_owned(), "`network.publish_host: "),
+        ("image: 'bitnami/opensearch:2.1.0', environment: {OPENSEARCH_CLUSTER_HOSTS: a}".into(), "OPENSEARCH_ADVERTISED_HOSTNAME"),
+        ("image: 'elasticsearch:9.2.1'".into(), ""),
+        ("image: 'hashicorp/consul:1.20.1', command: [agent, -retry-join, 10.0.1.10]".into(), "`-advertise=${{ address }}`"),
+        ("image: 'redis:7.4.1', command: [redis-server, --cluster-enabled, 'yes']".into(), "--cluster-announce-ip"),
+        ("image: 'cassandra:5.0.2', environment: {CASSANDRA_SEEDS: a, CASSANDRA_BROADCAST_ADDRESS: {node-address: n}}".into(), ""),
+        ("image: 'apache/kafka:4.0.0', environment: {KAFKA_PROCESS_ROLES: controller}".into(), ""),
+    ] {
+        says(&with(&keys, ""), "product-address", expected);
+    }
+}
+
+#[test]
+fn one_announced_address_must_be_reachable() {
+    let kafka = |announced: &str, more: &str| {
+        format!(
+            "image: 'confluentinc/cp-kafka:7.9.0', publish: ['19092:9092'], \
+             environment: {{KAFKA_ADVERTISED_LISTENERS: '{announced}', {more}}}"
+        )
+    };
+    for (announced, more, expected) in [
+        ("A://127.0.0.1:19092", "", "reaches itself"),
+        ("A://s:9092,B://localhost:19092", "", "resolves only on its own node"),
+        ("A://:9092", "", "name of its container"),
+        ("A://${{ address }}:9092", "", "does not publish port 9092"),
+        ("A://${{ address }}:19092", "KAFKA_LISTENERS: 'A://localhost:9092'", "only at its loopback address"),
+        ("A://${{ address }}:19092", "KAFKA_LISTENERS: 'A://:9092,B://localhost:9094'", ""),
+        ("A://localhost:9094, B://${{ address }}:19092", "", ""),
+        ("A://kafka-${{ index }}.example.com:443", "", ""),
+    ] {
+        says(&with(&kafka(announced, more), ""), "product-address", expected);
+    }
+    let single = kafka("A://s:9092", "") + ", placement: n-1";
+    for (placement, expected) in [("n-1", ""), ("m-1", "announces `A://s:9092`")] {
+        let client = format!("  app: {{image: 'app:1.0.0', placement: {placement}, traffic-to: s}}");
+        says(&with(&single, &client), "product-address", expected);
+    }
+}
+
+#[test]
+fn a_product_announces_its_node_by_default_where_that_is_certain() {
+    let search = with(&format!("product: opensearch, product-role: node, {SEARCH}"), "");
+    says(&search, "product-address", "");
+    assert!(of_node(&search, "compose.yaml").contains("10.0.1.11"));
+    assert!(printed("show -", &search).contains("network.publish_host=${{ address }}\" # assumed"));
+    assert!(examples::file(&rendered(&search).tree, "docs/assumptions.md").contains("OpenSearch needs it"));
+    let command = |keys: &str| {
+        let text = with(&format!("product: redis-cluster, image: 'redis:7.4.1', {keys}"), "");
+        topology(&text).services[0].command.join(" ")
+    };
+    let plain = "command: [redis-server, --cluster-enabled, 'yes']";
+    assert!(command(plain).ends_with("yes --cluster-announce-ip ${{ address }}"));
+    for keys in [
+        "command: [sh, -c, 'exec redis-server --cluster-enabled yes']".to_owned(),
+        format!("{plain}, network: host"),
+        format!("{plain}, placement: n-1"),
+        format!("{plain}, env-file: /etc/redis.env"),
+        format!("{plain}, files: {{/etc/redis.conf: {{source: redis.conf}}}}"),
+    ] {
+        assert!(!command(&keys).contains("announce"), "{keys}");
+    }
+}
+
+#[test]
+fn names_of_members_resolve() {
+    let rabbit = "image: 'rabbitmq:4.1.0', hostname: 'broker${{ index }}'";
+    let list = |pattern: &str| format!("environment: {{PEERS: '${{{{ members s \"{pattern}\" }}}}'}}");
+    for (keys, expected) in [
+        (rabbit.to_owned(), "broker3:10.0.1.12"),
+        (format!("{rabbit}, placement: n-1"), ""),
+        (format!("{rabbit}, product: rabbitmq"), ""),
+        ("image: 'rabbitmq:4.1.0', hostname: same".into(), ""),
+        (format!("image: 'a:1', {}", list("ws://{node}/x")), "n-3:10.0.1.12"),
+        (format!("image: 'a:1', {}", list("{node}=https://{address}:2380")), ""),
+        (format!("image: 'a:1', {}", list("{node}")), ""),
+        (format!("run: /bin/a, {}", list("{node}:7000")), "`10.0.1.12 n-3`"),
+        ("image: 'a:1', environment: {URL: 'http://m-1:80'}".into(), ""),
+        ("image: 'a:1', hostname: '${{ node }}', environment: {URL: 'http://${{ node }}:80'}".into(), ""),
+        (
+            "image: 'cassandra:5.0.2', environment: {CASSANDRA_SEEDS: '${{ members s \"{node}\" }}'}".into(),
+            "n-1:10.0.1.10",
+        ),
+    ] {
+        says(&with(&keys, ""), "product-names", expected);
+    }
+    let compose = of_node(
+        &with(&format!("{rabbit}, product: rabbitmq, extra-hosts: 'broker3:10.9.9.9'"), ""),
+        "compose.yaml",
+    );
+    assert!(compose.contains("broker1:10.0.1.10") && compose.contains("broker3:10.9.9.9"), "{compose}");
+    assert!(!compose.contains("broker2:") && !compose.contains("10.0.1.12"), "{compose}");
+}
+
+#[test]
+fn nodes_and_processes_get_their_limits() {
+    let locked = "image: 'elasticsearch:9.2.1', environment: {bootstrap.memory_lock: 'true'}";
+    let pool = |text: String, value: &str| {
+        text.replacen("  n: {", &format!("  n: {{sysctls: {{vm.max_map_count: {value}}}, "), 1)
+    };
+    says(&with(SEARCH, ""), "product-limits", "`sysctls: {vm.max_map_count: 1048576}` in `n`");
+    says(&pool(with(SEARCH, ""), "262144"), "product-limits", "");
+    says(
+        &pool(with(&format!("product: elasticsearch, {SEARCH}"), ""), "65530"),
+        "product-limits",
+        "at least 262144",
+    );
+    says(&pool(with(locked, ""), "262144"), "product-limits", "`ulimits: {memlock: -1}`");
+    says(
+        &pool(with(&format!("{SEARCH}, ulimits: {{nofile: 4096}}"), ""), "262144"),
+        "product-limits",
+        "nofile: 65536",
+    );
+    says(
+        &with("image: 'elasticsearch:9.2.1', environment: {discovery.type: single-node}", ""),
+        "product-limits",
+        "",
+    );
+
+    let named = with(&format!("product: elasticsearch, {locked}"), "");
+    says(&named, "product-limits", "");
+    assert!(of_node(&named, "sysctl.conf").contains("vm.max_map_count = 1048576"));
+    let compose = of_node(&named, "compose.yaml");
+    assert!(compose.contains("memlock") && !compose.contains("nofile"), "{compose}");
+    assert!(topology(&named).pools[1].sysctls.is_empty());
+    for (keys, expected) in [
+        ("run: /bin/kafka", "100000:524288"),
+        ("run: /bin/kafka, ulimits: {nofile: 2000}", "2000"),
+        ("unit: kafka", ""),
+    ] {
+        let topology = topology(&with(&format!("product: kafka, product-role: broker, {keys}"), ""));
+        let limits: String =
+            topology.services[0].options.ulimits.iter().map(|(_, limit)| limit.to_string()).collect();
+        assert!(limits.starts_with(expected) && limits.is_empty() == expected.is_empty(), "{keys}: {limits}");
+    }
+}
+
+#[test]
+fn a_data_folder_belongs_to_the_user_of_the_image() {
+    for (keys, expected) in [
+        ("image: 'solr:9.8.1', volumes: '/srv/a:/var/solr'", "8983:8983"),
+        ("image: 'mirror.example.com/bitnami/redis:7.4.1', volumes: '/srv/a:/bitnami'", "1001:0"),
+        ("image: 'solr:9.8.1', volumes: 'data:/var/solr'", ""),
+        ("image: 'solr:9.8.1', volumes: '/srv/a:/var/solr', user: root", ""),
+        ("image: 'solr:9.8.1', volumes: '/srv/a:/var/solr', user: '1234'", ""),
+        ("image: 'solr:9.8.1', volumes: '/srv/a:/var/solr', product: solr", ""),
+        ("image: 'mysql:8.4.3', volumes: '/srv/a:/var/lib/mysql'", ""),
+        ("image: 'mssql/server:2017-latest', volumes: '/srv/a:/var/opt/mssql'", ""),
+    ] {
+        says(&with(keys, ""), "data-owner", expected);
+    }
+    says(&with("image: 'jenkins/jenkins:2.504.1'", ""), "data-without-volume", "volume-owner: ");
+    let named = with("image: 'sonatype/nexus3:3.80.0', product: nexus, volumes: '/srv/a:/nexus-data'", "");
+    assert!(of_node(&named, "folders").starts_with("200:200\t/srv/a"));
+}
+
+#[test]
+fn a_key_is_private_and_belongs_to_the_server() {
+    let postgres = |tag: &str, more: &str| {
+        format!("image: 'postgres:{tag}', command: [postgres, -c, ssl_key_file=/tls/tls.key], {more}")
+    };
+    let secret = |more: &str| format!("secrets: [{{source: K, target: /tls/tls.key, {more}}}]");
+    for (keys, expected) in [
+        (postgres("17.2", &secret("")), "mode: \"0600\", owner: \"999:999\""),
+        (postgres("17.2-alpine", &secret("mode: '0400'")), "mode: \"0400\", owner: \"70:70\""),
+        (postgres("17.2", &secret("mode: '0640', owner: '0:999'")), ""),
+        (postgres("17.2", &secret("mode: '0640', owner: '999:999'")), "other users can read it"),
+        (postgres("17.2", "certificate: {folder: /tls}"), "in `certificate`"),
+        (postgres("17.2", "secrets: [{source: PASSWORD, mode: '0400'}]"), ""),
+        ("image: 'grafana/grafana:11.4.0', certificate: {folder: /tls}".into(), "472:0"),
+        (
+            "image: 'rabbitmq:4.1.0', secrets: [{source: K, target: /var/lib/rabbitmq/.erlang.cookie}]"
+                .into(),
+            "999:999",
+        ),
+        (postgres("17.2", &(secret("mode: '0644'") + ", product: postgresql")), "other users can read it"),
+    ] {
+        says(&with(&keys, ""), "product-files", expected);
+    }
+    let named = with(&postgres("17.2-alpine", &(secret("") + ", product: postgresql")), "");
+    says(&named, "product-files", "");
+    let key = &topology(&named).services[0].options.secrets[0];
+    assert_eq!(format!("{} {}", *key.mode, *key.owner), "0600 70:70");
+    let process = "unit: mongod, product: mongodb, product-role: mongod, files: {/etc/m.conf: 'keyFile: /etc/k', /etc/k: x}";
+    let files = &topology(&with(process, "")).services[0].files;
+    assert_eq!(
+        files.iter().map(|file| format!("{} {}", *file.mode, *file.owner)).collect::<Vec<_>>(),
+        ["0644 0:0", "0600 mongodb:mongodb"]
+    );
+}
+
+#[test]
+fn the_advised_command_gives_a_server_a_copy_that_it_can_write() {
+    let given = "files: {/etc/redis/sentinel.conf: x}";
+    for (keys, start, expected) in [
+        (
+            "image: 'redis:7.4.1', volumes: 'data:/state'",
+            "command: [redis-sentinel, /etc/redis/sentinel.conf]",
+            "exec redis-sentinel /state/sentinel.conf",
+        ),
+        (
+            "image: 'redis:7.4.1'",
+            "command: [redis-server, /etc/redis/sentinel.conf, --sentinel]",
+            "/data/sentinel.conf --sentinel",
+        ),
+        (
+            "image: 'redis:7.4.1'",
+            "command: [/etc/redis/sentinel.conf, --sentinel]",
+            "add `s:/data` to `volumes`",
+        ),
+        (
+            "product: redis-sentinel, product-role: sentinel",
+            "unit: redis-sentinel",
+            "exec redis-sentinel /var/lib/redis/sentinel.conf",
+        ),
+    ] {
+        let text = with(&format!("{keys}, {given}, {start}"), "");
+        says(&text, "product-files", expected);
+        let help = found(&text, "product-files").remove(0).help.unwrap();
+        says(&text.replace(start, help.split('`').nth(1).unwrap()), "product-files", "");
+    }
+    says(&with(&format!("{SENTINEL}, volumes: '/srv/a:/data:ro'"), ""), "product-files", "has to write");
+    says(&with(&format!("{SENTINEL}, volumes: '/srv/a:/data'"), ""), "product-files", "");
+}
+
+#[test]
+fn a_health_check_tells_ready_from_running() {
+    let vault = "product: vault, run: [vault, server]";
+    let patroni = "product: patroni, unit: patroni";
+    for (keys, expected) in [
+        (vault.to_owned(), "uninitcode=200\", tls: true}"),
+        (
+            format!(
+                "{vault}, files: {{/v.hcl: 'tls_disable = 1'}}, health: {{probe: {{tcp: 8200}}, interval: 5s}}"
+            ),
+            "uninitcode=200\"}",
+        ),
+        (
+            format!("{vault}, health: {{probe: {{http: {{port: 8200, path: /v1/sys/seal-status}}}}}}"),
+            "sealed",
+        ),
+        (format!("{vault}, health: {{probe: {{command: [vault, status]}}}}"), ""),
+        (format!("{vault}, placement: n-1"), ""),
+        (format!("{patroni}, health: {{probe: {{command: pg_isready -q}}}}"), "runuser -u postgres"),
+        (format!("{patroni}, health: {{probe: {{http: {{port: 8008, path: /readiness}}}}}}"), ""),
+        (
+            "product: patroni, image: 'own/patroni:4.0.0', health: {probe: {tcp: 5432}}".into(),
+            ", psql -U postgres",
+        ),
+        ("image: 'redis:7.4.1', command: [--replicaof, a, '6379'], health: {probe: {command: [redis-cli, ping]}}".into(), "master_link_status"),
+        ("image: 'redis:7.4.1', health: {probe: {tcp: 6379}}".into(), ""),
+        ("product: etcd, unit: etcd, health: {probe: {tcp: 2379}}".into(), "port: 2379, path: \"/health"),
+    ] {
+        says(&with(&keys, ""), "product-health", expected);
+    }
+}
+
+fn balanced(keys: &str, balancer: &str) -> String {
+    with(keys, &format!("load-balancers:\n  front: {{targets: n, {balancer}}}"))
+}
+
+const HAPROXY: &str = "kind: haproxy, placement: m, address: 10.0.1.100";
+
+#[test]
+fn writes_go_to_the_active_member() {
+    let patroni = "product: patroni, unit: patroni";
+    let second = ", {listen: 6000/tcp, forward: 5432/tcp, health-check: 'HTTP:8008/primary'}";
+    for (keys, port, check, more, expected) in [
+        (patroni, 5432, "", "", "HTTP:8008/primary"),
+        (patroni, 5432, "health-check: 'HTTPS:8008/health',", "", "HTTP:8008/primary"),
+        (patroni, 5432, "health-check: 'HTTP:8008/replica',", "", ""),
+        (patroni, 5432, "health-check: 'TCP:5432',", second, ""),
+        (patroni, 8008, "health-check: 'TCP:8008',", "", ""),
+        (
+            "product: redis-sentinel, product-role: [redis, sentinel], unit: r",
+            6379,
+            "",
+            "",
+            "no check for this",
+        ),
+        ("product: mysql, unit: m, active-passive: true", 3306, "", "", "no check for this"),
+        (
+            "product: mysql, unit: m, active-passive: true, listen: [3306, 9200]",
+            3306,
+            "health-check: 'TCP:9200',",
+            "",
+            "",
+        ),
+        ("product: mariadb-galera, unit: m", 3306, "", "", ""),
+    ] {
+        let listeners =
+            format!("{HAPROXY}, {check} listeners: [{{listen: 5000/tcp, forward: {port}/tcp}}{more}]");
+        says(&balanced(keys, &listeners), "product-standby", expected);
+    }
+}
+
+#[test]
+fn long_sessions_outlast_the_load_balancer() {
+    let listeners = "listeners: [{listen: 5000/tcp, forward: 15432/tcp}]";
+    let postgres = "image: 'postgres:17.2', publish: ['15432:5432']";
+    let named = format!("{postgres}, product: citus");
+    for (keys, balancer, minutes, expected) in [
+        (named.as_str(), HAPROXY.to_owned(), 480, ""),
+        (&named, format!("{HAPROXY}, idle-timeout: 2m"), 2, ""),
+        (postgres, HAPROXY.to_owned(), 1, "`idle-timeout: 28800s`"),
+        (&named, "scheme: internal".to_owned(), 1, "`idle-timeout: 3600s`"),
+        ("image: 'nginx:1.29.1', publish: ['15432:5432']", HAPROXY.to_owned(), 1, ""),
+    ] {
+        let keys = keys.replace("'], product", "', '5432:5432'], product");
+        let text = balanced(&keys, &format!("{balancer}, {listeners}"));
+        assert_eq!(topology(&text).load_balancers[0].idle_timeout.milliseconds, minutes * 60_000, "{text}");
+        says(&text, "product-idle-timeout", expected);
+    }
+}
+
+#[test]
+fn settings_show_that_members_need_a_majority() {
+    let minio = "image: 'minio/minio:RELEASE.2025-01-01', network: host";
+    for (keys, votes) in [
+        ("command: [server, '${{ members s \"http://{address}:9000/a\" \" \" }}']", true),
+        ("command: [server, --quiet, 'https://store{1...3}:9000/a{1...4}']", true),
+        ("command: server, environment: {MINIO_VOLUMES: 'https://store{1...3}/a'}", true),
+        (
+            "command: [server, '/mnt/disk{1...4}'], environment: {MINIO_SERVER_URL: 'http://store:9000'}",
+            false,
+        ),
+    ] {
+        says(&with(&format!("{minio}, {keys}"), ""), "quorum-unstated", if votes { "majority" } else { "" });
+        let named = with(&format!("{minio}, product: minio, {keys}"), "");
+        assert_eq!(topology(&named).services[0].needed(), if votes { 2 } else { 1 }, "{keys}");
+        says(&named, "quorum-unstated", "");
+    }
+}
+
+#[test]
+fn the_data_of_rancher_and_of_tags_without_a_version() {
+    for (keys, expected) in [
+        ("image: 'rancher/rancher:v2.11.1'", ":/var/lib/rancher`"),
+        ("image: 'rancher/server:v1.6.30'", ":/var/lib/mysql`"),
+        ("image: 'rancher/server:v1.6.30', command: [--db-host, db]", ""),
+        ("image: 'rancher/server:v1.6.30', environment: {CATTLE_DB_CATTLE_MYSQL_HOST: db}", ""),
+        ("image: 'postgres:alpine3.22'", ":/var/lib/postgresql`"),
+        ("image: 'postgres:trixie', volumes: 'data:/var/lib/postgresql'", ""),
+        ("image: 'postgres:bullseye'", ":/var/lib/postgresql/data`"),
+        ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql'", ""),
+        ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql/data'", ""),
+    ] {
+        says(&with(keys, ""), "data-without-volume", expected);
+    }
+}
+
+#[test]
+fn a_client_of_a_database_with_tls_does_not_turn_it_off() {
+    for (engine, settings, expected) in [
+        ("valkey-8.2", "command: [sh, -c, 'app redis://${H}:6379']", "`rediss://`"),
+        ("valkey-8.2", "command: [sh, -c, 'app rediss://$H redis://localhost']", ""),
+        ("valkey-8.2", "command: [sh, -c, 'redis-cli --tls -u redis://$H']", ""),
+        ("postgres-17", "command: [sh, -c, 'app postgres://$H/shop?sslmode=disable']", "sslmode=verify-full"),
+        ("postgres-17", "command: [env, PGSSLMODE=disable, app]", "PGSSLMODE=verify-full"),
+        ("postgres-17", "command: [app, 'postgres://other/shop?sslmode=disable']", ""),
+        ("mysql-8.4", "command: [sh, -c, 'app jdbc:mysql://$H/shop?useSSL=false']", "VERIFY_IDENTITY"),
+    ] {
+        for (tls, expected) in [(true, expected), (false, "")] {
+            let text = format!(
+                "name: x
+network:
+  {{name: v, provider: aws, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24, zone: eu-west-1a}}, b: {{cidr: 10.0.2.0/24, zone: eu-west-1b}}}}}}
+nodes: {{n: {{first-address: {{a: 10.0.1.10}}, os: debian-13, engine: docker-29}}}}
+databases: {{store: {{engine: {engine}, tls: {tls}}}}}
+services: {{s: {{image: 'a:1', placement: n, traffic-to: store, environment: {{H: {{host-of: store}}}}, {settings}}}}}"
+            );
+            says(&text, "aws-database-plaintext", expected);
+        }
+    }
+}
+
+#[test]
+fn an_own_product_has_the_same_columns() {
+    let product = "products:
+  ring:
+    title: Ring
+    ports: {port: 7100, from: [clients, members], idle-timeout: 2h}
+    user: '321:321'
+    majority-when: --vote
+    announce: {set-by: public-host, write: 'RING_PUBLIC_HOST=${{ address }}', into: environment, automatic: true}
+    member-names: --seeds
+    sysctls: {name: fs.aio-max-nr, value: 99999}
+    ulimits: {name: memlock, value: -1}
+    files: {set-by: --key, must-be: private}
+    ready: {not-while: it warms up, required: true, checks: {port: 7100, path: /warm}}
+    active: {port: 7100, health-check: 'HTTP:7100/leader'}";
+    let keys = "image: 'ring:1.0.0', product: ring, volumes: '/srv/ring:/data', secrets: [K], \
+                command: [ring, --vote, --key, /run/secrets/K, --seeds, '${{ members s \"{node}\" }}']";
+    let text =
+        balanced(keys, &format!("{HAPROXY}, listeners: [{{listen: 7100/tcp, forward: 7100/tcp}}]")) + product;
+    let shown = printed("show -", &text);
+    for part in [
+        "RING_PUBLIC_HOST",
+        "n-3:10.0.1.12",
+        "99999",
+        "memlock=-1",
+        "0600",
+        "volume-owner: ",
+        "321:321",
+        "quorum: majority",
+        "7200s",
+    ] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+    says(&text, "product-health", "while it warms up");
+    says(&text, "product-standby", "HTTP:7100/leader");
+    let described = printed("products ring --file -", &text);
+    for key in
+        ["user", "announce", "resolves", "sysctl", "ulimit", "private", "ready", "check", "active", "idle"]
+    {
+        assert!(described.contains(&format!("\n{key} ")), "{key}: {described}");
+    }
+
+    for (right, wrong) in [
+        ("RING_PUBLIC_HOST=${{ address }}", "no variable"),
+        ("=${{ address }}", "=${{ members x }}"),
+        ("into: environment", "into: file"),
+        ("fs.aio-max-nr", "aio"),
+        ("memlock, value", "memory, value"),
+        ("memlock, value", "nofile, value"),
+        ("value: 99999", "value: 1, least: 2"),
+        ("set-by: --key, ", ""),
+        ("path: /warm", "path: warm"),
+        ("required: true", "role: boss"),
+    ] {
+        let errors = rancher_topology::load(&text.replace(right, wrong)).unwrap_err();
+        assert!(errors.len() == 1 && errors[0].help.is_some(), "{wrong}: {errors:#?}");
+    }
+}
