@@ -70,12 +70,11 @@ impl<'t> Needs<'t> {
 
     /// Returns the user that the server runs as, unless that is root or unknown. It is numeric for a container.
     pub(crate) fn user(&self) -> Option<FileOwner> {
-        let user = match &self.service.user {
-            Some(written) => written.parse().ok()?,
-            None => {
-                let of_image = self.server.as_ref().and_then(Server::user).map(|row| &row.user);
-                of_image.or(self.facts.user.as_ref())?.clone()
-            }
+        let user = if let Some(written) = &self.service.user {
+            written.parse().ok()?
+        } else {
+            let of_image = self.server.as_ref().and_then(Server::user).map(|row| &row.user);
+            of_image.or(self.facts.user.as_ref())?.clone()
         };
         let is_usable = !self.service.is_container() || user.name().is_none();
         (is_usable && user.user() != "0").then_some(user)

@@ -23,10 +23,8 @@ fn found(text: &str, id: &str) -> Vec<Diagnostic> {
 #[track_caller]
 fn says(text: &str, id: &str, expected: &str) {
     let own = found(text, id);
-    let words: String = own
-        .iter()
-        .map(|one| format!("{} {:?} {}", one.message, one.why, one.help.as_ref().unwrap()))
-        .collect();
+    let said = |one: &Diagnostic| format!("{} {:?} {}", one.message, one.why, one.help.as_ref().unwrap());
+    let words = own.first().map(said).unwrap_or_default();
     assert!(own.len() == usize::from(!expected.is_empty()) && words.contains(expected), "{text}{own:#?}");
     let Some(fix) = own.first().and_then(|one| one.fix.as_ref()) else { return };
     let fixed = Editor::new(text).unwrap().apply(&[fix]).unwrap();
