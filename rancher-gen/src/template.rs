@@ -65,6 +65,10 @@ impl Raw {
         Self(Value::from_safe_string(text))
     }
 
+    pub(crate) fn as_str(&self) -> &str {
+        self.0.as_str().unwrap_or_default()
+    }
+
     /// Wraps a name. The characters of a [`rancher_topology::scalar::Name`] are safe in every format.
     #[must_use]
     pub fn name(name: &rancher_topology::scalar::Name) -> Self {

@@ -46,7 +46,7 @@ fn mistakes_name_their_remedy() {
         assert!(rancher_topology::load(&text).is_err(), "{keys}");
         assert!(findings(&text).contains(remedy), "{keys}: {}", findings(&text));
     }
-    assert!(findings(&app("29", "unit: etcd, cpus: 1")).contains("for a host process"));
+    assert!(findings(&app("29", "unit: etcd, shm-size: 8m")).contains("for a host process"));
     let found = findings(
         &(app("29", "image: 'ghcr.io/a:1'") + "registries: {'https://ghcr.io': {user: a, password: b}}"),
     );

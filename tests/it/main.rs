@@ -56,6 +56,7 @@ mod reference;
 mod released;
 mod routed;
 mod rule_sets;
+mod secrets;
 mod simulate;
 mod systemd;
 mod terraform;

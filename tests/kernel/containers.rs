@@ -61,8 +61,8 @@ fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)
         let shell = |script: &str| shell(&engine, &etc, script);
         let up = format!("bash prepare.person.sh; {compose} -f compose.yaml up -d");
         shell(&format!("shellcheck prepare.person.sh health.sh; echo A=b >app.env; {up}"));
-        let inside = "docker exec app /busybox sh -c 'echo $A $(ulimit -n) $(cat /run/secrets/KEY /own)'";
-        assert_eq!(shell(inside), format!("b 100 {PASSWORD}{PASSWORD}\n"));
+        let inside = "docker exec app /busybox sh -c 'echo $A $(ulimit -Hn) $(cat /run/secrets/KEY /own)'";
+        assert_eq!(shell(inside), format!("b 200 {PASSWORD}{PASSWORD}\n"));
         assert_eq!(shell("bash prepare.person.sh; stat -c %a ../state/secrets/person"), "700\n");
 
         shell("docker inspect app >live.json");

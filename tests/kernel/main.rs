@@ -7,6 +7,7 @@
 #[allow(dead_code, unreachable_pub, reason = "each test binary uses only some of the helpers")]
 mod support {
     pub mod arbitrary;
+    pub mod cases;
     pub mod changes;
     pub mod cli;
     pub mod compose;
@@ -50,6 +51,7 @@ mod probe;
 mod products;
 mod quoting;
 mod readers;
+mod secrets;
 mod systemd;
 mod tree;
 mod tunnels;

@@ -35,6 +35,7 @@ mod patroni;
 mod processes;
 mod released;
 mod restart_policies;
+mod secrets;
 mod shop;
 mod volumes;
 mod without_ansible;

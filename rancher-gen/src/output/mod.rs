@@ -14,6 +14,7 @@ pub mod install;
 pub mod iptables;
 pub mod probe;
 pub mod rancher;
+mod secrets;
 pub mod ssh;
 pub mod systemd;
 pub mod terraform;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{ContainerDifference, LiveContainer};
-use crate::topology::{NodeId, Service, StartedBy, Topology};
+use crate::topology::{NodeId, Segment, Service, StartedBy, Topology};
 
 pub(super) fn differences(
     topology: &Topology,
@@ -20,10 +20,19 @@ pub(super) fn differences(
     stated.extend(service.user.iter().map(|user| ("user", vec![user.clone()])));
     stated.extend(service.privileged.then(|| ("privileged", vec!["true".to_owned()])));
     stated.insert("volumes", service.volumes.iter().filter_map(|volume| named_volume(volume)).collect());
+    let entrypoint: Vec<_> =
+        service.options.entrypoint.iter().flatten().map(|word| topology.segments_on(node, word)).collect();
     let different = live.options.iter().filter_map(|(&key, found)| {
         let expected = stated.get(key).cloned().unwrap_or_default();
         let has_all = expected.iter().all(|word| found.contains(word));
         let is_same = match key {
+            "entrypoint" if entrypoint.iter().any(|word| word.len() > 1) => {
+                let is_same = found.len() == entrypoint.len()
+                    && found.iter().zip(&entrypoint).all(|(word, segments)| fits(word, segments));
+                let hidden = vec!["(not shown: it can contain a secret)".to_owned()];
+                return (!is_same)
+                    .then(|| ContainerDifference::Option(live.name.clone(), key, hidden, expected));
+            }
             // The image or the daemon has a default.
             "entrypoint" | "hostname" | "user" | "shm-size" | "stop-signal" | "stop-grace-period"
             | "runtime" => !stated.contains_key(key) || *found == expected,
@@ -47,6 +56,15 @@ pub(super) fn differences(
         (!is_same).then(|| ContainerDifference::Option(live.name.clone(), key, found.clone(), expected))
     });
     different.collect()
+}
+
+/// Returns whether `word` has the texts of `segments`, with any value for each secret.
+fn fits(word: &str, segments: &[Segment]) -> bool {
+    let [first, middle @ .., last] = segments else { return segments.iter().all(|only| only.text == word) };
+    let inner = word.strip_prefix(&first.text).and_then(|rest| rest.strip_suffix(&last.text));
+    inner.is_some_and(|inner| {
+        middle.iter().try_fold(inner, |rest, one| Some(rest.split_once(&one.text)?.1)).is_some()
+    })
 }
 
 /// Returns an entry of `volumes` as `NAME:PATH` or `NAME:PATH:ro`, or `None` for a folder of the node.

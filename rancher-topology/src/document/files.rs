@@ -19,11 +19,11 @@ pub struct ConfigFile {
     /// A file to read the contents from, relative to the folder of the topology file: `nginx/default.conf`.
     #[serde(default)]
     pub source: Option<Spanned<String>>,
-    /// The permissions. Default: `0644`.
+    /// The permissions. Default: `0644`, or `0600` if the text contains a secret.
     #[serde(default)]
     pub mode: Option<FileMode>,
     /// The numeric user and group id, as in `999:999`. The files of a host process can also have names:
-    /// `postgres:postgres`. Default: `root`.
+    /// `postgres:postgres`. Default: `root`, or the service's `user` if the text contains a secret.
     #[serde(default)]
     pub owner: Option<Spanned<FileOwner>>,
 }

@@ -1,10 +1,13 @@
-//! The grammar of references in text: `${{ address }}` and `${{ members etcd "{address}:2379" }}`.
+//! The grammar of references in text: `${{ address }}`, `${{ members etcd "{address}:2379" }}` and `${{ secret NAME }}`.
 
+use super::Name;
 use crate::diagnostic::nearest;
 
 const OPEN: &str = "${{";
 const CLOSE: &str = "}}";
 const MEMBERS: &str = "members";
+const SECRET: &str = "secret";
+const ENCODINGS: [&str; 3] = ["url", "json", "shell"];
 const VALUES: [(&str, NodeValue); 4] = [
     ("node", NodeValue::Name),
     ("address", NodeValue::Address),
@@ -38,6 +41,25 @@ pub(crate) struct Members<'t> {
     pub(crate) separator: String,
 }
 
+/// A secret within a text. The node inserts its value.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct SecretReference {
+    /// The name of the secret.
+    pub name: Name,
+    /// `url`, `json` or `shell`. Without an encoding, the value is inserted as it is.
+    pub encoding: Option<&'static str>,
+}
+
+impl std::fmt::Display for SecretReference {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.encoding {
+            Some(encoding) => write!(f, "{OPEN} {SECRET} {} {encoding} {CLOSE}", self.name),
+            None => write!(f, "{OPEN} {SECRET} {} {CLOSE}", self.name),
+        }
+    }
+}
+
 /// The meaning of a part of a text.
 #[derive(Debug)]
 pub(crate) enum Part<'t> {
@@ -46,6 +68,7 @@ pub(crate) enum Part<'t> {
     Escaped,
     Own(NodeValue),
     Members(Members<'t>),
+    Secret(SecretReference),
     Invalid(Invalid),
 }
 
@@ -90,6 +113,7 @@ fn unescaped(text: &str) -> Option<(usize, Part<'_>)> {
         None if keyword.eq_ignore_ascii_case(MEMBERS) => {
             (members(&mut rest).map(Part::Members), "members SERVICE \"PATTERN\" \"SEPARATOR\"")
         }
+        None if keyword.eq_ignore_ascii_case(SECRET) => (secret(&mut rest).map(Part::Secret), "secret NAME"),
         None => return None,
     };
     let Some(after) = rest.trim_start().strip_prefix(CLOSE) else {
@@ -112,12 +136,42 @@ fn word(text: &str) -> (&str, &str) {
     text.split_at(text.find(|c: char| !c.is_alphanumeric() && !"._-".contains(c)).unwrap_or(text.len()))
 }
 
-fn members<'t>(rest: &mut &'t str) -> Result<Members<'t>, Invalid> {
-    let service = string(rest)?.unwrap_or_else(|| {
+/// Reads a word, which can be in quotes.
+fn argument<'t>(rest: &mut &'t str) -> Result<&'t str, Invalid> {
+    Ok(string(rest)?.unwrap_or_else(|| {
         let name;
         (name, *rest) = word(rest);
         name
-    });
+    }))
+}
+
+fn secret(rest: &mut &str) -> Result<SecretReference, Invalid> {
+    let written = argument(rest)?;
+    let is_variable = written.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_')
+        && !written.starts_with(|c: char| c.is_ascii_digit());
+    let Some(name) = written.parse().ok().filter(|_| is_variable) else {
+        let help = "write `${{ secret DB_PASSWORD }}`, or `$${{` for the literal text";
+        return Err(Invalid::new("`secret` needs a name of letters, digits and `_`", help));
+    };
+    let encoding = match argument(rest)? {
+        "" => None,
+        written => {
+            Some(ENCODINGS.into_iter().find(|own| own.eq_ignore_ascii_case(written)).ok_or_else(|| {
+                let help = "write `url`, `json` or `shell` after the name, or nothing";
+                Invalid::new(format!("unknown encoding `{}`", written.escape_debug()), help)
+            })?)
+        }
+    };
+    Ok(SecretReference { name, encoding })
+}
+
+/// Returns the secrets within a text.
+pub(crate) fn secrets(text: &str) -> impl Iterator<Item = SecretReference> {
+    parts(text).filter_map(|(_, part)| if let Part::Secret(secret) = part { Some(secret) } else { None })
+}
+
+fn members<'t>(rest: &mut &'t str) -> Result<Members<'t>, Invalid> {
+    let service = argument(rest)?;
     let mut text = string(rest)?.unwrap_or("{address}");
     let separator = unescape(string(rest)?.unwrap_or(","));
     if service.is_empty() {
@@ -191,7 +245,7 @@ pub(crate) const COMPACT_ADDRESS: &str = "${{address}}";
 pub(crate) fn compact(text: &str) -> String {
     let short = |(written, part)| match part {
         Part::Own(NodeValue::Address) => COMPACT_ADDRESS,
-        Part::Own(_) | Part::Members(_) => "${{…}}",
+        Part::Own(_) | Part::Members(_) | Part::Secret(_) => "${{…}}",
         _ => written,
     };
     parts(text).map(short).collect()
@@ -201,7 +255,9 @@ pub(crate) fn compact(text: &str) -> String {
 pub(crate) fn misspelt(text: &str) -> impl Iterator<Item = (&str, &'static str)> {
     text.match_indices(OPEN).filter_map(|(at, _)| {
         let (keyword, rest) = word(&text[at + OPEN.len()..]);
-        let near = nearest(keyword, VALUES.iter().map(|(name, _)| *name).chain([MEMBERS]))?;
+        // GitHub Actions has `secrets.NAME`.
+        let first = keyword.split('.').next().filter(|first| first.starts_with(SECRET)).unwrap_or(keyword);
+        let near = nearest(first, VALUES.iter().map(|(name, _)| *name).chain([MEMBERS, SECRET]))?;
         let is_misspelt = !near.eq_ignore_ascii_case(keyword) && !keyword.starts_with('.');
         is_misspelt.then_some((&text[at..text.len() - rest.len()], near))
     })

@@ -78,6 +78,7 @@ impl Topology {
                 Err(unread) => errors.push(unread.at(source, file)),
             }
         }
+        self.services.iter_mut().for_each(super::Service::find_secrets);
         errors.extend(Checker::new(self, true).sources());
         errors
     }

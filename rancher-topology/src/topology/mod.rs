@@ -48,6 +48,7 @@ pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
 pub use process::Process;
 pub use rancher::Rancher1;
+pub use references::Segment;
 pub(crate) use resolve::secret;
 pub use resolve::{Resolution, resolve};
 pub use services::{
@@ -60,6 +61,7 @@ pub(crate) use vpc::one_per_zone;
 use crate::document::Scheme;
 pub use crate::provider::arn::partition;
 use crate::renamed::renamed_enums;
+pub use crate::scalar::interpolation::SecretReference;
 use crate::scalar::{Name, Text};
 
 renamed_enums!(Place => Endpoint, NoPlace => EndpointError, Destination => TrafficTarget, Required => Dependency);

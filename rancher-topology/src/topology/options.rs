@@ -161,14 +161,16 @@ impl Service {
             .filter(|source| !source.starts_with('/'))
     }
 
-    /// Returns the secrets that a node needs for this service: in variables, in files and for the registry.
+    /// Returns the secrets that a node needs for this service: in variables, in files, within texts and for the
+    /// registry. A name can repeat.
     pub fn secrets(&self) -> impl Iterator<Item = &Name> {
         let variables = self.environment.iter().filter_map(|(_, value)| match value {
             EnvironmentValue::Secret(name) => Some(name),
             _ => None,
         });
         let files = self.options.secrets.iter().map(|file| &file.secret);
-        variables.chain(files).chain(self.registry.iter().map(|registry| &registry.password))
+        let registry = self.registry.iter().map(|registry| &registry.password);
+        variables.chain(files).chain(&self.secrets_in_text).chain(registry)
     }
 }
 

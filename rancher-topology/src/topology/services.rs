@@ -1,5 +1,6 @@
 //! Resolved services, tunnel meshes and starters.
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::{
@@ -73,6 +74,8 @@ pub struct Service {
     pub volumes: Vec<String>,
     /// Configuration files that belong to the topology.
     pub files: Vec<ConfigFile>,
+    /// The secrets within the service's texts, including the files that have been read.
+    pub(crate) secrets_in_text: BTreeSet<Name>,
     /// The TLS certificate of each instance.
     pub certificate: Option<Certificate>,
     /// The tmpfs mounts.

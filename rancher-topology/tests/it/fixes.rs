@@ -16,6 +16,10 @@ use crate::cases::cases;
 /// Lints whose findings have no edit, each with the reason.
 const BY_HAND: &[(&str, &[&str])] = &[
     (
+        "only the user knows the program and the secret's value",
+        &["secret-file-access", "secret-in-command", "secret-encoding"],
+    ),
+    (
         "the file is unreadable or ambiguous",
         &[
             "yaml-syntax",

@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 
 use rancher_topology::topology::{ConfigFile, InstanceId, NodeId, Topology};
 
-use crate::output::{RenderError, Rendering};
+use crate::output::{RenderError, Rendering, secrets};
 use crate::tree::Mode;
 
 /// Returns a configuration file's path relative to the node's folder, which is installed as `/etc/rancher-gen`.
-fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
+pub(super) fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
     format!("files/{}{}", topology.container_name(instance), file.path)
 }
 
@@ -23,7 +23,7 @@ pub(super) fn places(topology: &Topology, instance: InstanceId) -> impl Iterator
     files.iter().map(move |file| place(topology, instance, file))
 }
 
-/// Returns the volumes that mount a container's configuration files and certificate.
+/// Returns the volumes that mount a container's certificate and its configuration files without secrets.
 pub(crate) fn volumes(topology: &Topology, instance: InstanceId) -> impl Iterator<Item = String> + '_ {
     let service = &topology[topology[instance].service];
     let certificate = service.certificate.as_ref().map(|own| {
@@ -32,6 +32,7 @@ pub(crate) fn volumes(topology: &Topology, instance: InstanceId) -> impl Iterato
     service
         .files
         .iter()
+        .filter(|file| !file.has_secret())
         .map(move |file| format!("/etc/rancher-gen/{}:{}:ro", place(topology, instance, file), file.path))
         .chain(certificate)
 }
@@ -43,7 +44,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
     let mut list = String::new();
     for instance in topology.containers_on(node) {
         for file in &topology[topology[instance].service].files {
-            let text = topology.file_on(node, file).ok_or_else(|| {
+            let text = secrets::file_on(topology, node, file).ok_or_else(|| {
                 RenderError::Source(file.source.clone().unwrap_or_else(|| file.path.clone()))
             })?;
             let place = place(topology, instance, file);

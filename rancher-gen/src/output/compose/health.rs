@@ -5,6 +5,7 @@ use rancher_topology::topology::{Health, InstanceId, NodeId, Probe, Service, Top
 use serde::Serialize;
 
 use super::{Dialect, start};
+use crate::output::secrets;
 use crate::quote::{self, Unquotable};
 
 /// The path of `health.sh` on the node.
@@ -125,6 +126,8 @@ struct Check {
     arguments: Vec<String>,
     path: Option<String>,
     tls: bool,
+    /// `true` if the arguments are templates.
+    has_secrets: bool,
     seconds: String,
     /// The check as a command inside the container. Users' copies of the released template still need it.
     command: String,
@@ -160,7 +163,19 @@ pub(super) fn script(topology: &Topology, node: NodeId) -> Result<Option<Script>
             Probe::Http { path, .. } => Some(path.to_string()),
             _ => None,
         };
-        let (port, arguments) = (health.probe.port(), arguments(topology, node, health)?);
+        let words = match &health.probe {
+            Probe::Command { arguments } => {
+                arguments.iter().map(|word| topology.segments_on(node, word)).collect()
+            }
+            _ => Vec::new(),
+        };
+        let has_secrets = words.iter().any(|word| secrets::has_secret(word));
+        let arguments = if has_secrets {
+            words.iter().map(|word| secrets::template(word)).collect()
+        } else {
+            arguments(topology, node, health)?
+        };
+        let port = health.probe.port();
         let (seconds, command) = (seconds(*health.timeout), command(topology, node, health)?);
         let unit = topology[topology[instance].service].process.as_ref().map(|process| process.unit.clone());
         Ok(Check {
@@ -170,6 +185,7 @@ pub(super) fn script(topology: &Topology, node: NodeId) -> Result<Option<Script>
             arguments,
             path,
             tls: health.tls,
+            has_secrets,
             seconds,
             command,
         })

@@ -13,6 +13,7 @@ mod prepare;
 mod recreated;
 mod start;
 mod view;
+mod words;
 
 use std::collections::BTreeSet;
 

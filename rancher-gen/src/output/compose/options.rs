@@ -2,7 +2,7 @@
 
 use rancher_topology::topology::{InstanceId, OptionValue, Service, Topology};
 
-use super::{Dialect, Stack};
+use super::{Dialect, Stack, words};
 use crate::quote::{self, Format, Unquotable};
 use crate::template::{Piece, Raw};
 
@@ -32,6 +32,11 @@ pub(crate) fn lines(
             // Source: moby, `daemon/create.go`: this value resets the entrypoint.
             ("entrypoint", OptionValue::List(words), _) if words.is_empty() => {
                 "entrypoint: [\"\"]".to_owned()
+            }
+            ("entrypoint", ..) => {
+                let written = options.entrypoint.as_deref().unwrap_or_default();
+                let all = words::words(topology, topology[instance].node, written)?;
+                format!("entrypoint: [{}]", all.iter().map(Raw::as_str).collect::<Vec<_>>().join(", "))
             }
             (_, OptionValue::True, _) => format!("{key}: true"),
             (_, OptionValue::One(word), _) => format!("{key}: {}", quote::compose(&word)?),

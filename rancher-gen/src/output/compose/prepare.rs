@@ -1,12 +1,15 @@
-//! Scripts that provide what a compose file needs before `up`: private images, named volumes and secret files.
+//! Scripts that provide what a compose file needs before `up`: private images, named volumes, files with secrets,
+//! and encoded secrets.
 
 use std::collections::BTreeSet;
 
-use rancher_topology::topology::{InstanceId, NodeId, SecretFile, Service, Topology};
+use rancher_topology::scalar::{FileMode, FileOwner};
+use rancher_topology::topology::{InstanceId, NodeId, SecretReference, Service, Topology};
 use serde::Serialize;
 
-use super::{Stack, options};
-use crate::output::{Context, RenderError, Rendering};
+use super::{Stack, files, options};
+use crate::output::{Context, RenderError, Rendering, secrets};
+use crate::tree::digest;
 
 #[derive(Serialize)]
 struct Script<'t> {
@@ -15,7 +18,13 @@ struct Script<'t> {
     images: BTreeSet<Pull<'t>>,
     volumes: BTreeSet<&'t str>,
     folder: String,
-    secrets: Vec<Secret>,
+    secrets: Vec<SecretFile>,
+    /// The secrets that the files and the encoded variables need.
+    needed: BTreeSet<String>,
+    /// The file for `variables`.
+    encoded: Option<String>,
+    /// The name and the template of each encoded secret.
+    variables: BTreeSet<(String, String)>,
 }
 
 /// An image that a plain `docker pull` cannot get.
@@ -36,10 +45,16 @@ struct Login<'t> {
     secret: &'t str,
 }
 
+/// A file that the node writes, because it is a secret or contains some.
 #[derive(Serialize)]
-struct Secret {
-    name: String,
-    file: String,
+pub(super) struct SecretFile {
+    /// The secret, if it is the whole file.
+    name: Option<String>,
+    /// Otherwise, the path of the installed template.
+    template: Option<String>,
+    #[serde(rename = "file")]
+    pub(super) on_node: String,
+    pub(super) in_container: String,
     mode: String,
     owner: String,
     container: String,
@@ -61,26 +76,55 @@ impl Stack {
         script(topology, self).map(|_| format!("/etc/rancher-gen/prepare.{}.sh", self.name))
     }
 
+    /// Returns the path of the file in which that script stores encoded secrets, if Compose needs some.
+    pub(crate) fn encoded_secrets(&self, topology: &Topology) -> Option<String> {
+        self.encoded_references(topology).next().map(|_| format!("{}/encoded.env", self.secrets_folder()))
+    }
+
+    fn encoded_references(&self, topology: &Topology) -> impl Iterator<Item = SecretReference> {
+        self.services(topology)
+            .flat_map(Service::secrets_in_settings)
+            .filter(|secret| secret.encoding.is_some())
+    }
+
     /// The folder is on disk, because Docker restarts containers at boot before any unit of ours can fill `/run`.
     fn secrets_folder(&self) -> String {
         format!("/var/lib/rancher-gen/secrets/{}", self.name)
     }
 }
 
-/// Returns the secret files of a container, each with its path on the node.
-pub(super) fn secret_files<'t>(
-    topology: &'t Topology,
-    stack: &Stack,
-    instance: InstanceId,
-) -> Vec<(String, &'t SecretFile)> {
-    let files = topology[topology[instance].service].options.secrets.iter();
+/// Returns the secret files of a container, and its configuration files with secrets.
+pub(super) fn secret_files(topology: &Topology, stack: &Stack, instance: InstanceId) -> Vec<SecretFile> {
+    let (service, container) = (&topology[topology[instance].service], topology.container_name(instance));
     // Mode and owner are in the name, so that their change recreates the container.
-    let path = |file: &SecretFile| {
-        let (container, owner) =
-            (topology.container_name(instance), file.owner.to_string().replace(':', "-"));
-        format!("{}/{container}.{}.{}.{owner}", stack.secrets_folder(), file.secret, *file.mode)
+    let file = |name: &str, path: &str, mode: FileMode, owner: &FileOwner| SecretFile {
+        name: None,
+        template: None,
+        on_node: format!(
+            "{}/{container}.{name}.{mode}.{}",
+            stack.secrets_folder(),
+            owner.to_string().replace(':', "-")
+        ),
+        in_container: path.to_owned(),
+        mode: mode.to_string(),
+        owner: owner.to_string(),
+        container: container.to_string(),
+        seconds: options::grace_seconds(service),
     };
-    files.map(|file| (path(file), file)).collect()
+    let whole = service.options.secrets.iter().map(|own| SecretFile {
+        name: Some(own.secret.to_string()),
+        ..file(&own.secret, &own.path, *own.mode, &own.owner)
+    });
+    let filled = service.files.iter().filter(|own| own.has_secret()).map(|own| {
+        // So is a digest of the template, which has no value of a secret.
+        let text = secrets::file_on(topology, topology[instance].node, own).unwrap_or_default();
+        let name = digest(format!("{}\0{text}", own.path).as_bytes());
+        SecretFile {
+            template: Some(format!("/etc/rancher-gen/{}", files::place(topology, instance, own))),
+            ..file(&name[name.len() - 12..], &own.path, *own.mode, &own.owner)
+        }
+    });
+    whole.chain(filled).collect()
 }
 
 fn pull(topology: &Topology, instance: InstanceId) -> Option<Pull<'_>> {
@@ -101,16 +145,16 @@ fn pull(topology: &Topology, instance: InstanceId) -> Option<Pull<'_>> {
 }
 
 fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
-    let secrets = stack.instances.iter().flat_map(|instance| {
-        secret_files(topology, stack, *instance).into_iter().map(|(path, file)| Secret {
-            name: file.secret.to_string(),
-            file: path,
-            mode: file.mode.to_string(),
-            owner: file.owner.to_string(),
-            container: topology.container_name(*instance).to_string(),
-            seconds: options::grace_seconds(&topology[topology[*instance].service]),
-        })
+    let secrets = stack.instances.iter().flat_map(|instance| secret_files(topology, stack, *instance));
+    let in_files = stack.instances.iter().flat_map(|instance| {
+        let (service, node) = (&topology[topology[*instance].service], topology[*instance].node);
+        let texts =
+            service.files.iter().filter(|file| file.has_secret()).filter_map(|file| file.text.as_deref());
+        let within =
+            texts.flat_map(move |text| topology.segments_on(node, text)).filter_map(|part| part.secret);
+        service.options.secrets.iter().map(|file| file.secret.clone()).chain(within.map(|secret| secret.name))
     });
+    let encoded = || stack.encoded_references(topology);
     let script = Script {
         file: &stack.file,
         unit: stack.unit(),
@@ -118,8 +162,11 @@ fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
         volumes: stack.named_volumes(topology),
         folder: stack.secrets_folder(),
         secrets: secrets.collect(),
+        needed: in_files.chain(encoded().map(|secret| secret.name)).map(|name| name.to_string()).collect(),
+        encoded: stack.encoded_secrets(topology),
+        variables: encoded().map(|secret| (secrets::variable(&secret), secret.to_string())).collect(),
     };
-    let is_empty = script.images.is_empty() && script.volumes.is_empty() && script.secrets.is_empty();
+    let is_empty = script.images.is_empty() && script.volumes.is_empty() && script.needed.is_empty();
     (stack.startable && !is_empty).then_some(script)
 }
 

@@ -3,12 +3,12 @@
 use rancher_topology::document::Restart;
 use rancher_topology::scalar::{Key, Name};
 use rancher_topology::topology::{
-    self, EnvironmentValue, InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology, TunnelEnd,
-    TunnelMode,
+    self, EnvironmentValue, InstanceId, NodeId, Probe, ServiceId, ServiceNetwork, StartedBy, Topology,
+    TunnelEnd, TunnelMode,
 };
 use serde::Serialize;
 
-use super::{Dialect, Stack, files, health, network, options, prepare, start};
+use super::{Dialect, Stack, files, health, network, options, prepare, start, words};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
@@ -32,6 +32,8 @@ pub(super) struct File {
     volumes: Vec<String>,
     /// The script that has to run before `up`.
     preparation: Option<String>,
+    /// The file in which that script stores encoded secrets.
+    encoded: Option<String>,
     /// The service network, if a service is in it.
     network: Option<String>,
     network_unit: &'static str,
@@ -44,7 +46,7 @@ struct Service {
     key: Raw,
     container: String,
     image: String,
-    command: Vec<String>,
+    command: Vec<Raw>,
     /// Set unless the container is in the service network.
     network_mode: Option<String>,
     /// Further names in the service network.
@@ -68,15 +70,8 @@ struct Service {
 #[derive(Serialize)]
 struct Variable {
     name: Raw,
-    /// A string, or a [`Raw`] reference to a secret. `None` if the secret is passed through by name.
-    value: Option<Value>,
-}
-
-#[derive(Serialize)]
-#[serde(untagged)]
-enum Value {
-    Text(String),
-    Reference(Raw),
+    /// `None` if a secret is passed through by name.
+    value: Option<Raw>,
 }
 
 /// The log driver of a container, with its options.
@@ -97,7 +92,7 @@ impl Logging {
 
 #[derive(Serialize)]
 struct HealthCheck {
-    arguments: Vec<String>,
+    arguments: Vec<Raw>,
     start_period: Option<String>,
     /// The check as a script for bash. Users' copies of the released template still need it.
     command: String,
@@ -147,6 +142,7 @@ pub(super) fn stack(
         network: network::is_used(topology, stack).then(|| network::name(topology)),
         volumes: stack.named_volumes(topology).into_iter().map(str::to_owned).collect(),
         preparation: stack.preparation(topology),
+        encoded: stack.encoded_secrets(topology),
         network_unit: network::UNIT,
         network_command: network::command(topology),
     })
@@ -174,12 +170,12 @@ fn service(
         label(".healthy", health.healthy.to_string());
     }
     let secrets = prepare::secret_files(topology, stack, instance).into_iter();
-    let secrets = secrets.map(|(on_node, file)| format!("{on_node}:{}:ro", file.path));
+    let secrets = secrets.map(|file| format!("{}:{}:ro", file.on_node, file.in_container));
     Ok(Service {
         key: key(topology, instance),
         container: topology.container_name(instance).to_string(),
         image: service.image.clone(),
-        command: command(topology, instance),
+        command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
         ports: if shares { Vec::new() } else { service.publish.iter().map(ToString::to_string).collect() },
@@ -218,7 +214,13 @@ fn service(
         },
         health: match &service.health {
             Some(health) if health::runs_in_container(service, dialect) => Some(HealthCheck {
-                arguments: health::arguments(topology, node, health)?,
+                arguments: match &health.probe {
+                    Probe::Command { arguments } => words::words(topology, node, arguments)?,
+                    _ => health::arguments(topology, node, health)?
+                        .iter()
+                        .map(|word| plain(word))
+                        .collect::<Result<_, _>>()?,
+                },
                 start_period: health.start_period.map(|time| time.to_string()),
                 command: health::command(topology, node, health)?,
                 interval: health.interval.to_string(),
@@ -235,41 +237,47 @@ fn key(topology: &Topology, instance: InstanceId) -> Raw {
     Raw::name(&topology.container_name(instance))
 }
 
+fn plain(text: &str) -> Result<Raw, Unquotable> {
+    Raw::quoted(Format::Compose, &[Piece::Value(text)])
+}
+
 /// Returns a variable's value. The file never contains a secret: Compose reads it from its own environment.
 ///
-/// Without the secret, `docker compose up` would recreate the containers with an empty password. So the variable is
-/// mandatory if the format supports that. Older formats get an empty default or the bare name, which avoids a warning.
+/// Formats that cannot demand a variable get the bare name of a secret where possible, which avoids a warning.
 fn variable(
     topology: &Topology,
     node: NodeId,
     name: &Key,
     value: &EnvironmentValue,
     dialect: Dialect,
-) -> Result<Option<Value>, Unquotable> {
-    Ok(match value {
+) -> Result<Option<Raw>, Unquotable> {
+    match value {
         EnvironmentValue::Secret(secret) if secret.as_str() == name.as_str() && !dialect.can_demand() => None,
         EnvironmentValue::Secret(secret) => {
-            let end = match dialect {
-                _ if dialect.can_demand() => ":?write it into /etc/rancher-gen/secrets.env}\"",
-                _ if dialect.has_defaults() => "-}\"",
-                _ => "}\"",
-            };
-            let reference = [Piece::Word("\"${"), Piece::Name(secret), Piece::Word(end)];
-            Some(Value::Reference(Raw::quoted(Format::Compose, &reference)?))
+            let reference = words::reference(dialect, secret, words::WRITE_IT);
+            Some(Raw::quoted(
+                Format::Compose,
+                &[Piece::Word("\"${"), Piece::Checked(&reference), Piece::Word("}\"")],
+            ))
         }
-        _ => topology.environment_on(node, value).map(Value::Text),
-    })
+        EnvironmentValue::Literal(text) => Some(words::word(topology, node, text)),
+        _ => topology.environment_on(node, value).map(|text| plain(&text)),
+    }
+    .transpose()
 }
 
-fn command(topology: &Topology, instance: InstanceId) -> Vec<String> {
-    let mut words = topology.command_of(instance);
+fn command(topology: &Topology, instance: InstanceId) -> Result<Vec<Raw>, Unquotable> {
+    let own = topology[instance];
+    let mut all = words::words(topology, own.node, &topology[own.service].command)?;
     if let Some(TunnelEnd { mode, listen, target }) = topology.tunnel_end(instance) {
         // spiped(1) does no DNS lookup for an address in brackets.
         let direction = if mode == TunnelMode::Encrypt { "-e" } else { "-d" };
         let socket = |socket: std::net::SocketAddr| format!("[{}]:{}", socket.ip(), socket.port());
-        words.extend([direction.into(), "-s".into(), socket(listen), "-t".into(), socket(target)]);
+        for word in [direction, "-s", &socket(listen), "-t", &socket(target)] {
+            all.push(plain(word)?);
+        }
     }
-    words
+    Ok(all)
 }
 
 fn network_mode(topology: &Topology, stack: &Stack, id: ServiceId, node: NodeId) -> Option<String> {

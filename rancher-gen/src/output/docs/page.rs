@@ -470,7 +470,8 @@ fn options(topology: &Topology) -> Vec<[String; 3]> {
 fn secrets(topology: &Topology) -> Vec<Secret> {
     let mut secrets = Vec::new();
     for service in &topology.services {
-        for name in service.secrets() {
+        let mut seen = std::collections::BTreeSet::new();
+        for name in service.secrets().filter(|name| seen.insert(*name)) {
             let supplied = *topology.deploy == Deploy::SystemsManager
                 && topology.databases.iter().flat_map(Database::supplied_secrets).any(|own| own == name);
             secrets.push(Secret { name: name.to_string(), service: service.name.to_string(), supplied });

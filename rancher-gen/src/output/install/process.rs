@@ -1,20 +1,21 @@
-//! The folder `processes/NAME` of a host process: its `files`, its `environment`, and the `settings` for `install.sh`.
+//! The folder `processes/NAME` of a host process: its `files`, its `environment`, the templates of its `variables` with
+//! secrets, and the `settings` for `install.sh`.
 //!
 //! A line of `settings` is a key, a tab and a value. Two digests there decide what an update does:
 //!
 //! - `definition` covers the texts as written. If it changes, the process restarts.
 //! - `contents` covers the texts with their references expanded. If only it changes, the process reloads or runs on.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
 use rancher_topology::document::{OnChange, Quorum};
 use rancher_topology::rollout::stored_data;
-use rancher_topology::scalar::{FileMode, FileOwner};
+use rancher_topology::scalar::{FileMode, FileOwner, Name};
 use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, ServiceId, Topology};
 
-use crate::output::{Context, RenderError, Rendering, compose, haproxy, systemd};
+use crate::output::{Context, RenderError, Rendering, compose, haproxy, secrets, systemd};
 use crate::quote::systemd_variable;
 use crate::tree::{Mode, Tree, digest};
 
@@ -33,7 +34,7 @@ fn files(cx: &Context<'_>, instance: InstanceId, out: &mut Rendering) -> Result<
     let own = cx.topology[instance];
     let mut all = Vec::new();
     for file in &cx.topology[own.service].files {
-        let texts = cx.topology.file_on(own.node, file).zip(file.text.clone());
+        let texts = secrets::file_on(cx.topology, own.node, file).zip(file.text.clone());
         let (text, written) = if let Some(texts) = texts {
             texts
         } else {
@@ -94,6 +95,11 @@ pub(super) fn render(
     let mut environment = String::new();
     let mut variables: Vec<_> = service.environment.iter().collect();
     variables.sort_by_key(|(name, _)| name.as_str());
+    let in_command = service.command.iter().flat_map(|word| topology.segments_on(node, word));
+    let mut templates: BTreeMap<String, String> = in_command
+        .filter_map(|part| part.secret)
+        .map(|secret| (secrets::variable(&secret), secret.to_string()))
+        .collect();
     for (name, value) in variables {
         let text = topology.environment_on(node, value).unwrap_or_default();
         let written = match value {
@@ -106,7 +112,31 @@ pub(super) fn render(
             _ => &text,
         };
         definition.insert(format!("{name}={written}"));
-        let _ = writeln!(environment, "{name}={}", systemd_variable(&text)?);
+        let segments = topology.segments_on(node, written);
+        if secrets::has_secret(&segments) {
+            templates.insert(name.to_string(), secrets::template(&segments));
+        } else {
+            let _ = writeln!(environment, "{name}={}", systemd_variable(&text)?);
+        }
+    }
+    for (name, template) in templates {
+        set("variable", &name);
+        contents.insert(format!("{name}={template}"));
+        out.file(&format!("{folder}/variables/{name}"), template, Mode::Plain)?;
+    }
+    for file in service.files.iter().filter(|file| file.has_secret()) {
+        set("template", &file.path);
+    }
+    // A new value restarts the process. The list leaves out the secrets of a health command.
+    let texts = service.environment.iter().filter_map(|(_, value)| match value {
+        EnvironmentValue::Literal(text) => Some(text.as_str()),
+        _ => None,
+    });
+    for name in inserted(topology, node, texts.chain(service.command.iter().map(String::as_str))) {
+        set("starts-with", &name);
+    }
+    for name in inserted(topology, node, service.files.iter().filter_map(|file| file.text.as_deref())) {
+        set(if reloads { "reloads-with" } else { "starts-with" }, &name);
     }
     if !environment.is_empty() {
         out.file(&format!("{folder}/environment"), environment.as_str(), Mode::Plain)?;
@@ -134,6 +164,14 @@ pub(super) fn render(
         set(key, &digest(parts.as_bytes()));
     }
     out.file(&format!("{folder}/settings"), settings, Mode::Plain)
+}
+
+/// Returns the names of the secrets within texts.
+fn inserted<'t>(topology: &Topology, node: NodeId, texts: impl Iterator<Item = &'t str>) -> BTreeSet<Name> {
+    texts
+        .flat_map(|text| topology.segments_on(node, text))
+        .filter_map(|part| Some(part.secret?.name))
+        .collect()
 }
 
 /// Returns the service of an instance, and all that start before it on its node.

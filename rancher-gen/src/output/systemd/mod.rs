@@ -52,6 +52,8 @@ struct Unit {
     script: Option<String>,
     /// The script that has to run before the containers start.
     preparation: Option<String>,
+    /// The file in which that script stores encoded secrets.
+    encoded: Option<String>,
     /// The seconds that the containers may need to stop.
     stop_timeout: Option<u64>,
     /// The separate unit that runs the script, if there is one.
@@ -242,6 +244,7 @@ fn unit(
         unit: unit_name(stack)?,
         script: order.as_ref().map(|order| order.script.clone()),
         preparation: stack.preparation(topology),
+        encoded: stack.encoded_secrets(topology),
         stop_timeout: stack.stop_timeout(topology),
         waiting: waiting.transpose()?,
         first: order.map(|order| order.first).unwrap_or_default(),

@@ -7,7 +7,7 @@ use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process};
 use serde::Serialize;
 
 use crate::output::compose::Stack;
-use crate::output::{Context, RenderError, Rendering};
+use crate::output::{Context, RenderError, Rendering, secrets};
 use crate::quote::Format;
 use crate::template::{Piece, Raw};
 
@@ -17,7 +17,7 @@ struct Unit<'t> {
     node: &'t str,
     name: &'t str,
     /// Empty for the unit of a package.
-    command: Vec<String>,
+    command: Vec<Raw>,
     after: BTreeSet<String>,
     /// The units of containers that start after the process.
     before: BTreeSet<String>,
@@ -46,7 +46,7 @@ pub(super) fn render(
     };
     for (instance, process) in topology.processes_on(node) {
         let service = service_of(instance);
-        let mut command = topology.command_of(instance);
+        let mut command = service.command.clone();
         // systemd before 239 needs an absolute path (systemd's NEWS).
         if command.first().is_some_and(|program| !program.starts_with('/')) {
             command.insert(0, "/usr/bin/env".to_owned());
@@ -55,15 +55,18 @@ pub(super) fn render(
             .containers_on(node)
             .filter(|one| service_of(*one).after.contains(&topology[instance].service));
         let mut account = service.user.iter().flat_map(|user| user.split(':'));
-        let secrets = service
-            .environment
-            .iter()
-            .filter(|(_, value)| matches!(value, EnvironmentValue::Secret(_)))
-            .count();
+        let is_secret = |value: &EnvironmentValue| match value {
+            EnvironmentValue::Literal(text) => secrets::has_secret(&topology.segments_on(node, text)),
+            _ => matches!(value, EnvironmentValue::Secret(_)),
+        };
+        let words: Vec<_> = command.iter().map(|word| topology.segments_on(node, word)).collect();
         let view = Unit {
             node: &topology[node].name,
             name: &service.name,
-            command,
+            command: words
+                .iter()
+                .map(|word| secrets::word(Format::Systemd, word, secrets::variable))
+                .collect::<Result<_, _>>()?,
             after: service
                 .after
                 .iter()
@@ -72,8 +75,9 @@ pub(super) fn render(
             before: later.filter_map(unit_of).collect(),
             user: account.next(),
             group: account.next(),
-            environment: service.environment.len() > secrets,
-            secrets: secrets > 0,
+            environment: service.environment.iter().any(|(_, value)| !is_secret(value)),
+            secrets: service.environment.iter().any(|(_, value)| is_secret(value))
+                || words.iter().any(|word| secrets::has_secret(word)),
             reloads: *process.on_change == OnChange::Reload,
             restart: service.restart.in_systemd(),
             limits: super::limits(service, version)

@@ -39,7 +39,7 @@ pub(super) fn split(text: &str) -> Result<Vec<String>, Unsplit> {
         // The spaces and quotes in a reference belong to it. Inside quotes, they can still be escaped.
         let ahead = &text[text.len() - rest.as_str().len() - c.len_utf8()..];
         if let Some((length, part)) = reference(ahead)
-            && (quotes == Quotes::None || matches!(part, Part::Members(_)))
+            && (quotes == Quotes::None || matches!(part, Part::Members(_) | Part::Secret(_)))
         {
             word.get_or_insert_default().push_str(&ahead[..length]);
             rest = ahead[length..].chars();

@@ -3,16 +3,17 @@
 use std::collections::BTreeSet;
 
 use crate::diagnostic::{MOST_MISTAKES, Severity};
+use crate::document::Probe;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::interpolation::{Part, misspelt, parts};
+use crate::scalar::interpolation::{Part, misspelt, parts, secrets};
 use crate::topology::references::texts;
 
 pub(super) const LINT: Lint = Lint {
     id: "reference-not-expanded",
     severity: Severity::Warning,
     summary: "A text looks like a reference, but stays literal.",
-    reason: "Only `node`, `address`, `index`, `zone` and `members` are references after `${{`, and paths cannot \
-             contain references. The program on the node gets any other text as it is written.",
+    reason: "Only `node`, `address`, `index`, `zone`, `members` and `secret` are references after `${{`. Paths and \
+             options cannot contain references, and labels cannot contain secrets. The program on the node gets any other text as it is written.",
     source: "The rules of this program for references in text.",
     bad: "\
 services:
@@ -36,15 +37,42 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect();
     for (span, (written, near)) in found.into_iter().take(MOST_MISTAKES) {
         let finding = LINT.finding("this is not a known reference, so the text stays literal", span);
+        let near = if near == "secret" { "${{ secret NAME }}" } else { near };
         findings
             .push(finding.here(written.escape_debug().to_string()).help(format!("did you mean `{near}`?")));
     }
+    let mut stays = |place: &str, span, help: &str| {
+        findings.push(LINT.finding(format!("a {place} stays literal"), span).help(help));
+    };
+    let has_reference = |text: &str| {
+        parts(text).any(|(_, part)| matches!(part, Part::Own(_) | Part::Members(_) | Part::Secret(_)))
+    };
+    let in_variable = "pass the secret in a variable or a file";
     for spec in cx.document.services.values() {
-        for path in spec.volumes.iter().chain(&spec.tmpfs).chain(spec.files.iter().map(|file| &file.path)) {
-            if parts(path).any(|(_, part)| matches!(part, Part::Own(_) | Part::Members(_))) {
-                let finding = LINT.finding("a reference in a path stays literal", path.span);
-                findings.push(finding.help("use the same path on all nodes"));
-            }
+        let paths = spec.volumes.iter().chain(&spec.tmpfs).chain(&spec.env_file);
+        for path in paths.chain(spec.files.iter().map(|file| &file.path)).filter(|path| has_reference(path)) {
+            stays("reference in a path", path.span, "use the same path on all nodes");
         }
+        for (key, _) in spec.labels.iter().filter(|(_, value)| secrets(value).next().is_some()) {
+            stays("secret in a label", key.span, in_variable);
+        }
+        if let Some(health) = &spec.health
+            && matches!(&health.probe, Probe::Http(http) if has_reference(http.path.as_str()))
+        {
+            stays("reference in the path of a health check", health.span, "write the check as a `command`");
+        }
+    }
+    let services = cx.document.services.values();
+    let logging = services.clone().filter_map(|spec| spec.logging.as_ref()).chain(&cx.document.logging);
+    let options = logging.flat_map(|logging| &logging.options).map(|(key, value)| (key, &value.value));
+    let sysctls = services
+        .flat_map(|spec| &spec.sysctls)
+        .chain(cx.document.nodes.values().flat_map(|pool| &pool.sysctls));
+    for (key, _) in options.chain(sysctls).filter(|(_, value)| has_reference(value)) {
+        stays(
+            "reference in this option",
+            key.span,
+            "write the value itself, or set it on the node if it is secret",
+        );
     }
 }

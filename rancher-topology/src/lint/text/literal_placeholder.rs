@@ -215,7 +215,6 @@ impl Site<'_> {
             Form::Command(_) => true,
             Form::Template(inner) => is_template(inner),
             // `reference-not-expanded` has the misspelt ones. Others can be meant for a CI system.
-            Form::Expression(inner) if inner.starts_with("secret ") => false,
             Form::Expression(_) => {
                 self.holds_a_secret() && !self.before().ends_with('$') && misspelt(written).next().is_none()
             }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::diagnostic::{Diagnostic, MOST_MISTAKES, Span, nearest};
 use crate::document::{Document, Environment};
 use crate::scalar::interpolation::{Invalid, Members, NodeValue, Part, parts};
-use crate::topology::{ConfigFile, NodeId, Service, Topology};
+use crate::topology::{ConfigFile, NodeId, Service, StartedBy, Topology};
 
 /// The limit for an argument, a variable or a label. Linux allows 128 KiB, including the name of a variable.
 ///
@@ -117,7 +117,7 @@ impl<'t> Checker<'t> {
             } else {
                 last = Some((text, line));
                 *known.entry(text).or_insert_with(|| {
-                    self.length(part, nodes).unwrap_or_else(|invalid| {
+                    self.length(part, written.service).unwrap_or_else(|invalid| {
                         self.refuse(written, (text, line), invalid);
                         0
                     })
@@ -155,15 +155,24 @@ impl<'t> Checker<'t> {
         self.errors.push(error.here(label).help(invalid.help));
     }
 
-    /// Returns the greatest length of a reference's value on `nodes`.
-    fn length(&self, part: Part<'_>, nodes: &[NodeId]) -> Result<usize, Invalid> {
+    /// Returns the greatest length of a reference's value on the nodes of a service. That of a secret is unknown.
+    fn length(&self, part: Part<'_>, service: &Service) -> Result<usize, Invalid> {
+        let nodes = &service.placement;
         match part {
             Part::Own(value) => {
                 nodes.iter().try_fold(0, |most, node| Ok(self.length_on(*node, value)?.max(most)))
             }
             Part::Members(list) => self.length_of_list(&list),
             Part::Invalid(invalid) => Err(invalid),
-            Part::Literal | Part::Escaped => Ok(0),
+            Part::Secret(secret) if super::is_reserved(&secret.name) => Err(Invalid::new(
+                format!("`{}` cannot be the name of a secret: the node's scripts depend on it", secret.name),
+                format!("choose another name: `APP_{}`", secret.name),
+            )),
+            Part::Secret(secret) if service.started_by != StartedBy::Person => Err(Invalid::new(
+                "the node cannot insert a secret for containers that a starter starts",
+                format!("set a whole variable to `{{secret: {}}}`, or remove `started-by`", secret.name),
+            )),
+            Part::Literal | Part::Escaped | Part::Secret(_) => Ok(0),
         }
     }
 

@@ -3,26 +3,38 @@
 //! The topology keeps each text as written. Outputs expand it for a node, and quote the result.
 
 mod check;
+mod secrets;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(super) use check::Checker;
 pub(crate) use check::{locate, texts};
+pub use secrets::Segment;
+pub(super) use secrets::is_reserved;
 
 use super::{ConfigFile, InstanceId, NodeId, Topology};
 use crate::scalar::Key;
 use crate::scalar::interpolation::{NodeValue, Part, parts};
 
 impl Topology {
-    /// Replaces the references in a text of a service with their values on `node`.
+    /// Replaces the references in a text of a service with their values on `node`. Secrets stay references.
     #[must_use]
     pub fn text_on(&self, node: NodeId, text: &str) -> String {
-        let mut expanded = String::new();
+        self.segments_on(node, text).iter().map(ToString::to_string).collect()
+    }
+
+    /// Like [`Self::text_on`], but splits the text after each secret. The last segment has no secret.
+    #[must_use]
+    pub fn segments_on(&self, node: NodeId, text: &str) -> Vec<Segment> {
+        let (mut segments, mut expanded) = (Vec::new(), String::new());
         for (written, part) in parts(text) {
             match part {
                 Part::Literal | Part::Invalid(_) => expanded.push_str(written),
                 Part::Escaped => expanded.push_str(&written[1..]),
+                Part::Secret(secret) => {
+                    segments.push(Segment { text: std::mem::take(&mut expanded), secret: Some(secret) });
+                }
                 Part::Own(value) => expanded.extend(self.value_of(node, value)),
                 Part::Members(list) => {
                     for (position, member) in self.members(list.service).into_iter().enumerate() {
@@ -38,7 +50,8 @@ impl Topology {
                 }
             }
         }
-        expanded
+        segments.push(Segment { text: expanded, secret: None });
+        segments
     }
 
     /// Returns the command of an instance, with references expanded.

@@ -67,7 +67,7 @@ impl Resolver<'_> {
                         )
                         .why("a user is created by the nodes of the services that log in with it")
                         .help(format!(
-                            "give a service `traffic-to: {}` and a variable with `{{secret: {}}}`",
+                            "give a service `traffic-to: {0}` and a variable with `{{secret: {1}}}` or `${{{{ secret {1} }}}}`",
                             server.value, secret.value
                         )),
                     );

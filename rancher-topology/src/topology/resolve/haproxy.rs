@@ -277,6 +277,7 @@ fn process(
         health: None,
         environment: Vec::new(),
         volumes: Vec::new(),
+        secrets_in_text: std::collections::BTreeSet::new(),
         files: files.map(file).into(),
         certificate: None,
         tmpfs: Vec::new(),

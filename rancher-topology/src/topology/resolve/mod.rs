@@ -111,6 +111,7 @@ impl<'d> Resolver<'d> {
         let mut services = self.services(&pools, &nodes);
         let products = self.products(&mut services);
         let meshes = self.meshes(&pools, &nodes, &mut services);
+        services.iter_mut().for_each(crate::topology::Service::find_secrets);
         let overlays = self.overlays();
         let starters = self.starters();
         let databases = self.databases(&subnets, nodes.len());

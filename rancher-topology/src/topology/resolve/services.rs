@@ -139,6 +139,7 @@ impl Resolver<'_> {
                 environment: self.environment(&spec.environment, pools),
                 volumes: self.volumes(name, &spec.volumes),
                 files: self.files(spec),
+                secrets_in_text: std::collections::BTreeSet::new(),
                 certificate: self.certificate(spec),
                 tmpfs: spec.tmpfs.iter().map(|folder| folder.value.clone()).collect(),
                 labels: spec.labels.iter().map(|(key, value)| (key.value.clone(), value.clone())).collect(),

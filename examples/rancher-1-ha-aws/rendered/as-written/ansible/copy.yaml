@@ -5,7 +5,9 @@
     given: "{{ secret_names | default([]) | select('in', all_secrets) | list }}"
     # YAML reads 0123 as the number 83, and `no` as false. Since ansible-core 2.19, a loop that prints nothing gives null, not a text.
     unusable: >-
-      {% for name in given if all_secrets[name] is number or not all_secrets[name] or all_secrets[name] | string is search('[\r\n]') %}{{ name }} {% endfor %}
+      {% for name in given if all_secrets[name] is number or not all_secrets[name] or all_secrets[name] | string is search(stray_line_end) %}{{ name }} {% endfor %}
+    # A block scalar with one line ends in a line break, which would become part of a password.
+    stray_line_end: '\r|\A[^\n]*\n\Z'
     # systemd and shells read double quotes in the same way.
     special: '(["$`\\])'
     escaped: '\\\1'
@@ -21,7 +23,7 @@
   block:
     - name: Check the secrets
       ansible.builtin.fail:
-        msg: "In `secrets`, write one line of text in quotes for: {{ unusable }}"
+        msg: "In `secrets`, write a text in quotes, without carriage returns or a line break after its only line, for: {{ unusable }}"
       when: unusable | default('', true) | length > 0
 
     - name: Copy the files

@@ -44,11 +44,12 @@ fetch_secrets() {
             fi
             continue
         fi
-        value=${value%$'\r'}
+        # The shell has removed the last line break, which a key needs.
+        value=${value//$'\r'/}
+        if [[ $value == *$'\n'* ]]; then value+=$'\n'; fi
         # systemd and shells read double quotes in the same way.
         case $value in
-        *[$'\r\n']*) problems+="the parameter $SECRETS_PATH/$name has several lines, and a secret can have one"$'\n' ;;
-        *[!A-Za-z0-9._:/+=@%,-]*) lines+="$name=\"$(printf %s "$value" | sed 's/[\\"`$]/\\&/g')\""$'\n' ;;
+        *[!A-Za-z0-9._:/+=@%,-]*) lines+="$name=\"$(printf %s "$value" | sed 's/[\\"`$]/\\&/g' && echo '"')"$'\n' ;;
         *) lines+="$name=$value"$'\n' ;;
         esac
     done

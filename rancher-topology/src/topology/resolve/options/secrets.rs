@@ -6,20 +6,14 @@ use crate::document::{self, Environment, FromModel, Spanned};
 use crate::fix::word;
 use crate::product::contains;
 use crate::scalar::{FileMode, Image, Name};
+use crate::topology::references::is_reserved;
 use crate::topology::{Known, Registry, SecretFile};
-
-/// Variables that Bash, the dynamic loader, Docker's client or `prepare.sh` sets or interprets.
-const RESERVED: &str = "BASH BASHOPTS BASHPID CDPATH COLUMNS DIRSTACK DOCKER_CONFIG DOCKER_CONTEXT DOCKER_HOST ENV \
-                        EPOCHREALTIME EPOCHSECONDS EUID FUNCNAME GLOBIGNORE GROUPS HISTCMD HOME HOSTNAME IFS LANG \
-                        LC_ALL LD_AUDIT LD_LIBRARY_PATH LD_PRELOAD LINENO LINES OLDPWD OPTARG OPTERR OPTIND PATH \
-                        PIPESTATUS POSIXLY_CORRECT PPID PS1 PS2 PS4 PWD RANDOM SECONDS SHELL SHELLOPTS SHLVL \
-                        SRANDOM TMPDIR UID";
 
 impl Resolver<'_> {
     /// Checks the name of a secret that `prepare.sh` reads from its environment.
     fn check_script_secret(&mut self, name: &Spanned<Name>) {
         self.check_secret(name);
-        if name.starts_with("BASH_") || RESERVED.split(' ').any(|own| own == name.value.as_str()) {
+        if is_reserved(name) {
             let message = format!("`{}` cannot be the name of a secret", name.value);
             self.error(
                 Diagnostic::error("variable-name", message, name.span)

@@ -13,7 +13,7 @@
 #   install.sh --uninstall       stop the services of this node and remove the installed files; data stays
 #
 #   --dry-run                    print what would be done, and do nothing
-#   --diff                       also print the lines that change in the installed files, except in secrets.env
+#   --diff                       also print the lines that change in the installed files, except in files with secrets
 #   --secrets FILE               put the NAME=VALUE lines of FILE into secrets.env when the services change
 #   --mode managed|static        which of the node's modes is enabled; by default the enabled one, or managed
 #   --way-back SECONDS           how long the firewall waits for the confirmation before the old one returns; default 120
@@ -254,6 +254,10 @@ is_planned() { # TARGET
 plan() {
     local all source target sum paths
     local -A sums=()
+    if live; then
+        load_secrets
+        fill_process_files
+    fi
     all=$(files) || exit 1
     [ -n "$all" ] || die "there is nothing here to install"
     # One process reads all files. It escapes unusual names, so `digest` reads those again.
@@ -317,7 +321,11 @@ show_differences() {
     local line target
     for line in ${PUT[@]+"${PUT[@]}"}; do
         target=${line#*"$TAB"}
-        diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
+        if has_secret "$target"; then
+            say "$target changes. It is not shown, because it contains a secret"
+        else
+            diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
+        fi
     done
 }
 
@@ -336,7 +344,8 @@ stage() { # SOURCE TARGET
 }
 
 write_list() { # LINES
-    if printf '%s\n' "$@" | grep . | sort -u >"$LIST.new" && [ -s "$LIST.new" ]; then
+    # With the digest of a file, other users could test guesses of its secret.
+    if printf '%s\n' "$@" | grep . | (if [ -n "$FILLED_FILES" ]; then umask 077; fi && sort -u >"$LIST.new") && [ -s "$LIST.new" ]; then
         sync "$LIST.new" 2>/dev/null
         mv -f "$LIST.new" "$LIST" && return
     fi
@@ -571,16 +580,181 @@ create_folders() {
 
 # --- secrets ------------------------------------------------------------------------------------------------------
 
-# Prints the node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
-merged_secrets() {
-    local files=()
-    if [ -n "$NEW_SECRETS" ]; then files+=(given=1 "$NEW_SECRETS"); fi
-    if [ -e "$SECRETS_FILE" ]; then files+=(given=0 "$SECRETS_FILE"); fi
-    awk -F= '{ name = $1; sub(/^[ \t]*/, "", name) }
-        given { if (!(name in line)) names[++count] = name; line[name] = $0; next }
-        name in line { $0 = line[name]; seen[name] }
-        { print }
-        END { for (i = 1; i <= count; i++) if (!(names[i] in seen)) print line[names[i]] }' ${files[@]+"${files[@]}"} </dev/null
+# Appends a text to FILLED. `quoted` is for an environment file, and no encoding leaves the text as it is.
+encode() { # url|json|shell|quoted|'' TEXT
+    local LC_ALL=C sign quote=''
+    case $1 in '') FILLED+=$2 && return ;; shell) quote=\' ;; quoted) quote=\" ;; esac
+    FILLED+=$quote
+    while IFS= read -r -d '' -n 1 sign; do
+        case $1/$sign in
+        url/[A-Za-z0-9._~-]) ;;
+        url/*) printf -v sign %d "'$sign" && printf -v sign %%%02X "$((sign & 255))" ;;
+        json/[\"\\] | quoted/[\"\\\$\`]) sign=\\$sign ;;
+        json/[[:cntrl:]]) printf -v sign '\\u%04x' "'$sign" ;;
+        shell/\') sign="'\\''" ;;
+        esac
+        FILLED+=$sign
+    done < <(printf %s "$2")
+    FILLED+=$quote
+}
+
+# Sets FILLED to the template on standard input, with the values of SECRET_VALUES. A reference without a name is literal text.
+# shellcheck disable=SC2016 # that text starts with a dollar sign
+insert_secrets() {
+    local LC_ALL=C part more=yes reference='^[{][{] secret (([A-Za-z0-9_]+) (([a-z]+) )?)?[}][}](.*)$'
+    IFS= read -r -d '$' FILLED || more=''
+    while [ -n "$more" ]; do
+        IFS= read -r -d '$' part || more=''
+        if [[ ! $part =~ $reference ]]; then
+            FILLED+=\$$part
+        elif [ -z "${BASH_REMATCH[1]}" ]; then
+            FILLED+='${{ secret '${BASH_REMATCH[5]}
+        else
+            part=${BASH_REMATCH[5]}
+            encode "${BASH_REMATCH[4]}" "${SECRET_VALUES[${BASH_REMATCH[2]}]-}"
+            FILLED+=$part
+        fi
+    done
+}
+
+print_variable() { # NAME: prints a line of an environment file for the template on standard input
+    local value
+    insert_secrets
+    value=$FILLED FILLED=''
+    encode quoted "$value"
+    printf '%s=%s\n' "$1" "$FILLED"
+}
+
+# By the name of a secret: its value, and a line that systemd and shells both read as this value.
+declare -A SECRET_VALUES=() SECRET_LINES=()
+# The entries of the files in their order: the name, or nothing for a comment, and the text.
+ENTRY_NAMES=() ENTRY_LINES=()
+# A line for each entry that has no clear meaning. It never quotes the entry.
+SECRET_PROBLEMS=''
+
+unescape() { # TEXT SIGNS: sets VALUE to the text without the backslashes before these signs, and without continued line ends
+    local rest=$1 before sign
+    VALUE=''
+    while [[ $rest == *\\* ]]; do
+        before=${rest%%\\*}
+        sign=${rest:${#before}+1:1} rest=${rest:${#before}+2}
+        # shellcheck disable=SC2053 # SIGNS is a pattern
+        if [ "$sign" = $'\n' ]; then sign=''; elif [[ $sign != $2 ]]; then sign=\\$sign; fi
+        VALUE+=$before$sign
+    done
+    VALUE+=$rest
+}
+
+# Reads a value as systemd does. IS_PORTABLE is set if shells and all versions of systemd read the text in the same way.
+read_value() { # TEXT: sets VALUE or PROBLEM; fails if a quote is still open
+    local after='' double='^"(([^"\]|\\.)*)"(.*)$' single="^'([^']*)'(.*)\$" portable='^"([^"\$`]|\\["\$`])*"$'
+    case $1 in
+    \"*)
+        [[ $1 =~ $double ]] || return 1
+        after=${BASH_REMATCH[3]}
+        unescape "${BASH_REMATCH[1]}" '["\\$`]'
+        if [[ $1 =~ $portable ]]; then IS_PORTABLE=yes; fi
+        ;;
+    \'*)
+        [[ $1 =~ $single ]] || return 1
+        VALUE=${BASH_REMATCH[1]} after=${BASH_REMATCH[2]}
+        if [[ $1 != *\\* ]]; then IS_PORTABLE=yes; fi
+        ;;
+    *[[:blank:]]\#*) PROBLEM='it is unclear whether # starts a comment. Put the value in quotes, or the comment on a line of its own' ;;
+    *\\ | *\\[[:alnum:]]*) PROBLEM='a backslash would be lost. Put the value in single quotes' ;;
+    *)
+        unescape "$1" '?'
+        if [[ $1 != *[[:blank:]\"\'\$\`\\\;\&\|\<\>\(\)~]* ]]; then IS_PORTABLE=yes; fi
+        ;;
+    esac
+    if [ -n "$after" ]; then PROBLEM='text follows the closing quote. Check the quotes, and put a comment on a line of its own'; fi
+}
+
+trimmed() { # TEXT: sets TRIMMED to the text without blanks at its end
+    TRIMMED=$1
+    while [[ $TRIMMED == *[[:blank:]] ]]; do TRIMMED=${TRIMMED%?}; done
+}
+
+read_secrets() { # FILE: a later entry of a name wins
+    local LC_ALL=C line number=0 first name text VALUE PROBLEM IS_PORTABLE TRIMMED FILLED
+    local entry='^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*(.*)$' comment='^[[:blank:]]*([#;](.*))?$'
+    if command -v iconv >/dev/null && ! iconv -f UTF-8 -t UTF-8 "$1" >/dev/null 2>&1; then
+        SECRET_PROBLEMS+="  $1: it cannot be read as UTF-8. Save it with this encoding"$'\n'
+        return
+    fi
+    while IFS= read -r line || [ -n "$line" ]; do
+        number=$((number + 1)) line=${line%$'\r'} name='' PROBLEM='' IS_PORTABLE=''
+        first=$number line=${line#$'\xef\xbb\xbf'} text=$line
+        if [[ $line =~ $comment ]]; then
+            if [[ ${BASH_REMATCH[1]} == \;* ]]; then line="#${BASH_REMATCH[2]}"; fi
+            if [[ $line == *\\ ]]; then PROBLEM='old versions of systemd continue this comment on the next line. Remove the last backslash'; fi
+        elif [[ $line =~ $entry ]]; then
+            name=${BASH_REMATCH[2]} text=${BASH_REMATCH[3]}
+            until trimmed "$text" && read_value "$TRIMMED"; do
+                # Only a line with a quote can end the value.
+                while IFS= read -r line || [ -n "$line" ]; do
+                    number=$((number + 1)) text+=$'\n'${line%$'\r'}
+                    if [[ $line == *"${text:0:1}"* ]]; then continue 2; fi
+                done
+                PROBLEM='the quote is not closed'
+                break
+            done
+            line=$name=$TRIMMED
+        else
+            PROBLEM='expected NAME=VALUE. A value of several lines needs quotes'
+        fi
+        if [[ $text == *$'\r'* ]]; then PROBLEM='it contains a carriage return. Save the file with LF line endings'; fi
+        if [ -n "$PROBLEM" ]; then
+            SECRET_PROBLEMS+="  $1:$first: $PROBLEM"$'\n'
+            continue
+        fi
+        if [ -n "$name" ]; then
+            if [ -z "$IS_PORTABLE" ]; then FILLED='' && encode quoted "$VALUE" && line=$name=$FILLED; fi
+            # shellcheck disable=SC2034 # only install.sh writes the lines
+            SECRET_VALUES[$name]=$VALUE SECRET_LINES[$name]=$line
+        fi
+        ENTRY_NAMES+=("$name") ENTRY_LINES+=("$line")
+    done <"$1"
+}
+
+# Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+without_secrets() {
+    local LC_ALL=C text name encoding part FILLED
+    text=$(cat)
+    for name in "${!SECRET_VALUES[@]}"; do
+        for encoding in url json shell ''; do
+            FILLED='' && encode "$encoding" "${SECRET_VALUES[$name]}"
+            while IFS= read -r part || [ -n "$part" ]; do
+                if [ "${#part}" -ge 4 ]; then text=${text//"$part"/***}; fi
+            done < <(printf %s "$FILLED")
+        done
+    done
+    if [ -n "$text" ]; then printf '%s\n' "$text"; fi
+}
+
+# The node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
+MERGED_SECRETS=''
+
+load_secrets() {
+    local at name own=0
+    local -A is_given=()
+    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
+    if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
+    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, and nothing was changed:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
+    for ((at = own; at < ${#ENTRY_NAMES[@]}; at++)); do is_given[-${ENTRY_NAMES[at]}]=new; done
+    for ((at = 0; at < ${#ENTRY_NAMES[@]}; at++)); do
+        name=${ENTRY_NAMES[at]}
+        if [ -n "$name" ] && [ "${is_given[-$name]-}" = new ]; then
+            MERGED_SECRETS+=${SECRET_LINES[$name]}$'\n' is_given[-$name]=merged
+        elif [ "$at" -lt "$own" ] && { [ -z "$name" ] || [ -z "${is_given[-$name]-}" ]; }; then
+            MERGED_SECRETS+=${ENTRY_LINES[at]}$'\n'
+        fi
+    done
+}
+
+value_of_secret() { # NAME
+    printf '%s\n' "${SECRET_VALUES[$1]-}"
 }
 
 # An empty value would become an empty password.
@@ -590,9 +764,7 @@ secrets_are_there() {
         name=${row#* }
         # Host processes belong to no stack.
         if [ "${row%% *}" != - ] && ! starts "${row%% *}"; then continue; fi
-        case $(merged_secrets | sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$name=[[:space:]]*//p" | tail -n1) in
-        '' | '""' | "''") missing+=("$name") ;;
-        esac
+        if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name"); fi
     done
     if [ -z "${missing[*]-}" ]; then return; fi
     echo "install.sh: $KIND of this node need secrets that have no value in $SECRETS_FILE:" >&2
@@ -603,8 +775,9 @@ secrets_are_there() {
     die "nothing was changed. Write each there as NAME=VALUE, or give it to the playbook in \`secrets\`, then run this again"
 }
 
+# The file also changes if systemd and shells would read one of its lines differently.
 secrets_change() {
-    [ -s "$NEW_SECRETS" ] && [ "$(merged_secrets)" != "$(cat "$SECRETS_FILE" 2>/dev/null)" ]
+    [ -n "$MERGED_SECRETS" ] && [ "$(printf %s "$MERGED_SECRETS")" != "$(cat "$SECRETS_FILE" 2>/dev/null)" ]
 }
 
 install_secrets() {
@@ -612,18 +785,34 @@ install_secrets() {
     if ! secrets_change; then return; fi
     say "  put $SECRETS_FILE"
     if [ -n "$DRY" ]; then return; fi
-    if mkdir -p "$ETC" && (umask 077 && merged_secrets >"$new") && mv -f "$new" "$SECRETS_FILE"; then return; fi
+    if mkdir -p "$ETC" && (umask 077 && printf %s "$MERGED_SECRETS" >"$new") && mv -f "$new" "$SECRETS_FILE"; then return; fi
     rm -f "$new"
     cannot_write "$SECRETS_FILE"
 }
 
-# --- private images and secret files, which prepare.STACK.sh provides -------------------------------------------------
+# The files of host processes with their secrets, in memory until this script ends.
+FILLED_FILES=''
 
-# Prints the value that systemd will read. A shell would expand the text if it had no quotes.
-value_of_secret() { # NAME
-    merged_secrets | sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1=[[:space:]]*//p" | tail -n1 |
-        sed -E -e "/^'.*'\$/ { s/^.|.\$//g; b }" -e '/^".*"$/ { s/^.|.$//g; s/\\(["$`\\])/\1/g; b }' -e 's/\\(.)/\1/g'
+fill_process_files() {
+    local name path
+    for name in $PROCESSES; do
+        while IFS= read -r path; do
+            if [ -z "$FILLED_FILES" ]; then
+                FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1
+                trap 'rm -rf "$FILLED_FILES"' EXIT
+            fi
+            insert_secrets <"$HERE/processes/$name/files$path"
+            { mkdir -p "$FILLED_FILES${path%/*}" && printf %s "$FILLED" >"$FILLED_FILES$path"; } || die "$FILLED_FILES cannot be written"
+        done < <(process_setting "$HERE" "$name" template)
+    done
 }
+
+# Succeeds if a file contains a secret, before or after this run.
+has_secret() { # TARGET
+    grep -qsxF "template$TAB$1" "$HERE"/processes/*/settings "$ROOT$ETC"/processes/*/settings
+}
+
+# --- private images and secret files, which prepare.STACK.sh provides -------------------------------------------------
 
 pull_private_images() {
     local stack row
@@ -633,19 +822,19 @@ pull_private_images() {
         (
             # A secret can have the name of a variable of this script, so all values are read first.
             set -- "$HERE/prepare.$stack.sh" HOME=/root
-            for row in ${SECRETS[@]+"${SECRETS[@]}"}; do set -- "$@" "${row#* }=$(value_of_secret "${row#* }")"; done
+            for row in ${SECRETS[@]+"${SECRETS[@]}"}; do set -- "$@" "${row#* }=${SECRET_VALUES[${row#* }]-}"; done
             export "${@:2}"
             bash "$1" --pull 8>&-
         ) || die "an image cannot be pulled, and no service was changed"
     done
 }
 
-# Removes the secret files of stacks that mount none any more. They are copies of values in secrets.env.
+# Removes the secret files of stacks that use none any more. They are copies of values in secrets.env.
 remove_secret_files() {
     local folder
     if ! live || [ -n "$DRY" ] || [ ! -d "$STATE/secrets" ]; then return; fi
     for folder in "$STATE"/secrets/*; do
-        grep -qsF "$folder/" "$ETC"/compose*.yaml || rm -rf "$folder"
+        grep -qsF "$folder/" "$ETC"/compose*.yaml "$ETC"/prepare.*.sh || rm -rf "$folder"
     done
     rmdir --ignore-fail-on-non-empty "$STATE/secrets"
 }
@@ -967,8 +1156,18 @@ enable_processes() {
 secrets_of() { # PROCESS
     local variable secret
     process_setting "$HERE" "$1" secret | while read -r variable secret; do
-        merged_secrets | sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$secret=[[:space:]]*/$variable=/p" | tail -n1
+        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
     done
+}
+
+variables_with_secrets() { # PROCESS
+    local variable
+    for variable in $(process_setting "$HERE" "$1" variable); do print_variable "$variable" <"$HERE/processes/$1/variables/$variable"; done
+}
+
+values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
+    local secret
+    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
 applied() { # PROCESS RECORD
@@ -983,11 +1182,11 @@ record_applied() { # PROCESS RECORD TEXT
 
 # Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
 change_process() { # PROCESS
-    local unit secrets definition contents action=''
+    local unit secrets definition contents line action=''
     unit=$(process_setting "$HERE" "$1" unit)
     secrets=$(secrets_of "$1")
-    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets"; } | sha256sum)
-    contents=$(process_setting "$HERE" "$1" contents)
+    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
+    contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
     if [[ $(property "$unit" ActiveState) =~ ^(inactive|failed|)$ ]]; then
         action=start
     elif [ "$definition" != "$(applied "$1" definition)" ]; then
@@ -1005,7 +1204,7 @@ change_process() { # PROCESS
         action=restart
     fi
     STILL=''
-    record_applied "$1" secrets.env "$secrets"
+    record_applied "$1" secrets.env "$(secrets_of "$1" && variables_with_secrets "$1")"
     case $action in
     reload)
         record_applied "$1" contents unknown
@@ -1077,9 +1276,18 @@ process_files() { # SOURCE<tab>TARGET, a line each
     local name path
     for name in $PROCESSES; do
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
+        for path in $(process_setting "$HERE" "$name" variable); do
+            goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
+        done
         while IFS=$TAB read -r _ _ path; do
             if [ -d "$ROOT$path" ]; then die "$path is a folder here, so it cannot be a file of $name"; fi
-            goes "$HERE/processes/$name/files$path" "$path"
+            if process_setting "$HERE" "$name" template | grep -qxF -- "$path"; then
+                # --diff compares the template in place of the file.
+                goes "$HERE/processes/$name/files$path" "$ETC/processes/$name/files$path"
+                if live; then goes "$FILLED_FILES$path" "$path"; fi
+            else
+                goes "$HERE/processes/$name/files$path" "$path"
+            fi
         done < <(process_setting "$HERE" "$name" file)
     done
 }
@@ -1593,7 +1801,7 @@ control() { # ACTION UNIT: ends when systemd has done it
 
 unit_failed() { # UNIT
     echo "install.sh: $1 failed. Its last lines:" >&2
-    journalctl -u "$1" --since "$BEGAN" -o cat --no-pager 2>/dev/null | tail -n 12 | sed 's/^/    /' >&2
+    journalctl -u "$1" --since "$BEGAN" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
     advise
 }
 
@@ -1768,11 +1976,11 @@ wait_until_healthy() { # CONTAINERS
         if is_process "$name"; then
             name=$(process_setting "$ETC" "$name" unit)
             echo "  the last lines of \`journalctl -u $name\`:" >&2
-            journalctl -u "$name" -n 20 -o cat --no-pager 2>&1 | sed 's/^/    /' >&2
+            journalctl -u "$name" -n 20 -o cat --no-pager 2>&1 | without_secrets | sed 's/^/    /' >&2
             continue
         fi
         echo "  the last lines of \`docker logs $name\`:" >&2
-        docker logs --tail 12 "$name" 2>&1 | sed 's/^/    /' >&2
+        docker logs --tail 12 "$name" 2>&1 | without_secrets | sed 's/^/    /' >&2
     done
     advise
 }
@@ -1905,7 +2113,7 @@ still_to_do() {
     if [ -n "$AWAITING" ]; then
         say "  still to do: install the other members of the quorum, then run this again. Not healthy yet:$AWAITING"
     fi
-    if ! live && grep -qs "^secret$TAB" "$HERE"/processes/*/settings; then
+    if ! live && grep -Eqs "^(secret|variable|template)$TAB" "$HERE"/processes/*/settings; then
         say "  still to do: run install.sh on the started node, to give the host processes their secrets"
     fi
     if printf '%s\n' ${PUT[@]+"${PUT[@]}"} | grep -q "$TAB$DAEMON\$"; then
