@@ -11,6 +11,7 @@ const HEALTH: &str = "/var/lib/rancher-gen/folder/install.sh --health";
 #[test]
 fn updates_fail() {
     let mut shop = Shop::running();
+    shop.cluster.ansible = "newest";
     shop.unnoticed("update that is not confirmed", locks_the_operator_out);
     shop.unnoticed("full disk", has_a_full_disk);
     shop.unnoticed("install.sh killed", is_killed);
@@ -88,6 +89,7 @@ fn repairs_first(shop: &mut Shop) {
 #[test]
 fn machines_fail() {
     let mut shop = Shop::running();
+    shop.cluster.ansible = "newest";
     for (name, command) in [
         ("Docker restarted", "systemctl restart docker"),
         ("Docker stopped and started", "systemctl stop docker docker.socket && systemctl start docker"),

@@ -39,6 +39,8 @@ impl Lab {
             cluster: Cluster::with_system(System::Debian12WithoutDocker, &people, &MACHINES),
             folder: tempfile::tempdir().unwrap(),
         };
+        // It needs a quarter less CPU time, and this test is about Patroni.
+        lab.cluster.ansible = "ansible-oldest";
         lab.cluster.add("client", "10.60.9.1/16");
         for name in ["lb-1", "lb-2"] {
             lab.cluster.run(name, "systemctl unmask haproxy");

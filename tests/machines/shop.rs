@@ -28,7 +28,10 @@ impl Shop {
     /// Boots the machines, and installs nothing.
     pub(crate) fn new() -> Self {
         let topology = fs::read_to_string(top().join("tests/data/cluster/shop.yaml")).unwrap();
-        Self { cluster: Cluster::new(&PEOPLE, &MACHINES), topology, folder: tempfile::tempdir().unwrap() }
+        let mut cluster = Cluster::new(&PEOPLE, &MACHINES);
+        // It needs a quarter less CPU time. The tests of failures choose the newest version.
+        cluster.ansible = "ansible-oldest";
+        Self { cluster, topology, folder: tempfile::tempdir().unwrap() }
     }
 
     pub(crate) fn running() -> Self {
