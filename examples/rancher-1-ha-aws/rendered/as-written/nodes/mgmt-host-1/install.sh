@@ -721,7 +721,8 @@ read_secrets() { # FILE: a later entry of a name wins
 without_secrets() {
     local LC_ALL=C text name encoding part FILLED
     text=$(cat)
-    for name in "${!SECRET_VALUES[@]}"; do
+    for name in ${ENTRY_NAMES[@]+"${ENTRY_NAMES[@]}"}; do
+        [ -n "$name" ] || continue
         for encoding in url json shell ''; do
             FILLED='' && encode "$encoding" "${SECRET_VALUES[$name]}"
             while IFS= read -r part || [ -n "$part" ]; do
