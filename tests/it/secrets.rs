@@ -22,7 +22,14 @@ fn each_use_of_a_secret_has_its_findings() {
         ("environment: {PASSWORD: '@A', B: 'x@Ay', C: '${{SECRET \"A\" URL}}'}", &[][..]),
         ("environment: {URL: 'db://u:${{ secret A url }}@db/x', B: 'db://db/?a=@A'}", &[]),
         ("environment: {URL: 'db://u:@A@db/x'}", &["secret-encoding"]),
-        ("environment: {B: '$@A'}", &[]),
+        ("environment: {B: '$@A', C: 'db://@A:1/x', D: 'db://u@@A/x'}", &[]),
+        (r#"command: [sh, -c, 'a "${{ secret A shell }}"']"#, &["secret-in-command", "secret-in-quotes"]),
+        (r#"command: [sh, -c, 'a "it''s" \" "b="${{ secret A shell }}']"#, &["secret-in-command"]),
+        ("secrets: A, environment: {A_FILE: /run/secrets/A}", &[]),
+        ("volumes: '/etc/keys:/run/secrets:ro', environment: {A_FILE: /run/secrets/A}", &[]),
+        ("secrets: A, environment: {A_FILE: /run/secrets/a}", &["unset-secret"]),
+        ("logging: {driver: splunk, options: {splunk-token: 176FCEBF-4CF5-4EDF}}", &["possible-secret"]),
+        ("environment: {B: 'db://${{ host-of store }}/x'}", &["reference-not-expanded"]),
         ("command: 'serve --password @A'", &["secret-in-command"]),
         ("entrypoint: [serve, '--password=@A']", &["secret-in-command"]),
         ("health: {probe: {command: 'check @A'}}", &["secret-in-command", "secret-encoding"]),
@@ -62,6 +69,8 @@ fn a_file_with_a_secret_belongs_to_the_user_of_its_service() {
         ("image: 'a:1', user: nginx", "", "0600 0:0"),
         ("unit: a, user: 'redis:redis'", "", "0600 redis:redis"),
         ("run: a", "", "0600 0:0"),
+        ("image: 'prom/prometheus:v3.5.0', product: prometheus", "", "0600 65534:65534"),
+        ("unit: etcd, product: etcd", "", "0600 etcd:0"),
     ] {
         for contents in ["text: '${{ secret A }}'", "source: a.conf"] {
             let mut topology =
@@ -69,7 +78,7 @@ fn a_file_with_a_secret_belongs_to_the_user_of_its_service() {
             assert_eq!(topology.read_sources(|_| Ok(b"${{ secret A }}".to_vec())), []);
             let service = &topology.services[0];
             assert_eq!(format!("{} {}", *service.files[0].mode, *service.files[0].owner), expected, "{keys}");
-            assert_eq!(service.secrets().map(|name| name.as_str()).collect::<Vec<_>>(), ["A"]);
+            assert_eq!(service.secrets().map(ToString::to_string).collect::<Vec<_>>(), ["A"]);
         }
     }
     assert_eq!(about_secrets("unit: a, files: {/a: '@A'}"), ["secret-file-access"]);

@@ -164,7 +164,7 @@ fn every_value_arrives_and_reaches_no_rendered_file_or_message() {
         prop_assert_eq!(&node.sourced(variables, "V"), &expected);
         prop_assert_eq!(&node.sourced(variables, "RANCHER_GEN_SECRET_A"), &value);
         for folder in ["out", "etc/rancher-gen", "etc/systemd", "var-lib", "run"] {
-            prop_assert_eq!(readable_with(&node.machine.path(folder), MARK), [Path::new(""); 0]);
+            prop_assert_eq!(readable_with(&node.machine.path(folder), MARK), Vec::<PathBuf>::new());
         }
         prop_assert_eq!(fs::metadata(node.machine.path("etc/app.conf")).unwrap().permissions().mode() & 0o777, 0o600);
 

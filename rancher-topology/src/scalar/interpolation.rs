@@ -251,14 +251,24 @@ pub(crate) fn compact(text: &str) -> String {
     parts(text).map(short).collect()
 }
 
-/// Returns the markers whose word is nearly a known one, each with that known word.
+/// The keys that give a whole variable its value. They are no references.
+pub(crate) const VARIABLE_KEYS: [&str; 6] =
+    ["host-of", "port-of", "node-index", "node-address", "pool-size", "local-ends"];
+
+/// Returns the markers whose word is nearly a known one, or is one of [`VARIABLE_KEYS`], each with that known word.
 pub(crate) fn misspelt(text: &str) -> impl Iterator<Item = (&str, &'static str)> {
     text.match_indices(OPEN).filter_map(|(at, _)| {
         let (keyword, rest) = word(&text[at + OPEN.len()..]);
+        let written = &text[at..text.len() - rest.len()];
+        if let Some(key) =
+            VARIABLE_KEYS.into_iter().find(|key| keyword.replace('_', "-").eq_ignore_ascii_case(key))
+        {
+            return Some((written, key));
+        }
         // GitHub Actions has `secrets.NAME`.
         let first = keyword.split('.').next().filter(|first| first.starts_with(SECRET)).unwrap_or(keyword);
         let near = nearest(first, VALUES.iter().map(|(name, _)| *name).chain([MEMBERS, SECRET]))?;
         let is_misspelt = !near.eq_ignore_ascii_case(keyword) && !keyword.starts_with('.');
-        is_misspelt.then_some((&text[at..text.len() - rest.len()], near))
+        is_misspelt.then_some((written, near))
     })
 }

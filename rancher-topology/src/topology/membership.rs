@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Known, Service, ServiceId};
 use crate::diagnostic::Span;
 use crate::document::{Product, ProductPort, ProductSizes, Quorum, Spanned};
-use crate::scalar::{Name, Ports};
+use crate::scalar::{FileOwner, Name, Ports};
 
 /// The product that a service names with `product`.
 #[derive(Debug, Clone)]
@@ -29,6 +29,8 @@ pub struct Membership {
     pub publishes: bool,
     /// The values that the product adds to keys of the service, each with its key: `environment`, `extra-hosts`.
     pub additions: Vec<(&'static str, String)>,
+    /// The user that the product's server runs as, if that is known and not root.
+    pub(crate) user: Option<FileOwner>,
     /// The location of `product` in the topology file. Connections that follow from the product have it too.
     pub span: Span,
 }

@@ -17,7 +17,7 @@ use crate::cases::cases;
 const BY_HAND: &[(&str, &[&str])] = &[
     (
         "only the user knows the program and the secret's value",
-        &["secret-file-access", "secret-in-command", "secret-encoding"],
+        &["secret-file-access", "secret-in-command", "secret-encoding", "secret-in-quotes"],
     ),
     (
         "the file is unreadable or ambiguous",

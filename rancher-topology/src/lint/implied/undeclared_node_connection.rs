@@ -223,6 +223,8 @@ fn collectors(gaps: &Gaps<'_>, id: ServiceId) -> Vec<Address> {
     let default = DEFAULT_PORTS.iter().find(|(name, _)| *name == driver).map(|(_, port)| *port);
     let options =
         logging.options.iter().filter(|(key, _)| COLLECTOR_OPTIONS.iter().any(|end| key.ends_with(end)));
+    // An option cannot contain a reference, which `reference-not-expanded` reports.
+    let options = options.filter(|(_, value)| !value.contains("${{"));
     let all = options.flat_map(|(_, value)| addresses::in_text("address", value));
     all.map(|address| Address { port: address.port.or(default), ..address }).collect()
 }

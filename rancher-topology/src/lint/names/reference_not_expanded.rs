@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::diagnostic::{MOST_MISTAKES, Severity};
 use crate::document::Probe;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::interpolation::{Part, misspelt, parts, secrets};
+use crate::scalar::interpolation::{Part, VARIABLE_KEYS, misspelt, parts, secrets};
 use crate::topology::references::texts;
 
 pub(super) const LINT: Lint = Lint {
@@ -37,9 +37,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect();
     for (span, (written, near)) in found.into_iter().take(MOST_MISTAKES) {
         let finding = LINT.finding("this is not a known reference, so the text stays literal", span);
-        let near = if near == "secret" { "${{ secret NAME }}" } else { near };
-        findings
-            .push(finding.here(written.escape_debug().to_string()).help(format!("did you mean `{near}`?")));
+        findings.push(finding.here(written.escape_debug().to_string()).help(advice(near)));
     }
     let mut stays = |place: &str, span, help: &str| {
         findings.push(LINT.finding(format!("a {place} stays literal"), span).help(help));
@@ -74,5 +72,17 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             key.span,
             "write the value itself, or set it on the node if it is secret",
         );
+    }
+}
+
+/// Returns the help for a marker that resembles `near`.
+fn advice(near: &str) -> String {
+    match near {
+        "secret" => "did you mean `${{ secret NAME }}`?".to_owned(),
+        "host-of" => "set a whole variable to `{host-of: DATABASE}`. Within a text, write `DATABASE.NETWORK.internal`, \
+                      or `${{ secret HOST_OF_DATABASE }}` for a database on AWS with TLS"
+            .to_owned(),
+        _ if VARIABLE_KEYS.contains(&near) => format!("set a whole variable to `{{{near}: NAME}}`"),
+        _ => format!("did you mean `{near}`?"),
     }
 }

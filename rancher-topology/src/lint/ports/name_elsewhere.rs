@@ -134,11 +134,10 @@ fn finding(cx: &Context<'_>, client: ServiceId, name: &str, server: Named) -> Op
         // A URL cannot contain `host-of`, and the internal name would fail the client's check of the certificate.
         Named::Database(id) if topology[id].host_secret.is_some() && hosts.is_empty() => {
             edits.clear();
+            let secret = topology[id].host_secret.as_ref()?;
             LINT.finding(format!("`{client}` cannot resolve `{name}`"), *first)
                 .why("AWS assigns the host name, and the database's certificate covers no other name")
-                .help(format!(
-                    "set a variable to `{{host-of: {name}}}`, and build the URL from it in `command`"
-                ))
+                .help(format!("write `${{{{ secret {secret} }}}}` in place of `{name}`"))
         }
         Named::Database(_) => LINT
             .finding(format!("`{client}` cannot resolve `{name}`"), *first)

@@ -55,7 +55,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         }
     }
     for written in texts(cx.document, cx.topology) {
-        found.extend(in_urls(written.text).map(|secret| (written.span, secret, "url")));
+        found.extend(in_urls(written.text).into_iter().map(|secret| (written.span, secret, "url")));
     }
     let mut seen = BTreeSet::new();
     // `url` is the last encoding in this order, and its result is also safe in JSON and in a shell.
@@ -86,19 +86,22 @@ fn script(words: &[String]) -> Option<&str> {
 }
 
 /// Returns the secrets between the `://` and the `@` of a URL.
-fn in_urls(text: &str) -> impl Iterator<Item = SecretReference> {
-    let mut is_in_login = false;
-    parts(text).filter_map(move |(written, part)| {
+fn in_urls(text: &str) -> Vec<SecretReference> {
+    let ends = |c: char| c.is_whitespace() || "/@?\"'".contains(c);
+    let (mut found, mut login) = (Vec::new(), None::<Vec<SecretReference>>);
+    for (written, part) in parts(text) {
         match part {
-            Part::Secret(secret) => return is_in_login.then_some(secret),
+            Part::Secret(secret) => login.iter_mut().for_each(|login| login.push(secret.clone())),
             Part::Literal => {
-                let (has_scheme, rest) =
-                    written.rsplit_once("://").map_or((false, written), |(_, rest)| (true, rest));
-                let ends = |c: char| c.is_whitespace() || "/@?\"'".contains(c);
-                is_in_login = (is_in_login || has_scheme) && !rest.contains(ends);
+                if let Some(end) = written.chars().find(|c| ends(*c)) {
+                    found.extend(login.take().filter(|_| end == '@').into_iter().flatten());
+                }
+                if written.rsplit_once("://").is_some_and(|(_, rest)| !rest.contains(ends)) {
+                    login = Some(Vec::new());
+                }
             }
             _ => {}
         }
-        None
-    })
+    }
+    found
 }

@@ -49,8 +49,8 @@ struct Literal<'t> {
 
 /// The author's likely intention.
 enum Meant {
-    /// The value of a secret, and whether it needs the encoding for a URL.
-    Secret(String, bool),
+    /// The value of a secret, with the encoding that its place needs.
+    Secret(String, Option<&'static str>),
     Text(String),
     Unknown,
 }
@@ -117,6 +117,7 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
         (None, Form::Command(_) | Form::Variable { .. }) if place.kind == Kind::Command => {
             "write the value itself, or start a shell: `[sh, -c, 'exec PROGRAM ARGUMENTS']`".to_owned()
         }
+        (None, _) if place.kind == Kind::Label => "write the value itself".to_owned(),
         (None, _) => "write the value itself, or `${{ secret NAME }}` for a secret".to_owned(),
     };
     let edit = replaced(place, all).and_then(|texts| place.with_texts(&texts));
@@ -142,8 +143,8 @@ fn replaced(place: &Place<'_>, all: &[Literal<'_>]) -> Option<Vec<String>> {
 impl Literal<'_> {
     fn replacement(&self) -> Option<String> {
         match &self.meant {
-            Meant::Secret(name, true) => Some(format!("${{{{ secret {name} url }}}}")),
-            Meant::Secret(name, false) => Some(format!("${{{{ secret {name} }}}}")),
+            Meant::Secret(name, Some(encoding)) => Some(format!("${{{{ secret {name} {encoding} }}}}")),
+            Meant::Secret(name, None) => Some(format!("${{{{ secret {name} }}}}")),
             Meant::Text(text) => Some(text.clone()),
             Meant::Unknown => None,
         }
@@ -256,7 +257,15 @@ impl Site<'_> {
 
     fn meant(&self) -> Meant {
         let is_whole = self.at.range.len() == self.text.len();
-        let secret = |name: &str| Meant::Secret(secret::named_after(name), self.in_url().is_some());
+        // The strings of these formats have the escapes of JSON.
+        let has_strings = self.place.kind == Kind::File
+            && matches!(self.place.name.rsplit('.').next(), Some("json" | "yaml" | "yml" | "toml"));
+        let is_in_string = has_strings && self.before().matches('"').count() % 2 == 1;
+        let encoding = self.in_url().map(|_| "url").or(is_in_string.then_some("json"));
+        let secret = |name: &str| match self.place.kind {
+            Kind::Label => Meant::Unknown,
+            _ => Meant::Secret(secret::named_after(name), encoding),
+        };
         let (name, modifier) = match self.at.form {
             Form::Variable { name: "secret", modifier } if !modifier.is_empty() => {
                 return secret(last_name(modifier));

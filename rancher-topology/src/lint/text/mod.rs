@@ -5,6 +5,7 @@ mod literal_placeholder;
 mod placeholder;
 mod places;
 mod possible_secret;
+mod secret_in_quotes;
 mod shell;
 mod text_too_long;
 mod unknown_tag;
@@ -19,6 +20,7 @@ pub(super) const FAMILY: Family = Family {
         &literal_placeholder::LINT,
         &doubled_dollar::LINT,
         &unset_secret::LINT,
+        &secret_in_quotes::LINT,
         &unknown_tag::LINT,
         &possible_secret::LINT,
         &text_too_long::LINT,

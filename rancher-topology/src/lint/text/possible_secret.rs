@@ -2,7 +2,7 @@
 
 use super::places::{Kind, Place, check_places};
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::lint::{Found, Lint};
+use crate::lint::{Context, Findings, Found, Lint};
 use crate::topology::secret;
 
 pub(super) const LINT: Lint = Lint {
@@ -22,8 +22,23 @@ services:
   worker: {image: worker:2.1.0, placement: node, environment: {ENCRYPTION_KEY: {secret: ENCRYPTION_KEY}}}
 ",
     instead_of: &[],
-    found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    found: Found::Whole(check),
 };
+
+const WHY: &str = "many people can read the topology file and the rendered files";
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    check_places(cx, findings, look);
+    let logging = cx.document.services.values().filter_map(|spec| spec.logging.as_ref());
+    for (name, value) in logging.chain(&cx.document.logging).flat_map(|logging| &logging.options) {
+        if secret::in_variable(name, value) || secret::is_possible(name, value) {
+            let message = format!("the logging option `{}` seems to contain a plaintext secret", name.value);
+            findings.push(LINT.finding(message, value.span).why(WHY).help(
+                "set the driver and its options in /etc/docker/daemon.json on the nodes, and write `logging: {}`",
+            ));
+        }
+    }
+}
 
 fn look(place: &Place<'_>) -> Option<Diagnostic> {
     let name = match (place.kind, &place.texts[..]) {
@@ -42,7 +57,7 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     };
     Some(
         LINT.finding(format!("{} seems to contain a plaintext secret", place.title()), place.span)
-            .why("many people can read the topology file and the rendered files")
+            .why(WHY)
             .help(format!("{help}; if it is no secret, accept this finding with `allow`")),
     )
 }

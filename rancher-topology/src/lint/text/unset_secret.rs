@@ -1,4 +1,4 @@
-//! A shell command that expands a secret which the service does not have.
+//! A shell command or a path that uses a secret which the service does not have.
 
 use std::collections::BTreeSet;
 
@@ -6,15 +6,19 @@ use super::placeholder::{Form, is_upper_case, placeholders};
 use super::places::{Kind, Place, check_places};
 use super::shell::{Quoting, Reader, quoting};
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::lint::{Found, Lint};
-use crate::topology::secret;
+use crate::document::Environment;
+use crate::fix::word;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::product::contains;
+use crate::topology::{StartedBy, secret};
 
 pub(super) const LINT: Lint = Lint {
     id: "unset-secret",
     severity: Severity::Warning,
-    summary: "A shell command uses a variable for a secret, but the service does not set it.",
+    summary: "A service uses a variable or a file for a secret that it does not have.",
     reason: "Compose fills in `${PASSWORD}` from `.env` before the container starts. Here the shell expands it, and \
-             knows only the variables of the service. The password is then empty, or the default in the command.",
+             knows only the variables of the service. The password is then empty, or the default in the command. \
+             Likewise, a file in `/run/secrets` exists only if `secrets` or another key mounts it.",
     source: "Compose Specification, \"Interpolation\"; POSIX, \"Parameter Expansion\".",
     bad: "\
 services:
@@ -32,8 +36,45 @@ services:
     environment: {PASSWORD: {secret: PASSWORD}}
 ",
     instead_of: &[],
-    found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    found: Found::Whole(check),
 };
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    check_places(cx, findings, look);
+    for (spec, service) in cx.document.services.values().zip(&cx.topology.services) {
+        // A starter can mount secrets of its own.
+        if !service.is_container() || service.started_by != StartedBy::Person {
+            continue;
+        }
+        let secrets = service.options.secrets.iter().map(|file| file.path.as_str());
+        let mounts = || {
+            let volumes = service.volumes.iter().filter_map(|volume| volume.split(':').nth(1));
+            let files = service.files.iter().map(|file| file.path.as_str());
+            let certificate = service.certificate.iter().map(|own| own.folder.as_str());
+            secrets.clone().chain(files).chain(volumes).chain(certificate)
+        };
+        for (variable, value) in &spec.environment {
+            let Environment::Literal(path) = &value.value else { continue };
+            let Some(name) = path.strip_prefix("/run/secrets/") else { continue };
+            if name.is_empty() || name.contains(['$', ' ']) {
+                continue;
+            }
+            if mounts().any(|mount| contains(mount, path) || contains(path, mount)) {
+                continue;
+            }
+            let help = match secrets.clone().find(|own| own.eq_ignore_ascii_case(path)) {
+                Some(own) => format!("write `{own}`"),
+                None => format!(
+                    "add `{{source: {}, target: {}}}` to `secrets`",
+                    secret::named_after(name),
+                    word(name)
+                ),
+            };
+            let message = format!("`{}` names a secret file that is not mounted", variable.value);
+            findings.push(LINT.finding(message, value.span).help(help));
+        }
+    }
+}
 
 fn look(place: &Place<'_>) -> Option<Diagnostic> {
     if place.kind != Kind::Command || place.owner.has_other_variables {

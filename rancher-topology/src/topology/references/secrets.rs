@@ -53,13 +53,14 @@ impl Service {
         variables.chain(&self.command).chain(self.option_texts()).flat_map(|text| secrets(text))
     }
 
-    /// Returns the user that runs the service, if the node knows it. Names in an image and a package's unit are unknown.
+    /// Returns the user that runs the service, if the node knows it. That of an image or a package's unit is known
+    /// only from `product`.
     pub(crate) fn known_user(&self) -> Option<FileOwner> {
         match (&self.user, &self.process) {
             (Some(user), Some(_)) => user.parse().ok(),
             (Some(user), None) => user.parse::<FileOwner>().ok().filter(|owner| owner.name().is_none()),
             (None, Some(process)) if !process.is_packaged => Some(FileOwner::default()),
-            (None, _) => None,
+            (None, _) => self.product.as_ref()?.user.clone(),
         }
     }
 

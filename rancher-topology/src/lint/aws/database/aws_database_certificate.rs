@@ -47,9 +47,7 @@ security-groups:
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for host in cx.topology.host_names() {
         let HostTarget::Database(id) = host.target else { continue };
-        if cx.topology[id].host_secret.is_none() {
-            continue;
-        }
+        let Some(secret) = &cx.topology[id].host_secret else { continue };
         let name = &cx.topology[id].name;
         let is_host = |word: &str| word.eq_ignore_ascii_case(&host.name);
         for entry in cx.document.services.values().flat_map(|service| service.environment.values()) {
@@ -66,9 +64,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     .help(format!("write `{reference}`"))
                     .suggest(vec![Edit::replace(entry.span, reference)])
             } else {
-                finding.help(format!(
-                    "put `{reference}` into a variable, and build this value from it in `command`"
-                ))
+                finding.help(format!("write `${{{{ secret {secret} }}}}` in place of {}", host.name))
             });
         }
     }

@@ -107,7 +107,13 @@ fn plaintext(cx: &Context<'_>, client: ServiceId, id: DatabaseId) -> Option<(&'s
         Some((_, rest)) => words(rest).any(|word| names.contains(&word) || secret == Some(word)),
         None => is_only_server,
     };
-    let texts = || configuration.lines.iter().flat_map(|line| line.split_whitespace());
+    // The spaces of a reference would split its URL.
+    let lines: Vec<String> = configuration
+        .lines
+        .iter()
+        .map(|line| line.replace("${{ secret ", "${").replace(" url }}", "}").replace(" }}", "}"))
+        .collect();
+    let texts = || lines.iter().flat_map(|line| line.split_whitespace());
     let found = settings.iter().find(|[off, _]| {
         let off = off.to_ascii_lowercase();
         configuration.has_one_of(&[&off])

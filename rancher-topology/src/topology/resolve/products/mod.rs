@@ -78,6 +78,7 @@ impl Resolver<'_> {
             data: Vec::new(),
             publishes: false,
             additions: Vec::new(),
+            user: None,
             span: written.span,
         };
         if spec.data.is_empty() && (!service.is_container() || position < own.len()) {

@@ -34,6 +34,10 @@ pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
             announce(&needs, &mut service);
             host_names(&needs, &names, id, &mut service);
             owners(&needs, spec, &mut service);
+            if let Some(product) = &mut service.product {
+                product.user = needs.user();
+            }
+            service.find_secrets();
             ulimits(&needs, spec, &mut service);
             for row in needs.limits(&needs.facts.sysctls) {
                 for node in &service.placement {
