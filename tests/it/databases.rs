@@ -59,7 +59,7 @@ fn mistakes_have_a_remedy() {
             ("name: shop", "name: shop\ndeploy: ansible", "create the user yourself"),
             ("  provider: aws\n", "", "`tls` has no effect"),
             ("{host-of: sessions}", "'rediss://sessions.vpc.internal:6379'", "aws-database-certificate"),
-            ("{host-of: sessions}", "'rediss://sessions:6379'", "set a variable to `{host-of: sessions}`"),
+            ("{host-of: sessions}", "'rediss://sessions:6379'", "write `${{ secret HOST_OF_SESSIONS }}`"),
         ],
     );
 }

@@ -62,6 +62,8 @@ fn only_writable_folders_get_an_owner() {
     let folders = |keys: &str| lines(&app("29", &format!("image: 'a:1', {volumes}, {keys}")), "folders");
     assert_eq!(folders("user: '5:6'"), ["5:6\t/srv/a\tapp", "5:6\t/var/log/app\tapp"]);
     assert_eq!(folders("user: '5:6', volume-owner: 7")[0], "7:0\t/srv/a\tapp");
+    let nested = app("29", "image: 'a:1', user: '5', volumes: ['/srv/a/logs:/b', '/srv/a:/a']");
+    assert_eq!(lines(&nested, "folders"), ["5:0\t/srv/a\tapp", "5:0\t/srv/a/logs\tapp"]);
     for keys in ["user: nginx", "user: root", "stdin: false"] {
         assert_eq!(folders(keys), [""; 0], "{keys}");
     }

@@ -53,7 +53,7 @@ fn on_aws_the_firewall_covers_each_instance_type_and_no_tunnel() {
     }
     let refusal = Lab::with_interface(BackEnd::Nft, "bond0", &on_aws).refused(&["load"]);
     assert!(
-        refusal.contains("bond0, which is not among the interfaces of the firewall (en+ eth+)"),
+        refusal.contains("bond0, which is not among the interfaces of the firewall (ens+ enp+ enX+ eth+)"),
         "{refusal}"
     );
 }

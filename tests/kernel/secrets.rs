@@ -111,6 +111,7 @@ fn a_line_without_a_clear_meaning_is_refused_by_its_number() {
         (b"A=x\nhunter2\nB: hunter2\n", "needs quotes /etc/rancher-gen/secrets.env:3: expected NAME=VALUE"),
         (b"A=hunter2\rB=y\r", "secrets.env:1: it contains a carriage return"),
         (b"# C:\\\nA=hunter2\n", "secrets.env:1: old versions of systemd"),
+        (b"A=old\nexport A=hunter2\n", "secrets.env:2: systemd ignores a line with export"),
         (b"A=hunter2\xe9\n", "it cannot be read as UTF-8"),
     ] {
         node.write(written);
@@ -120,6 +121,24 @@ fn a_line_without_a_clear_meaning_is_refused_by_its_number() {
         assert!(!refusal.contains("hunter2"), "{refusal}");
         node.machine.is_as(&before, message);
     }
+}
+
+#[test]
+fn a_log_shows_neither_a_replaced_value_nor_the_rest_of_a_longer_one() {
+    let node = Node::new();
+    node.write("B=hunter2\nC=hunter2-admin\nA=old/value\n");
+    let (given, bin) = (node.machine.path("given"), node.machine.path("bin"));
+    fs::write(&given, "A=new\n").unwrap();
+    crate::support::lab::script(
+        &bin,
+        "journalctl",
+        "#!/bin/sh\necho 'a hunter2-admin b old/value c old%2Fvalue d'\n",
+    );
+    let script = fs::read_to_string(node.folder.join("install.sh")).unwrap();
+    fs::write(node.folder.join("install.sh"), script.replace("    : $PROCESSES", "    unit_failed app"))
+        .unwrap();
+    let refusal = node.machine.refused(&node.folder, &["--any-host", "--secrets", given.to_str().unwrap()]);
+    assert_says(&refusal, "a *** b *** c *** d");
 }
 
 /// Returns the files below `folder` that contain `text` and that other users than root can read.

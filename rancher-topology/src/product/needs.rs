@@ -80,6 +80,11 @@ impl<'t> Needs<'t> {
         (is_usable && user.user() != "0").then_some(user)
     }
 
+    /// Returns whether the image is one that the table knows.
+    pub(crate) const fn is_recognised(&self) -> bool {
+        self.server.is_some()
+    }
+
     /// Returns whether the container starts as root, takes over its data folders, and then changes to its user.
     pub(super) fn starts_as_root(&self) -> bool {
         self.service.user.is_none()

@@ -1489,7 +1489,7 @@ minio:
   ports:
     - {port: 9000, from: [clients, members], purpose: S3 API}
     - {port: 9001, from: operators, feature: console, private: management, title: MinIO's console, purpose: console; the port is random without --console-address}
-  majority-when: [server http, "...}:", ":9000/", ":9001 http", MINIO_VOLUMES=http, MINIO_VOLUMES=https, 'MINIO_VOLUMES="http', MINIO_DISTRIBUTED_NODES]
+  majority-when: [server http, "}:9000", quiet http, ":9000 http", ":9001 http", MINIO_VOLUMES=http, MINIO_VOLUMES=https, 'MINIO_VOLUMES="http', MINIO_DISTRIBUTED_NODES]
   ulimits: {name: nofile, value: 65536}
   ready:
     not-while: it has no write quorum

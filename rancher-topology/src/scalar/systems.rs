@@ -94,8 +94,9 @@ impl Platform {
 //   Rocky Linux 10. The volume of AlmaLinux is an upper bound. Also not compared: `docker.io` in Ubuntu 24.04, and the
 //   first Docker for RHEL 9.
 
-/// The prefixes that systemd and the kernel give to Ethernet interfaces.
-const ETHERNET: &[&str] = &["en", "eth"];
+/// The prefixes that systemd and the kernel give to Ethernet interfaces. `en` would also match `eni…`, the interfaces of
+/// pods with the VPC CNI.
+const ETHERNET: &[&str] = &["ens", "enp", "enX", "eth"];
 
 /// The oldest supported versions, and no other facts.
 const LINUX: Platform = Platform {

@@ -181,7 +181,7 @@ fn names_and_values_decide_about_secrets() {
         FASTCGI_PASS: php:9000
         DB_SECRET: arn:aws:secretsmanager:eu-west-1:123456789012:secret:db-AbCdEf
         DB_SECRET: projects/shop/secrets/db/versions/1
-        DB_PASSWORD: /run/secrets/DB_PASSWORD
+        DB_PASSWORD: /run/keys/DB_PASSWORD
         DB_PASSWORD: file:/etc/app/password
         GOOGLE_APPLICATION_CREDENTIALS: account.json
         JAVA_OPTS: -Dssl.private_key=/etc/tls/server

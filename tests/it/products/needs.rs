@@ -109,6 +109,9 @@ fn a_product_announces_its_node_by_default_where_that_is_certain() {
         format!("{plain}, network: host"),
         format!("{plain}, placement: n-1"),
         format!("{plain}, env-file: /etc/redis.env"),
+        format!("{plain}, hostname: '${{{{ node }}}}.db.example.com'"),
+        format!("{plain}, environment: {{REDIS_ARGS: {{secret: ARGS}}}}"),
+        format!("{plain}, publish: ['7000:6379', '17000:16379']"),
         format!("{plain}, files: {{/etc/redis.conf: {{source: redis.conf}}}}"),
     ] {
         assert!(!command(&keys).contains("announce"), "{keys}");

@@ -12,7 +12,7 @@ use crate::tree::Mode;
 /// - `mounted`, the files that the operator provides: a path on the node, and a container.
 /// - `folders`, the folders that the installer creates: an owner, a path on the node, and a container.
 pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
-    let (mut files, mut folders) = (String::new(), String::new());
+    let (mut files, mut folders) = (String::new(), Vec::new());
     for stack in super::stacks(topology, node).iter().filter(|stack| stack.startable) {
         for instance in &stack.instances {
             let service = &topology[topology[*instance].service];
@@ -22,10 +22,14 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
             }
             let Some(owner) = &service.options.volume_owner else { continue };
             for path in service.writable_folders() {
-                let _ = writeln!(folders, "{}\t{path}\t{}", **owner, topology.container_name(*instance));
+                folders
+                    .push((path, format!("{}\t{path}\t{}\n", **owner, topology.container_name(*instance))));
             }
         }
     }
+    // A folder is no longer empty once another one has been created in it.
+    folders.sort_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());
+    let folders: String = folders.into_iter().map(|(_, line)| line).collect();
     for (name, list) in [("mounted", files), ("folders", folders)] {
         if !list.is_empty() {
             out.file(&format!("nodes/{}/{name}", topology[node].name), list, Mode::Plain)?;

@@ -31,7 +31,11 @@ pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
             if spec.quorum.is_none() && needs.needs_majority() {
                 service.quorum = Known::assumed(Quorum::Majority, Membership::REASON);
             }
-            announce(&needs, &mut service);
+            // An unknown image of a built-in product can have another entrypoint.
+            let is_own = spec.product.as_ref().is_some_and(|name| document.products.contains_key(name));
+            if (is_own || needs.is_recognised()) && !has_own_addressing(&service) {
+                announce(&needs, &mut service);
+            }
             host_names(&needs, &names, id, &mut service);
             owners(&needs, spec, &mut service);
             if let Some(product) = &mut service.product {
@@ -80,6 +84,18 @@ fn record(service: &mut Service, key: &'static str, value: String) {
     if let Some(product) = &mut service.product {
         product.additions.push((key, value));
     }
+}
+
+/// Returns whether the file suggests that the members already reach each other in their own way. A default could break
+/// that, so these services only get a finding.
+fn has_own_addressing(service: &Service) -> bool {
+    let hides_settings = |(name, value): &(Key, EnvironmentValue)| {
+        matches!(value, EnvironmentValue::Secret(_))
+            && ["CONF", "OPTS", "ARGS"].iter().any(|word| name.contains(word))
+    };
+    service.options.hostname.as_ref().is_some_and(|name| name.contains('.'))
+        || service.environment.iter().any(hides_settings)
+        || service.publish.iter().any(|publish| publish.host != publish.container)
 }
 
 fn announce(needs: &Needs<'_>, service: &mut Service) {

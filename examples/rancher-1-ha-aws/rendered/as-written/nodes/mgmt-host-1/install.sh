@@ -161,7 +161,8 @@ files() {
         while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
     fi
     process_files
-    goes "$HERE/sysctl.conf" /etc/sysctl.d/90-rancher-gen.conf
+    # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
+    goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
     goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
     if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
@@ -629,20 +630,24 @@ print_variable() { # NAME: prints a line of an environment file for the template
 declare -A SECRET_VALUES=() SECRET_LINES=()
 # The entries of the files in their order: the name, or nothing for a comment, and the text.
 ENTRY_NAMES=() ENTRY_LINES=()
+# All values, also the replaced ones, which a log can still contain.
+ALL_VALUES=()
 # A line for each entry that has no clear meaning. It never quotes the entry.
 SECRET_PROBLEMS=''
 
 unescape() { # TEXT SIGNS: sets VALUE to the text without the backslashes before these signs, and without continued line ends
-    local rest=$1 before sign
-    VALUE=''
-    while [[ $rest == *\\* ]]; do
-        before=${rest%%\\*}
-        sign=${rest:${#before}+1:1} rest=${rest:${#before}+2}
-        # shellcheck disable=SC2053 # SIGNS is a pattern
-        if [ "$sign" = $'\n' ]; then sign=''; elif [[ $sign != $2 ]]; then sign=\\$sign; fi
-        VALUE+=$before$sign
-    done
-    VALUE+=$rest
+    local sign part
+    VALUE=$1
+    if [[ $1 != *\\* ]]; then return; fi
+    {
+        IFS= read -r -d "\\" VALUE
+        while IFS= read -r -d '' -n 1 sign; do
+            # shellcheck disable=SC2053 # SIGNS is a pattern
+            if [ "$sign" = $'\n' ]; then sign=''; elif [[ $sign != $2 ]]; then sign=\\$sign; fi
+            IFS= read -r -d "\\" part
+            VALUE+=$sign$part
+        done
+    } < <(printf %s "$1")
 }
 
 # Reads a value as systemd does. IS_PORTABLE is set if shells and all versions of systemd read the text in the same way.
@@ -676,7 +681,8 @@ trimmed() { # TEXT: sets TRIMMED to the text without blanks at its end
 }
 
 read_secrets() { # FILE: a later entry of a name wins
-    local LC_ALL=C line number=0 first name text VALUE PROBLEM IS_PORTABLE TRIMMED FILLED
+    local LC_ALL=C line number=0 first name text exported VALUE PROBLEM IS_PORTABLE TRIMMED FILLED
+    local -A earlier=()
     local entry='^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*(.*)$' comment='^[[:blank:]]*([#;](.*))?$'
     if command -v iconv >/dev/null && ! iconv -f UTF-8 -t UTF-8 "$1" >/dev/null 2>&1; then
         SECRET_PROBLEMS+="  $1: it cannot be read as UTF-8. Save it with this encoding"$'\n'
@@ -689,7 +695,7 @@ read_secrets() { # FILE: a later entry of a name wins
             if [[ ${BASH_REMATCH[1]} == \;* ]]; then line="#${BASH_REMATCH[2]}"; fi
             if [[ $line == *\\ ]]; then PROBLEM='old versions of systemd continue this comment on the next line. Remove the last backslash'; fi
         elif [[ $line =~ $entry ]]; then
-            name=${BASH_REMATCH[2]} text=${BASH_REMATCH[3]}
+            exported=${BASH_REMATCH[1]} name=${BASH_REMATCH[2]} text=${BASH_REMATCH[3]}
             until trimmed "$text" && read_value "$TRIMMED"; do
                 # Only a line with a quote can end the value.
                 while IFS= read -r line || [ -n "$line" ]; do
@@ -700,6 +706,9 @@ read_secrets() { # FILE: a later entry of a name wins
                 break
             done
             line=$name=$TRIMMED
+            if [ -z "$PROBLEM" ] && [ -n "$exported" ] && [ "${earlier[$name]-$VALUE}" != "$VALUE" ]; then
+                PROBLEM='systemd ignores a line with export, and uses the earlier value of this name. Remove one of the two'
+            fi
         else
             PROBLEM='expected NAME=VALUE. A value of several lines needs quotes'
         fi
@@ -711,7 +720,8 @@ read_secrets() { # FILE: a later entry of a name wins
         if [ -n "$name" ]; then
             if [ -z "$IS_PORTABLE" ]; then FILLED='' && encode quoted "$VALUE" && line=$name=$FILLED; fi
             # shellcheck disable=SC2034 # only install.sh writes the lines
-            SECRET_VALUES[$name]=$VALUE SECRET_LINES[$name]=$line
+            SECRET_VALUES[$name]=$VALUE SECRET_LINES[$name]=$line earlier[$name]=$VALUE
+            ALL_VALUES+=("$VALUE")
         fi
         ENTRY_NAMES+=("$name") ENTRY_LINES+=("$line")
     done <"$1"
@@ -719,17 +729,18 @@ read_secrets() { # FILE: a later entry of a name wins
 
 # Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
 without_secrets() {
-    local LC_ALL=C text name encoding part FILLED
+    local LC_ALL=C text value encoding part FILLED parts=()
     text=$(cat)
-    for name in ${ENTRY_NAMES[@]+"${ENTRY_NAMES[@]}"}; do
-        [ -n "$name" ] || continue
+    for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
         for encoding in url json shell ''; do
-            FILLED='' && encode "$encoding" "${SECRET_VALUES[$name]}"
+            FILLED='' && encode "$encoding" "$value"
             while IFS= read -r part || [ -n "$part" ]; do
-                if [ "${#part}" -ge 4 ]; then text=${text//"$part"/***}; fi
+                # The index puts longer parts first, because one value can contain another.
+                if [ "${#part}" -ge 4 ]; then parts[(1 << 50) - (${#part} << 24) + ${#parts[@]}]=$part; fi
             done < <(printf %s "$FILLED")
         done
     done
+    for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
     if [ -n "$text" ]; then printf '%s\n' "$text"; fi
 }
 
