@@ -58,7 +58,7 @@ fn a_host_process_has_limits() {
 #[test]
 fn only_writable_folders_get_an_owner() {
     let volumes = "volumes: ['/srv/a:/a', '/srv/b:/b:ro', 'cc:/c', '/srv:/d', '/run/x.sock:/e', '/etc/f.conf:/f.conf', \
-                   '/var/log:/g', '/var/log/app:/h']";
+                   '/var/log:/g', '/root/.ssh:/i', '/var/log/app:/h']";
     let folders = |keys: &str| lines(&app("29", &format!("image: 'a:1', {volumes}, {keys}")), "folders");
     assert_eq!(folders("user: '5:6'"), ["5:6\t/srv/a\tapp", "5:6\t/var/log/app\tapp"]);
     assert_eq!(folders("user: '5:6', volume-owner: 7")[0], "7:0\t/srv/a\tapp");

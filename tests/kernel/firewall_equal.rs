@@ -23,9 +23,10 @@ const FLEET: &str = include_str!("../../examples/fleet/fleet.yaml");
 const STARTER: &str = include_str!("../../templates/init/topology.yaml");
 
 /// Returns the external interfaces.
-fn outside(policy: &HostPolicy) -> Vec<&str> {
-    let named: Vec<&str> = policy.interfaces.iter().map(|name| &**name).collect();
-    if named.is_empty() { vec!["lan0", "lan1"] } else { named }
+fn outside(policy: &HostPolicy) -> Vec<String> {
+    let named: Vec<String> =
+        policy.interface_patterns.iter().map(|one| one.to_string().replace('+', "0")).collect();
+    if named.is_empty() { vec!["lan0".into(), "lan1".into()] } else { named }
 }
 
 /// A host with the addresses of a node.
@@ -90,7 +91,8 @@ impl Host {
         let interfaces = ip_address::read(&self.namespace.ip("address")).unwrap().interfaces;
         let admission = policy.admission(&interfaces, family);
         assert!(!admission.space.is_empty());
-        let inbound = outside(policy);
+        let names = outside(policy);
+        let inbound: Vec<&str> = names.iter().map(String::as_str).collect();
         let facts = HostFacts::of_interfaces(interfaces, sets.sets);
         let mut compared = Comparison::of(&rules, &facts, &inbound, &admission.space, &admission.admitted());
         let mut all = Vec::new();

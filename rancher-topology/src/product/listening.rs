@@ -2,10 +2,10 @@
 
 use std::net::Ipv4Addr;
 
-use super::settings::{Setting, Value, settings};
+use super::settings::{Place, Setting, Value, settings};
 use super::{Configuration, Server};
 use crate::scalar::Text;
-use crate::scalar::interpolation::COMPACT_ADDRESS;
+use crate::scalar::interpolation::{COMPACT_ADDRESS, Part, parts};
 use crate::topology::{EnvironmentValue, ServiceId, Topology};
 
 /// A setting that makes a server listen on an address of its node.
@@ -13,6 +13,8 @@ use crate::topology::{EnvironmentValue, ServiceId, Topology};
 pub(crate) struct ListenSetting<'t> {
     pub(crate) setting: Setting<'t>,
     pub(crate) address: Ipv4Addr,
+    /// `true` if the address comes from a `members` reference. Such a list can have names that resolve to another address.
+    pub(crate) is_in_list: bool,
     /// The value that makes the server listen on all addresses of its container.
     pub(crate) everywhere: Everywhere,
     /// The setting for the address advertised to other members, if the product needs it and it is missing.
@@ -59,8 +61,13 @@ pub(crate) fn listen_settings(topology: &Topology, id: ServiceId) -> Vec<ListenS
                 Some((name, value)) => Everywhere::Variable(name, value),
                 None => Everywhere::Address(address),
             };
+            let written = own_address(topology, id, &setting);
             Some(ListenSetting {
-                address: own_address(topology, id, &setting)?,
+                is_in_list: written.is_none(),
+                address: written.or_else(|| {
+                    let is_fixed_by_variable = matches!(everywhere, Everywhere::Variable(..));
+                    in_member_list(topology, id, &setting).filter(|_| is_fixed_by_variable)
+                })?,
                 setting,
                 everywhere,
                 advertise,
@@ -127,6 +134,16 @@ fn own_address(topology: &Topology, id: ServiceId, setting: &Setting<'_>) -> Opt
             own.find(|address| written.contains(address))
         }
     }
+}
+
+/// Returns the address of the service's first node, if a variable lists the service's members with a reference.
+fn in_member_list(topology: &Topology, id: ServiceId, setting: &Setting<'_>) -> Option<Ipv4Addr> {
+    let (service, Place::Environment(position)) = (&topology[id], setting.place) else { return None };
+    let (_, EnvironmentValue::Literal(text)) = service.environment.get(position)? else { return None };
+    let is_own = |name: &str| name == service.name.as_str() || name == service.role.as_str();
+    let lists_itself =
+        parts(text).any(|(_, part)| matches!(part, Part::Members(list) if is_own(list.service)));
+    service.placement.first().filter(|_| lists_itself).map(|node| topology[*node].address)
 }
 
 /// Returns whether a text is a URL with a path, which cannot be a listen address.

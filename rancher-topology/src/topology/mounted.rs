@@ -52,7 +52,9 @@ impl Service {
             let is_folder = on_node.starts_with('/') && !is_file(on_node) && !is_file(in_container);
             let folder = on_node.trim_end_matches('/');
             let is_log = folder.starts_with("/var/log/");
-            let is_own = (is_log || !is_of_system(folder)) && !SHARED.contains(&folder);
+            // A folder such as `/root/.ssh` must keep its owner.
+            let is_own =
+                !folder.contains("/.") && (is_log || !is_of_system(folder)) && !SHARED.contains(&folder);
             (is_folder && is_own && mode != Some("ro")).then_some(on_node)
         })
     }

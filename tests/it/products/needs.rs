@@ -65,6 +65,18 @@ fn a_container_must_announce_its_node() {
 }
 
 #[test]
+fn a_member_list_from_a_reference_has_the_address_of_the_own_node() {
+    let servers = "ZOO_SERVERS: '${{ members s \"server.{index}={address}:2888:3888;2181\" \" \" }}'";
+    for (more, expected) in [("", 1), (", ZOO_CFG_EXTRA: quorumListenOnAllIPs=true", 0)] {
+        let keys = format!("product: zookeeper, image: 'zookeeper:3.9.3', environment: {{{servers}{more}}}");
+        let text = with(&keys, "");
+        let own = found(&text, "listen-address-absent");
+        let warnings = own.iter().filter(|one| one.severity == rancher_topology::Severity::Warning);
+        assert_eq!(warnings.count(), expected, "{own:#?}");
+    }
+}
+
+#[test]
 fn one_announced_address_must_be_reachable() {
     let kafka = |announced: &str, more: &str| {
         format!(

@@ -17,7 +17,7 @@ pub(super) const LINT: Lint = Lint {
         binds that address fails with `cannot assign requested address`. Listen on all addresses of the container \
         instead: Docker forwards the published ports there. The lint checks settings with names such as \
         `LISTEN_ADDRESS` or `--bind`, and the settings of known products. ZooKeeper takes the address from its member \
-        list.",
+        list. For a list from a `members` reference, the finding is a warning.",
     source: "bind(2), EADDRNOTAVAIL; Docker documentation, \"Port publishing and mapping\"; ZooKeeper Administrator's Guide, \
              quorumListenOnAllIPs.",
     bad: "\
@@ -54,13 +54,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 written.environment.get_index(position).map_or(name.span, |(_, value)| value.span)
             }
         };
-        let finding = LINT
+        let mut finding = LINT
             .finding(
                 format!("`{}` listens on an address that its container does not have", name.value),
                 place(first.setting.place),
             )
             .here(format!("`{}` contains {}, the address of the node", first.setting.name, first.address))
             .why("the process fails with `cannot assign requested address`");
+        if all.iter().all(|one| one.is_in_list) {
+            finding.severity = Severity::Warning;
+        }
         let remedy = match first.everywhere {
             Everywhere::Address(address) => format!("listen on `{address}`"),
             Everywhere::Variable(variable, value) => format!("set `{variable}` to `{value}`"),
