@@ -23,7 +23,7 @@
   block:
     - name: Check the secrets
       ansible.builtin.fail:
-        msg: "In `secrets`, write a text in quotes, without carriage returns or a line break after its only line, for: {{ unusable }}"
+        msg: "In `secrets`, write a text in quotes for: {{ unusable }}(It cannot have a carriage return, or a line break after its only line.)"
       when: unusable | default('', true) | length > 0
 
     - name: Copy the files
