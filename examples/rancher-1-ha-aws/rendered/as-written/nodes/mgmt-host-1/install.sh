@@ -651,6 +651,7 @@ unescape() { # TEXT SIGNS: sets VALUE to the text without the backslashes before
 }
 
 # Reads a value as systemd does. IS_PORTABLE is set if shells and all versions of systemd read the text in the same way.
+# shellcheck disable=SC2016 # the patterns match a dollar sign
 read_value() { # TEXT: sets VALUE or PROBLEM; fails if a quote is still open
     local after='' double='^"(([^"\]|\\.)*)"(.*)$' single="^'([^']*)'(.*)\$" portable='^"([^"\$`]|\\["\$`])*"$'
     case $1 in
