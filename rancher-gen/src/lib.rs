@@ -72,6 +72,8 @@
 //! - The modules [`explain`], [`rollout`], [`show`] and [`text`], and the functions in [`quote`].
 //! - The submodules of [`output`], and [`output::Context`] and [`output::Rendering`].
 
+#[doc(hidden)]
+pub mod answers;
 pub mod exit;
 pub mod explain;
 pub mod output;

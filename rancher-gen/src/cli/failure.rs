@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use rancher_topology::Diagnostic;
 
+use rancher_gen::answers::InvalidQuestion;
 use rancher_gen::exit::Exit;
 use rancher_gen::output::RenderError;
 use rancher_gen::report::{self, Source};
@@ -82,6 +83,12 @@ fn with_causes(error: &dyn std::error::Error) -> String {
         cause = inner.source();
     }
     text
+}
+
+impl From<InvalidQuestion> for Failure {
+    fn from(InvalidQuestion { message, more, .. }: InvalidQuestion) -> Self {
+        Self::Said { exit: Exit::Usage, message, more }
+    }
 }
 
 impl From<RenderError> for Failure {

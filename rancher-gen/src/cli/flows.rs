@@ -3,11 +3,11 @@
 use std::fmt::Write as _;
 
 use clap::ValueEnum;
+use rancher_gen::answers::flows::row;
 use rancher_gen::exit::Exit;
 use rancher_gen::quote;
 use rancher_topology::Topology;
-use rancher_topology::document::Scope;
-use rancher_topology::flow::{Connection, Flow, FlowEndpoint, FlowGraph, HopKind, Reason, Route};
+use rancher_topology::flow::{Connection, FlowGraph, HopKind};
 use serde::Serialize;
 
 use super::Failure;
@@ -55,17 +55,6 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// A flow as it is printed.
-#[derive(Serialize)]
-pub(super) struct Row<'t> {
-    pub(super) client: &'t str,
-    pub(super) server: &'t str,
-    pub(super) ports: String,
-    pub(super) route: String,
-    scope: Scope,
-    reason: &'static str,
-}
-
 /// A single connection as it is printed.
 #[derive(Serialize)]
 struct Unfolded {
@@ -84,23 +73,6 @@ struct Socket {
     source: Option<String>,
 }
 
-pub(super) fn row<'t>(topology: &'t Topology, flow: &Flow) -> Row<'t> {
-    Row {
-        client: flow.client.name(topology),
-        server: flow.server.name(topology),
-        ports: if flow.has_known_ports(topology) { flow.ports.to_string() } else { "unknown".to_owned() },
-        route: route(topology, flow),
-        scope: flow.scope,
-        reason: match flow.reason {
-            Reason::Stated if flow.is_from_product(topology) => "product",
-            Reason::Stated if topology.pools.iter().any(|pool| pool.bastion == Some(flow.span)) => "bastion",
-            Reason::Stated => "traffic-to",
-            Reason::Listener => "listener",
-            Reason::HealthCheck => "health check",
-        },
-    }
-}
-
 fn unfolded(topology: &Topology, connection: Connection) -> Unfolded {
     let socket = |hop: rancher_topology::flow::Hop| Socket {
         kind: hop.kind.to_string(),
@@ -115,34 +87,12 @@ fn unfolded(topology: &Topology, connection: Connection) -> Unfolded {
     }
 }
 
-fn route(topology: &Topology, flow: &Flow) -> String {
-    match &flow.route {
-        Route::Loopback => "loopback".to_owned(),
-        Route::Tunnels(mesh) => format!("tunnels {}", topology[*mesh].name),
-        Route::Overlay(overlay) => format!("overlay {}", topology[*overlay].name),
-        Route::Bridge => match flow.server {
-            FlowEndpoint::Service(id) if topology.is_in_service_network(id) => "service network".to_owned(),
-            _ => "default bridge".to_owned(),
-        },
-        Route::Published(range) => format!("published {range}"),
-        Route::Direct => "direct".to_owned(),
-        Route::Balanced { balancer, listen, forward } => {
-            format!("{}:{listen} -> :{forward}", topology[*balancer].name)
-        }
-        Route::Nowhere => "nowhere: nothing leads there".to_owned(),
-    }
-}
-
 fn table(topology: &Topology, graph: &FlowGraph, hops: bool) -> Result<(), Failure> {
     let heads = ["CLIENT", "SERVER", "PORTS", "ROUTE", "BECAUSE OF"].map(str::to_owned);
     let cells = |flow| {
-        let Row { client, server, ports, route, scope, reason } = row(topology, flow);
-        let route = match scope {
-            Scope::EveryNode => route,
-            Scope::OwnNode => format!("{route}, on the same node"),
-            Scope::OtherNodes => format!("{route}, to other nodes"),
-        };
-        [client.to_owned(), server.to_owned(), ports, route, reason.to_owned()]
+        let row = row(topology, flow);
+        let route = row.route_with_scope();
+        [row.client.to_owned(), row.server.to_owned(), row.ports, route, row.reason.to_owned()]
     };
     let rows: Vec<[String; 5]> = graph.flows().map(cells).collect();
     let width = |column: usize| rows.iter().chain([&heads]).map(|row| row[column].len()).max().unwrap_or(0);

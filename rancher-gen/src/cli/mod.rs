@@ -6,7 +6,6 @@ mod changed_files;
 mod completions;
 mod deploy;
 mod diff;
-mod ends;
 mod exec;
 mod explain;
 mod failure;

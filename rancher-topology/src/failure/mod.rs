@@ -17,6 +17,7 @@ mod projection;
 mod search;
 mod wiring;
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 pub use cuts::{Choice, Cut};
@@ -109,7 +110,7 @@ pub enum NotNamed {
 #[derive(Debug)]
 pub struct Simulation<'t> {
     topology: &'t Topology,
-    graph: FlowGraph,
+    graph: Cow<'t, FlowGraph>,
     zones: Vec<Name>,
     zone_of_node: Vec<Option<ZoneId>>,
     /// The zone of the NAT gateway that each node uses.
@@ -126,6 +127,16 @@ impl<'t> Simulation<'t> {
     /// Prepares a topology for simulation.
     #[must_use]
     pub fn of(topology: &'t Topology) -> Self {
+        Self::new(topology, Cow::Owned(FlowGraph::of(topology)))
+    }
+
+    /// Like [`Self::of`], for a caller that has the topology's flows already.
+    #[must_use]
+    pub fn with_flows(topology: &'t Topology, flows: &'t FlowGraph) -> Self {
+        Self::new(topology, Cow::Borrowed(flows))
+    }
+
+    fn new(topology: &'t Topology, graph: Cow<'t, FlowGraph>) -> Self {
         let mut zones: Vec<Name> = Vec::new();
         for zone in topology.subnets.iter().filter_map(|subnet| subnet.zone.as_ref()) {
             if !zones.contains(zone) {
@@ -136,7 +147,6 @@ impl<'t> Simulation<'t> {
             let zone = topology[subnet].zone.as_ref()?;
             zones.iter().position(|own| own == zone).map(ZoneId)
         };
-        let graph = FlowGraph::of(topology);
         let balancer_zones = topology
             .load_balancers
             .iter()

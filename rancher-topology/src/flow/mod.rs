@@ -156,7 +156,7 @@ pub struct Wire {
 }
 
 /// All flows of a topology.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct FlowGraph {
     graph: DiGraph<FlowEndpoint, Flow>,
     vertices: BTreeMap<FlowEndpoint, NodeIndex>,

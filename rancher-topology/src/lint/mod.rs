@@ -151,6 +151,11 @@ pub struct Report {
     pub flows: Option<FlowGraph>,
     /// The traffic that the security groups allow; `None` without a topology.
     pub policy: Option<SecurityPolicy>,
+    /// The text that all locations refer to; empty without a topology.
+    pub text: String,
+    /// The location of each pool, service, database, load balancer, endpoint, mesh and security group in `text`, from
+    /// its name to its end. They are in file order.
+    pub definitions: Vec<Span>,
 }
 
 impl Report {

@@ -43,6 +43,8 @@ pub struct Alike {
     pub ports: Option<Ports>,
     /// The verdict of the best path.
     pub verdict: Verdict,
+    /// The client and the server that stand for all pairs in `ways`.
+    pub first_pair: [ReachEndpoint; 2],
     /// The paths of the first pair, best first. Never empty.
     pub ways: Vec<Way>,
 }

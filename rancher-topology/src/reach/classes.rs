@@ -48,6 +48,7 @@ struct Row {
     pairs: Pairs,
     ports: Option<Ports>,
     shape: Shape,
+    first_pair: [ReachEndpoint; 2],
     ways: Vec<Way>,
 }
 
@@ -104,6 +105,7 @@ impl Reach<'_> {
                     pairs: row.pairs,
                     ports: row.ports,
                     verdict: row.ways.iter().map(|way| way.verdict).min().unwrap_or(Verdict::No),
+                    first_pair: row.first_pair,
                     ways: row.ways,
                 });
             }
@@ -223,6 +225,7 @@ impl Reach<'_> {
                         pairs: if is_one { Pairs::All } else { pairs },
                         ports,
                         shape,
+                        first_pair: [client.clone(), server.clone()],
                         ways,
                     }),
                 }

@@ -86,7 +86,29 @@ fn checked(text: &str, sources: Option<&dyn Sources>) -> Report {
     let topology = topology.filter(|_| refused.is_empty());
     let mut report = report(&document, topology, refused, findings);
     (report.flows, report.policy) = known.unzip();
+    if report.topology.is_some() {
+        (report.text, report.definitions) = (text.to_owned(), definitions(&document));
+    }
     report
+}
+
+fn definitions(document: &Document) -> Vec<Span> {
+    fn spans<T>(items: &crate::document::Named<T>) -> impl Iterator<Item = Span> {
+        // If the value is an alias, its span is at the anchor, before the name.
+        items
+            .iter()
+            .map(|(name, item)| Span { start: name.span.start, end: item.span.end.max(name.span.end) })
+    }
+    let mut all: Vec<Span> = spans(&document.nodes)
+        .chain(spans(&document.services))
+        .chain(spans(&document.databases))
+        .chain(spans(&document.load_balancers))
+        .chain(spans(&document.endpoints))
+        .chain(spans(&document.tunnels))
+        .chain(spans(&document.security_groups))
+        .collect();
+    all.sort_unstable();
+    all
 }
 
 fn run(

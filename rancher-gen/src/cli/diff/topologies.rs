@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rancher_gen::answers::names::{addresses_of, all_names, names, services};
 use rancher_gen::exit::Exit;
 use rancher_gen::output::compose::{Recreated, outdated, recreated};
 use rancher_gen::output::install::restarted;
@@ -22,7 +23,6 @@ use super::Format;
 use super::data::{self, Data};
 use super::sections::{self, Section};
 use crate::cli::apply::{self, Apply};
-use crate::cli::ends::{addresses_of, all_names, names, services};
 use crate::cli::input::Input;
 use crate::cli::project::SourceArgs;
 use crate::cli::versions::{self, Version};

@@ -1,6 +1,5 @@
 //! `rancher-gen matrix`.
 
-mod summary;
 mod topology;
 
 use std::path::PathBuf;

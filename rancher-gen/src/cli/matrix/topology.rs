@@ -2,95 +2,27 @@
 
 use std::fmt::Write as _;
 
+use rancher_gen::answers::matrix::{self, Printed, Summary};
+use rancher_gen::answers::names::{all_names, names};
 use rancher_gen::exit::Exit;
+use rancher_gen::report::wrapped;
 use rancher_topology::Topology;
-use rancher_topology::flow::{ConnectionEndpoint, FlowGraph};
+use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{SecurityPolicy, Verdict};
-use rancher_topology::reach::{Class, Matrix, Opening, Owner, Reach, ReachEndpoint};
+use rancher_topology::reach::{Matrix, Opening, Reach, ReachEndpoint};
 use rancher_topology::scalar::Ports;
-use schemars::{JsonSchema, Schema};
-use serde::Serialize;
+use schemars::Schema;
 
-use super::{Format, summary};
+use super::Format;
 use crate::cli::Failure;
-use crate::cli::ends::{self, addresses_of, all_names, names};
 use crate::cli::input::Input;
+use crate::cli::table::table;
+
+/// The width at which each column of the short table wraps.
+const WIDTHS: [usize; 4] = [25, 20, 16, 15];
 
 /// The maximum width of the ports column. Longer values overflow it.
 const MOST_WIDE: usize = 44;
-
-/// All allowed IPv4 connections.
-#[derive(Serialize, JsonSchema)]
-#[schemars(title = "Matrix")]
-#[serde(rename_all = "kebab-case")]
-struct Printed {
-    /// Groups of endpoints with the same inbound access, outbound access and listeners.
-    classes: Vec<Alike>,
-    /// The allowed traffic between classes. All other IPv4 traffic on the selected ports is blocked.
-    openings: Vec<Open>,
-    /// Descriptions of the IPv6 rules. The topology has no IPv6 addresses.
-    over_ipv6: Vec<String>,
-}
-
-/// A class of equivalent endpoints.
-#[derive(Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-struct Alike {
-    /// The names of the nodes, load balancer or database. `internet` for public addresses; empty for other addresses.
-    names: Vec<String>,
-    /// The addresses, as networks. Empty if they are unknown before deployment.
-    addresses: Vec<String>,
-    /// The listeners, or null if unknown.
-    listening: Option<Vec<Listens>>,
-}
-
-/// A listener and its ports.
-#[derive(Serialize, JsonSchema)]
-struct Listens {
-    /// The ports: `2181/tcp`, `80-81/tcp`.
-    ports: String,
-    /// The service or the mesh of tunnels; `itself` for the node, the load balancer or the database.
-    by: String,
-}
-
-/// Allowed traffic from one class to another.
-#[derive(Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-struct Open {
-    /// The index of the source class, from 0.
-    from: usize,
-    /// The index of the destination class. If it equals `from`, the traffic is between different members.
-    to: usize,
-    /// The ports and protocols: `2181/tcp`, `8000-8100/udp`, `icmp`, `other protocols`.
-    services: Vec<String>,
-    /// `possibly` if the answer depends on addresses that are unknown before deployment.
-    admitted: Certainty,
-    /// The listeners on these ports. Empty if there are none; null if unknown.
-    listening: Option<Vec<String>>,
-}
-
-#[derive(Serialize, JsonSchema, Clone, Copy)]
-#[serde(rename_all = "kebab-case")]
-enum Certainty {
-    Certainly,
-    Possibly,
-}
-
-impl Certainty {
-    const fn of(verdict: Verdict) -> Self {
-        match verdict {
-            Verdict::Yes => Self::Certainly,
-            Verdict::Possible | Verdict::No => Self::Possibly,
-        }
-    }
-
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::Certainly => "certainly",
-            Self::Possibly => "possibly",
-        }
-    }
-}
 
 /// Returns the JSON Schema of the output.
 pub(in crate::cli) fn schema() -> Schema {
@@ -121,18 +53,31 @@ pub(super) fn run(input: &Input, ports: Option<Ports>, format: Format, all: bool
     let shown = Shown { topology: &topology, matrix: &matrix, ports, over_v6 };
     crate::cli::print(&match format {
         Format::Table if all || openings.is_empty() => shown.text(&openings),
-        Format::Table => summary::text(&topology, &matrix, &openings) + &shown.ipv6_rules(),
+        Format::Table => short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules(),
         Format::Csv => shown.csv(&openings),
-        Format::Json => {
-            let printed = Printed {
-                classes: matrix.classes().iter().map(|class| shown.alike(class)).collect(),
-                openings: openings.iter().map(|opening| shown.open(opening)).collect(),
-                over_ipv6: shown.over_v6.clone(),
-            };
-            crate::cli::json(&printed)
-        }
+        Format::Json => crate::cli::json(&matrix::json(&topology, &matrix, &openings, shown.over_v6)),
     })?;
     Ok(Exit::Done)
+}
+
+/// Formats the open connections, followed by a note on any that the table omits.
+fn short(summary: &Summary) -> String {
+    let rows: Vec<[String; 4]> = summary.rows.iter().flat_map(wrap).collect();
+    let mut out = table(["FROM", "TO", "PORTS", "SERVICE"], &rows);
+    out.extend(summary.note.map(|note| format!("{note}\n")));
+    if !summary.is_complete {
+        out.push_str("Some rows for other IP addresses are hidden; --all shows them.\n");
+    }
+    out + "IPv4 only. Use --all for more detail, or --format json for the complete list.\n"
+}
+
+/// Wraps each cell of a row and returns one table row per line.
+fn wrap(row: &[String; 4]) -> Vec<[String; 4]> {
+    let cells: [String; 4] = std::array::from_fn(|column| wrapped(&row[column], WIDTHS[column]));
+    let height = cells.iter().map(|cell| cell.lines().count()).max().unwrap_or(0);
+    (0..height)
+        .map(|line| cells.each_ref().map(|cell| cell.lines().nth(line).unwrap_or("").to_owned()))
+        .collect()
 }
 
 struct Shown<'a> {
@@ -198,9 +143,7 @@ impl Shown<'_> {
         match &opening.listening {
             None => String::new(),
             Some(owners) if owners.is_empty() => "no listener".to_owned(),
-            Some(_) => {
-                summary::service(self.topology, &self.matrix.classes()[opening.to].members[0], opening)
-            }
+            Some(_) => matrix::service(self.topology, &self.matrix.classes()[opening.to].members[0], opening),
         }
     }
 
@@ -216,10 +159,6 @@ impl Shown<'_> {
         format!("{others}{}", names(self.topology, members))
     }
 
-    fn owners(&self, owners: &[Owner]) -> Vec<String> {
-        owners.iter().map(|owner| owner.name(self.topology).to_owned()).collect()
-    }
-
     fn csv(&self, openings: &[Opening]) -> String {
         let classes = self.matrix.classes().iter();
         let classes: Vec<String> = classes
@@ -227,11 +166,11 @@ impl Shown<'_> {
             .collect();
         let mut text = "from,to,ports,admitted,listening\n".to_owned();
         for opening in openings {
-            let open = self.open(opening);
-            let listening = match &opening.listening {
+            let open = matrix::open(self.topology, opening);
+            let listening = match &open.listening {
                 None => String::new(),
                 Some(owners) if owners.is_empty() => "nobody".to_owned(),
-                Some(owners) => self.owners(owners).join(" "),
+                Some(owners) => owners.join(" "),
             };
             let services: Vec<String> =
                 open.services.iter().map(|service| service.replace(' ', "-")).collect();
@@ -246,43 +185,6 @@ impl Shown<'_> {
             text.push('\n');
         }
         text
-    }
-
-    fn alike(&self, class: &Class) -> Alike {
-        let topology = self.topology;
-        let name = |member: &ReachEndpoint| match member {
-            ReachEndpoint::End(end) => Some(end.name(topology)),
-            ReachEndpoint::Internet(_) => Some("internet".to_owned()),
-            ReachEndpoint::Addresses(_) => None,
-        };
-        let listening = class.listening.as_ref().map(|all| {
-            let all = all.iter();
-            all.map(|own| Listens { ports: own.ports.to_string(), by: own.by.name(topology).to_owned() })
-                .collect()
-        });
-        let mut addresses = addresses_of(topology, &class.members);
-        if let ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id)) = class.members[0] {
-            addresses.extend(topology[id].haproxy.iter().map(|own| format!("{}/32", own.address)));
-        }
-        Alike {
-            names: match class.members[0].externals(topology).as_slice() {
-                [] => class.members.iter().filter_map(name).collect(),
-                all => all.iter().map(|id| topology[*id].name.to_string()).collect(),
-            },
-            addresses,
-            listening,
-        }
-    }
-
-    fn open(&self, opening: &Opening) -> Open {
-        let Opening { from, to, services, verdict, listening, .. } = opening;
-        Open {
-            from: *from,
-            to: *to,
-            services: ends::services(services),
-            admitted: Certainty::of(*verdict),
-            listening: listening.as_ref().map(|owners| self.owners(owners)),
-        }
     }
 }
 

@@ -1,24 +1,18 @@
 //! `rancher-gen reach`.
 
 mod human;
-mod json;
 
 use std::path::PathBuf;
 
+use rancher_gen::answers::Analysis;
+use rancher_gen::answers::reach::{self, Reached, Said};
 use rancher_gen::exit::Exit;
-use rancher_gen::report::place::Lines;
-use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
-use rancher_topology::policy::{SecurityPolicy, Verdict};
-use rancher_topology::reach::Reach;
-use rancher_topology::scalar::Ports;
-use rancher_topology::topology::{Endpoint, EndpointError};
+use rancher_topology::policy::SecurityPolicy;
 
 use super::input::{Input, Text};
 use super::rules::{self, ChainName, Host};
 use super::{Failure, Format};
-
-pub(super) use json::schema;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -89,13 +83,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 }
 
 fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit, Failure> {
-    let port: Option<Ports> = match &args.port {
-        None => None,
-        Some(word) => Some(Ports::or_protocol(word).map_err(|error| {
-            Failure::said(Exit::Usage, format!("--port: {error}"))
-                .and("write it as `2181/tcp` or `80-81/tcp`, or a protocol as `vrrp` or `115/ip`")
-        })?),
-    };
+    let port = args.port.as_deref().map(reach::port).transpose()?;
     let Text { source, broken, .. } = input.text()?;
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
@@ -104,65 +92,21 @@ fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit,
         Ok(topology) => topology,
         Err(diagnostics) => return Err(Failure::Topology(source, diagnostics)),
     };
-    let words = (from, to);
-    let (from, to) = (named(&topology, from)?, named(&topology, to)?);
     let flows = FlowGraph::of(&topology);
     let policy = SecurityPolicy::of(&topology, &flows);
-    let answer = Reach::of(&topology, &flows, &policy).ask(&from, &to, port);
-    if answer.alike.is_empty() {
-        let (from, to) = words;
-        return Err(Failure::said(Exit::Usage, format!("`{from}` and `{to}` are the same endpoint"))
-            .and("an endpoint can always reach itself, because no rule applies"));
-    }
-    let shown = Shown { topology: &topology, lines: Lines::of(&source.text), file: &source.name };
+    let answer = reach::ask(&Analysis::new(&topology, &flows, &policy, &source.text), from, to, port)?;
     super::print(&match args.format {
-        Format::Human => human::human(&shown, &answer),
-        Format::Json => json::json(&shown, words, &answer),
+        Format::Human => human::human(&source.name, &answer),
+        Format::Json => super::json(&answer),
     })?;
-    Ok(match answer.verdict() {
-        Verdict::Yes => Exit::Done,
-        Verdict::Possible => Exit::Uncertain,
-        Verdict::No => Exit::No,
+    Ok(match answer.verdict {
+        Said::Admitted => Exit::Done,
+        Said::Refused => Exit::No,
+        _ => Exit::Uncertain,
     })
 }
 
-/// The context for printing names and line numbers.
-struct Shown<'a> {
-    topology: &'a Topology,
-    lines: Lines<'a>,
-    file: &'a str,
-}
-
-impl Shown<'_> {
-    fn line(&self, span: rancher_topology::Span) -> usize {
-        self.lines.range(span).0.line
-    }
-}
-
-const fn verdict(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Yes => "yes",
-        Verdict::Possible => "unknown",
-        Verdict::No => "no",
-    }
-}
-
-fn named(topology: &Topology, word: &str) -> Result<Vec<Endpoint>, Failure> {
-    topology.endpoints_named(word).map_err(|wrong| {
-        let failure = Failure::said(Exit::Usage, wrong.of(word));
-        failure.and(match wrong {
-            EndpointError::Tunnel(carries) => format!("use the service behind the tunnel: `{carries}`"),
-            EndpointError::Elsewhere(words) if words.is_empty() => {
-                "`@NODE` applies only to services".to_owned()
-            }
-            EndpointError::Several(words) | EndpointError::Elsewhere(words) => {
-                format!("write {}", words.join(" or "))
-            }
-            EndpointError::NoAddress => {
-                "write an address as `10.0.1.5`, or a network as `10.0.1.0/24`".to_owned()
-            }
-            EndpointError::Unknown(Some(near)) => format!("did you mean `{near}`?"),
-            _ => "`rancher-gen show FILE` lists all names".to_owned(),
-        })
-    })
+/// Returns the JSON Schema (2020-12) of the output.
+pub(super) fn schema() -> schemars::Schema {
+    schemars::schema_for!(Reached)
 }

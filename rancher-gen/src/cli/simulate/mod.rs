@@ -1,13 +1,13 @@
 //! `rancher-gen simulate`.
 
-mod failovers;
-mod found;
-mod left;
-pub(super) mod words;
+mod outcome;
+mod smallest;
 
+use rancher_gen::answers::failure;
+pub(super) use rancher_gen::answers::failure::words;
 use rancher_gen::exit::Exit;
 use rancher_topology::Severity;
-use rancher_topology::failure::{self as model, NotNamed, Simulation};
+use rancher_topology::failure::Simulation;
 
 use super::input::Input;
 use super::{Failure, Format};
@@ -45,10 +45,10 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let (source, report) = args.input.report(None)?;
-    let Some(topology) = &report.topology else {
+    let (Some(topology), Some(flows)) = (&report.topology, &report.flows) else {
         return Err(Failure::Topology(source, report.findings));
     };
-    let simulation = Simulation::of(topology);
+    let simulation = Simulation::with_flows(topology, flows);
     let exit = simulated(args, &simulation)?;
     let errors = report.findings.iter().filter(|finding| finding.severity == Severity::Error).count();
     if errors > 0 {
@@ -63,8 +63,8 @@ fn simulated(args: &Args, simulation: &Simulation<'_>) -> Result<Exit, Failure> 
     if args.fail.is_empty() {
         let search = simulation.search_losses(args.budget);
         super::print(&match args.format {
-            Format::Human => found::human(simulation, &search),
-            Format::Json => found::json(simulation, &search),
+            Format::Human => smallest::human(simulation, &search),
+            Format::Json => super::json(&failure::smallest::json(simulation, &search)),
         })?;
         if search.is_partial() {
             super::tell(&format!(
@@ -75,10 +75,10 @@ fn simulated(args: &Args, simulation: &Simulation<'_>) -> Result<Exit, Failure> 
         }
         return Ok(Exit::Done);
     }
-    let outcome = simulation.outcome(&failures(simulation, &args.fail)?);
+    let outcome = simulation.outcome(&failure::named(simulation, &args.fail)?);
     super::print(&match args.format {
-        Format::Human => left::human(simulation, &outcome),
-        Format::Json => left::json(simulation, &outcome),
+        Format::Human => outcome::human(simulation, &outcome),
+        Format::Json => super::json(&failure::outcome::json(simulation, &outcome)),
     })?;
     Ok(if outcome.nothing_is_lost() {
         Exit::Done
@@ -87,32 +87,4 @@ fn simulated(args: &Args, simulation: &Simulation<'_>) -> Result<Exit, Failure> 
     } else {
         Exit::Uncertain
     })
-}
-
-/// Resolves the names given to `--fail`. Reports all invalid names at once.
-fn failures(simulation: &Simulation<'_>, names: &[String]) -> Result<Vec<model::Failure>, Failure> {
-    let mut failures = Vec::new();
-    let mut wrong: Vec<(String, String)> = Vec::new();
-    for name in names {
-        match simulation.named(name) {
-            Ok(found) => failures.extend(found),
-            Err(NotNamed::Several(names)) => {
-                wrong.push((
-                    format!("--fail: `{name}` is ambiguous"),
-                    format!("write {}", names.join(" or ")),
-                ));
-            }
-            Err(NotNamed::Unknown(near)) => wrong.push((
-                format!("--fail: unknown name `{name}`"),
-                near.map_or_else(
-                    || "name a node, zone, service, role, database or load balancer".to_owned(),
-                    |near| format!("did you mean `{near}`?"),
-                ),
-            )),
-        }
-    }
-    let mut wrong = wrong.into_iter();
-    let Some((message, help)) = wrong.next() else { return Ok(failures) };
-    let first = Failure::said(Exit::Usage, message).and(help);
-    Err(wrong.fold(first, |all, (message, help)| all.and(message).and(help)))
 }

@@ -1,59 +1,55 @@
-//! The output of `simulate` without `--fail`: the smallest failures that take down each component.
+//! The answer of `simulate` without `--fail`: the smallest failures that take down each component.
 
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::failure::{Cut, Found, Outcome, Search, Simulation, Subject, Thing};
+use rancher_topology::failure::{Cut, Found, Outcome, Search, Simulation, SmallestFailures, Subject, Thing};
 use serde::Serialize;
 
-use super::left::{self, Lost, Named};
-use super::{failovers, words};
-use crate::cli::table::{narrow_table, note};
+use super::outcome::{Lost, Named, json_failovers, json_lost, mesh_of};
+use super::words;
 
 /// The maximum number of rows per component in text output. JSON is complete.
 const MOST: usize = 12;
 
-pub(super) fn human(simulation: &Simulation<'_>, search: &Search) -> String {
-    let mut rows: Vec<[String; 4]> = Vec::new();
-    for answer in &search.answers {
-        let first = rows.len();
-        found(simulation, &answer.smallest, "", &mut rows);
-        if let Some(nodes) = &answer.nodes {
-            found(simulation, nodes, "nodes only: ", &mut rows);
-        }
-        let (kind, name) = subject(simulation, answer.subject);
-        for (position, row) in rows[first..].iter_mut().enumerate() {
-            if position == 0 {
-                row[0] = kind.replace('-', " ");
-                row[1].clone_from(&name);
-            }
-        }
-    }
-    let mut out = narrow_table(["OUTAGE OF", "", "FAILURES", "CAUSED BY"], &rows);
-    let alone: Vec<[String; 3]> = search
-        .singles
-        .iter()
-        .map(|single| {
-            let names: Vec<&str> =
-                single.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
-            let kind = single.failures.first().map_or("", |failure| words::failure_kind(*failure));
-            let of = if names.len() > 1 { "each of " } else { "" };
-            [kind.to_owned(), format!("{of}{}", words::listed(&names)), loses(simulation, &single.outcome)]
-        })
-        .collect();
-    out.push_str(&narrow_table(["FAILURE OF", "", "TAKES DOWN"], &alone));
-    let failovers = search.singles.iter().flat_map(|single| simulation.failovers(&single.outcome));
-    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect();
-    if !names.is_empty() {
-        let names = words::listed(&Vec::from_iter(names));
-        out.push_str(&note(&format!("a failover briefly interrupts the clients of {names}")));
-    }
-    out.truncate(out.trim_end().len());
-    out.push('\n');
-    out
+/// A family of failure sets that take a component down, or a remark on the search.
+#[non_exhaustive]
+pub struct Row<'s> {
+    /// The number of failures in each set.
+    pub size: String,
+    pub text: String,
+    pub cut: Option<&'s Cut>,
 }
 
-fn subject(simulation: &Simulation<'_>, subject: Subject) -> (&'static str, String) {
+/// Describes the smallest failures of one component.
+pub fn rows<'s>(simulation: &Simulation<'_>, answer: &'s SmallestFailures) -> Vec<Row<'s>> {
+    let mut rows = found(simulation, &answer.smallest, "");
+    rows.extend(answer.nodes.iter().flat_map(|nodes| found(simulation, nodes, "nodes only: ")));
+    rows
+}
+
+/// Returns the kind, the names and the losses of each single failure.
+pub fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[String; 3]> {
+    let rows = search.singles.iter().map(|single| {
+        let names: Vec<&str> =
+            single.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
+        let kind = single.failures.first().map_or("", |failure| words::failure_kind(*failure));
+        let of = if names.len() > 1 { "each of " } else { "" };
+        [kind.to_owned(), format!("{of}{}", words::listed(&names)), loses(simulation, &single.outcome)]
+    });
+    rows.collect()
+}
+
+/// Returns a note if single failures cause failovers.
+pub fn note(simulation: &Simulation<'_>, search: &Search) -> Option<String> {
+    let failovers = search.singles.iter().flat_map(|single| simulation.failovers(&single.outcome));
+    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect();
+    let names = words::listed(&Vec::from_iter(names));
+    (!names.is_empty()).then(|| format!("a failover briefly interrupts the clients of {names}"))
+}
+
+/// Returns the kind and the name of a component.
+pub fn subject(simulation: &Simulation<'_>, subject: Subject) -> (&'static str, String) {
     let topology = simulation.topology();
     match subject {
         Subject::Quorum(id) => ("quorum", topology[id].name.to_string()),
@@ -65,23 +61,22 @@ fn subject(simulation: &Simulation<'_>, subject: Subject) -> (&'static str, Stri
     }
 }
 
-/// Adds a row for each cut, leaving the first two columns empty.
-fn found(simulation: &Simulation<'_>, found: &Found, among: &str, rows: &mut Vec<[String; 4]>) {
-    let mut row = |size: String, words: String| rows.push([String::new(), String::new(), size, words]);
-    let (size, cuts) = match found {
-        Found::Sets { size, cuts } => (size.to_string(), cuts),
+fn found<'s>(simulation: &Simulation<'_>, found: &'s Found, among: &str) -> Vec<Row<'s>> {
+    let row =
+        |size: &str, text: &str, cut| Row { size: size.to_owned(), text: format!("{among}{text}"), cut };
+    let (size, cuts, mut rows) = match found {
+        Found::Sets { size, cuts } => (size.to_string(), cuts, Vec::new()),
         Found::NotSearched { from, cuts } => {
-            row("?".to_owned(), format!("{among}search stopped partway through sets of size {from}"));
-            (format!("{from}?"), cuts)
+            let stopped = row("?", &format!("search stopped partway through sets of size {from}"), None);
+            (format!("{from}?"), cuts, vec![stopped])
         }
-        Found::Nothing => return row("-".to_owned(), format!("{among}only its own failure")),
+        Found::Nothing => return vec![row("-", "only its own failure", None)],
     };
-    for cut in cuts.iter().take(MOST) {
-        row(size.clone(), format!("{among}{}", words::cut(simulation, cut)));
-    }
+    rows.extend(cuts.iter().take(MOST).map(|cut| row(&size, &words::cut(simulation, cut), Some(cut))));
     if cuts.len() > MOST {
-        row(String::new(), format!("{among}and {} more (--format json)", cuts.len() - MOST));
+        rows.push(row("", &format!("and {} more (--format json)", cuts.len() - MOST), None));
     }
+    rows
 }
 
 /// Lists the lost components. A completely lost mesh is listed once, by its own name.
@@ -96,7 +91,7 @@ fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     }
     let (mut names, mut seen) = (Vec::new(), BTreeSet::new());
     for (thing, loss) in outcome.lost() {
-        let mesh = left::mesh_of(topology, thing)
+        let mesh = mesh_of(topology, thing)
             .filter(|mesh| topology[*mesh].services.iter().all(|id| lost.contains(&Thing::Service(*id))));
         let mut name =
             mesh.map_or_else(|| simulation.thing_name(thing), |mesh| topology[mesh].name.to_string());
@@ -171,7 +166,7 @@ struct Single {
     failovers: Vec<Named>,
 }
 
-pub(super) fn json(simulation: &Simulation<'_>, search: &Search) -> String {
+pub fn json(simulation: &Simulation<'_>, search: &Search) -> impl Serialize + use<> {
     let named = |failure: &rancher_topology::failure::Failure| Named {
         kind: words::failure_kind(*failure),
         name: simulation.failure_name(*failure).to_owned(),
@@ -196,7 +191,7 @@ pub(super) fn json(simulation: &Simulation<'_>, search: &Search) -> String {
             Sets { searched: false, no_fewer_than: Some(*from), sets: cuts.iter().map(set).collect() }
         }
     };
-    let report = Report {
+    Report {
         smallest: search
             .answers
             .iter()
@@ -211,12 +206,11 @@ pub(super) fn json(simulation: &Simulation<'_>, search: &Search) -> String {
             .iter()
             .map(|single| Single {
                 failures: single.failures.iter().map(named).collect(),
-                loses: left::json_lost(simulation, &single.outcome),
-                failovers: failovers::named(simulation, &single.outcome),
+                loses: json_lost(simulation, &single.outcome),
+                failovers: json_failovers(simulation, &single.outcome),
             })
             .collect(),
         budget: search.budget,
         complete: !search.is_partial(),
-    };
-    crate::cli::json(&report)
+    }
 }

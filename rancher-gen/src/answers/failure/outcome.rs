@@ -1,76 +1,60 @@
-//! The output of `simulate --fail`: the state of the cluster after the failures.
-
-use std::fmt::Write as _;
+//! The answer of `simulate --fail`: the state of the cluster after the failures.
 
 use rancher_topology::Topology;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Loss, Outcome, ServiceState, Simulation, Thing};
-use rancher_topology::flow::{Flow, FlowEndpoint};
+use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::topology::{MeshId, ServiceId, ServiceKind};
 use serde::Serialize;
 
-use super::{failovers, words};
-use crate::cli::flows::{Row, row};
-use crate::cli::table::{narrow_table, note};
+use super::words;
+use crate::answers::flows::{Row, row};
 
-/// Formats the losses and their causes, followed by the state of every component.
-pub(super) fn human(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
-    let topology = simulation.topology();
+/// Names the failures, and counts the components in `lost`.
+pub fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
     let names: Vec<&str> = outcome.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
-    let lost = lost(simulation, outcome);
     let has = if names.len() == 1 { "has" } else { "have" };
-    let mut out = format!("{} {has} failed: ", words::listed(&names));
-    let _ = match lost.len() {
-        0 => writeln!(out, "nothing is lost\n"),
-        1 => writeln!(out, "1 component is lost\n"),
-        count => writeln!(out, "{count} components are lost\n"),
+    let result = match lost {
+        0 => "nothing is lost".to_owned(),
+        1 => "1 component is lost".to_owned(),
+        count => format!("{count} components are lost"),
     };
-    out.push_str(&narrow_table(["LOST", "WHY"], &lost));
-    out.push_str(&failovers::table(simulation, outcome));
-    out.extend(failovers::jump_host(topology, outcome));
-    out.extend(requires_hint(topology, outcome));
-    for remark in remarks(topology, outcome) {
-        out.push_str(&note(&format!("{} ({})", remark.text, remark.source)));
-    }
-    let (quorums, services): (Vec<Members>, Vec<Members>) =
-        members(topology, outcome).into_iter().partition(|own| own.quorum == Quorum::Majority);
-    out.push_str(&narrow_table(
-        ["QUORUM", "LEFT", "NEEDED", ""],
-        &quorums.iter().map(member).collect::<Vec<_>>(),
-    ));
-    let entries: Vec<[String; 3]> = outcome
-        .entries
-        .iter()
-        .map(|state| {
-            let state_of = if state.of == 0 {
-                "has no service behind it"
-            } else {
-                is(state.works, outcome, Thing::Entry(state.entry))
-            };
-            let name = simulation.thing_name(Thing::Entry(state.entry));
-            [name, format!("{} of {}", state.left, state.of), state_of.to_owned()]
-        })
-        .collect();
-    out.push_str(&narrow_table(["ENTRY POINT", "TARGETS LEFT", ""], &entries));
-    let beside = |thing, works| [simulation.thing_name(thing), is(works, outcome, thing).to_owned()];
-    let databases: Vec<[String; 2]> =
-        outcome.databases.iter().map(|own| beside(Thing::Database(own.database), own.works)).collect();
-    out.push_str(&narrow_table(["DATABASE", ""], &databases));
-    let balancers: Vec<[String; 2]> =
-        outcome.balancers.iter().map(|own| beside(Thing::LoadBalancer(own.balancer), own.works)).collect();
-    out.push_str(&narrow_table(["LOAD BALANCER", ""], &balancers));
-    out.push_str(&narrow_table(
-        ["SERVICE", "LEFT", "NEEDED", ""],
-        &services.iter().map(member).collect::<Vec<_>>(),
-    ));
-    out.push_str(&flows("LOST FLOW", topology, &outcome.lost_flows));
-    out.push_str(&flows("FLOW ON SAME NODE ONLY", topology, &outcome.within_nodes));
-    let is_whole = |flow: &&Flow| !outcome.within_nodes.contains(flow);
-    let whole: Vec<Flow> = outcome.possible.iter().filter(is_whole).cloned().collect();
-    out.push_str(&flows("FLOW STILL POSSIBLE", topology, &whole));
-    out.truncate(out.trim_end().len());
-    out.push('\n');
-    out
+    format!("{} {has} failed: {result}", words::listed(&names))
+}
+
+/// Returns the components that may fail over, each with the condition.
+pub fn failovers(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+    let rows = simulation.failovers(outcome).into_iter().map(|thing| {
+        let condition = match thing {
+            Thing::LoadBalancer(_) => "a failed node had the virtual address",
+            Thing::Database(_) => "the primary was in a failed zone",
+            _ => "the active member was on a failed node",
+        };
+        [simulation.thing_name(thing), condition.to_owned()]
+    });
+    rows.collect()
+}
+
+pub(super) fn json_failovers(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Named> {
+    let all = simulation.failovers(outcome).into_iter();
+    all.map(|thing| Named { kind: words::thing_kind(thing), name: simulation.thing_name(thing) }).collect()
+}
+
+/// Returns the advice and the remarks on an outcome.
+pub fn notes(topology: &Topology, outcome: &Outcome) -> Vec<String> {
+    let remarks = remarks(topology, outcome).into_iter().map(|own| format!("{} ({})", own.text, own.source));
+    jump_host(topology, outcome).into_iter().chain(requires_hint(topology, outcome)).chain(remarks).collect()
+}
+
+/// Returns a note if administrators have to switch to another node of the bastion.
+fn jump_host(topology: &Topology, outcome: &Outcome) -> Option<String> {
+    let nodes = &topology[topology.bastion()?].nodes;
+    let first = nodes.first()?;
+    let spare = nodes.iter().find(|node| !outcome.losses.contains_key(&Thing::Node(**node)))?;
+    (spare != first).then(|| {
+        let (first, spare) = (&topology[*first].name, &topology[*spare].name);
+        format!("the rendered SSH settings jump through {first}: log in through {spare} instead")
+    })
 }
 
 /// Returns a note on the first service that counts as working although one of its servers is lost.
@@ -87,12 +71,12 @@ fn requires_hint(topology: &Topology, outcome: &Outcome) -> Option<String> {
         };
         (is_declared(client) && is_lost(server) && !is_lost(Thing::Service(client))).then(|| {
             let (client, server) = (&topology[client].name, flow.server.name(topology));
-            note(&format!("if {client} cannot work without {server}, add `requires: {server}`"))
+            format!("if {client} cannot work without {server}, add `requires: {server}`")
         })
     })
 }
 
-fn is(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
+pub fn state(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
     match outcome.losses.get(&thing) {
         _ if works => "works",
         Some(Loss { certain: false, .. }) => "may be lost",
@@ -101,7 +85,7 @@ fn is(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
 }
 
 /// Returns the lost components with their causes, most direct first. A completely lost mesh is one row.
-fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+pub fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
     let topology = simulation.topology();
     let mesh_is_lost = |mesh: MeshId| {
         topology[mesh].services.iter().all(|id| outcome.losses.contains_key(&Thing::Service(*id)))
@@ -138,13 +122,14 @@ fn remarks(topology: &Topology, outcome: &Outcome) -> Vec<rancher_topology::ranc
 }
 
 /// The container counts of a service or a mesh.
-struct Members {
-    name: String,
-    quorum: Quorum,
-    left: usize,
-    of: usize,
-    needed: String,
-    state: String,
+#[non_exhaustive]
+pub struct Members {
+    pub name: String,
+    pub quorum: Quorum,
+    pub left: usize,
+    pub of: usize,
+    pub needed: String,
+    pub state: String,
 }
 
 /// Returns the states of the services that are meant to keep running.
@@ -152,11 +137,11 @@ fn servers<'a>(topology: &'a Topology, outcome: &'a Outcome) -> impl Iterator<It
     outcome.services.iter().filter(|state| !topology[state.service].is_job())
 }
 
-fn members(topology: &Topology, outcome: &Outcome) -> Vec<Members> {
+pub fn members(topology: &Topology, outcome: &Outcome) -> Vec<Members> {
     let of_mesh = |state: &&ServiceState| mesh_of(topology, Thing::Service(state.service)).is_none();
     let declared = servers(topology, outcome).filter(of_mesh).map(|state| {
         let service = &topology[state.service];
-        let mut words = is(state.works, outcome, Thing::Service(state.service)).to_owned();
+        let mut words = self::state(state.works, outcome, Thing::Service(state.service)).to_owned();
         if *service.active_passive && state.works {
             words = match state.left - 1 {
                 0 => "works, no standby left".to_owned(),
@@ -190,25 +175,6 @@ fn members(topology: &Topology, outcome: &Outcome) -> Vec<Members> {
         }
     });
     declared.chain(meshes).collect()
-}
-
-fn member(own: &Members) -> [String; 4] {
-    [own.name.clone(), format!("{} of {}", own.left, own.of), own.needed.clone(), own.state.clone()]
-}
-
-fn flows(head: &str, topology: &Topology, flows: &[Flow]) -> String {
-    let cells = |flow: &Flow| {
-        let Row { client, server, ports, route, .. } = row(topology, flow);
-        [client.to_owned(), server.to_owned(), ports, route]
-    };
-    let mut rows: Vec<[String; 4]> = Vec::new();
-    for row in flows.iter().map(cells) {
-        // A health check and a listener can produce the same row.
-        if !rows.contains(&row) {
-            rows.push(row);
-        }
-    }
-    narrow_table([head, "SERVER", "PORTS", "ROUTE"], &rows)
 }
 
 #[derive(Serialize)]
@@ -293,7 +259,7 @@ struct Remark {
     source: &'static str,
 }
 
-pub(super) fn json(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
+pub fn json<'t>(simulation: &Simulation<'t>, outcome: &Outcome) -> impl Serialize + use<'t> {
     let topology = simulation.topology();
     let name = |thing| simulation.thing_name(thing);
     let count = |state: &ServiceState| Count {
@@ -306,7 +272,7 @@ pub(super) fn json(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     };
     let (quorums, services): (Vec<&ServiceState>, Vec<&ServiceState>) =
         servers(topology, outcome).partition(|state| *topology[state.service].quorum == Quorum::Majority);
-    let left = Left {
+    Left {
         failed: outcome
             .failures
             .iter()
@@ -316,7 +282,7 @@ pub(super) fn json(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
             })
             .collect(),
         lost: json_lost(simulation, outcome),
-        failovers: failovers::named(simulation, outcome),
+        failovers: json_failovers(simulation, outcome),
         quorums: quorums.into_iter().map(count).collect(),
         services: services.into_iter().map(count).collect(),
         entry_points: outcome
@@ -357,8 +323,7 @@ pub(super) fn json(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
                 source: own.source,
             })
             .collect(),
-    };
-    crate::cli::json(&left)
+    }
 }
 
 pub(super) fn json_lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Lost> {

@@ -12,7 +12,7 @@ use rancher_topology::topology::{PoolId, ServiceId};
 const MOST: usize = 4;
 
 /// Joins the result of [`all_names`]. A long list ends in "and N more".
-pub(super) fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
+pub fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
     let mut words = all_names(topology, ends);
     if words.len() > MOST {
         let more = words.len() - (MOST - 1);
@@ -26,7 +26,7 @@ pub(super) fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
 }
 
 /// Returns the names of endpoints. A complete pool or service is named once, with its size.
-pub(super) fn all_names(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
+pub fn all_names(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
     let mut pools: BTreeMap<PoolId, usize> = BTreeMap::new();
     let mut services: BTreeMap<ServiceId, usize> = BTreeMap::new();
     for end in ends {
@@ -62,7 +62,7 @@ pub(super) fn all_names(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<Stri
 }
 
 /// Returns the fixed addresses of endpoints, as networks.
-pub(super) fn addresses_of(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
+pub fn addresses_of(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
     let mut nodes = Vec::new();
     let mut words: Vec<String> = Vec::new();
     for end in ends {
@@ -81,6 +81,6 @@ pub(super) fn addresses_of(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<S
 }
 
 /// Returns one string per port range or protocol: `2181/tcp`, `icmp`.
-pub(super) fn services(services: &Services) -> Vec<String> {
+pub fn services(services: &Services) -> Vec<String> {
     services.ranges().iter().map(ToString::to_string).collect()
 }

@@ -1,19 +1,23 @@
-//! The default output of `matrix FILE`: a table of open connections.
+//! The short form of the matrix: the open connections that people care about.
 
-use rancher_gen::report::wrapped;
 use rancher_topology::Topology;
 use rancher_topology::flow::ConnectionEndpoint;
 use rancher_topology::policy::{Endpoints, Verdict};
 use rancher_topology::reach::{Matrix, Opening, Owner, ReachEndpoint};
 
-use crate::cli::ends::names;
-use crate::cli::table::table;
+use crate::answers::names::names;
 
-/// The width at which each column wraps.
-const WIDTHS: [usize; 4] = [25, 20, 16, 15];
+/// The open connections, without those for addresses that add nothing.
+#[non_exhaustive]
+pub struct Summary {
+    /// The client, the server, the ports and the listeners.
+    pub rows: Vec<[String; 4]>,
+    /// The explanation of the mark `(?)`, if a row has it.
+    pub note: Option<&'static str>,
+    pub is_complete: bool,
+}
 
-/// Formats the open connections, followed by a note on any that the table omits.
-pub(super) fn text(topology: &Topology, matrix: &Matrix, openings: &[Opening]) -> String {
+pub fn summary(topology: &Topology, matrix: &Matrix, openings: &[Opening]) -> Summary {
     let classes = matrix.classes();
     let labels: Vec<String> = classes.iter().map(|class| label(topology, &class.members)).collect();
     let internet = classes.iter().position(|class| is_most_of_internet(&class.members[0]));
@@ -25,22 +29,20 @@ pub(super) fn text(topology: &Topology, matrix: &Matrix, openings: &[Opening]) -
     let mut rows: Vec<[String; 4]> = Vec::new();
     for opening in &listed {
         let mark = if opening.verdict == Verdict::Possible { " (?)" } else { "" };
-        rows.extend(wrap(&[
+        rows.push([
             labels[opening.from].clone(),
             labels[opening.to].clone(),
             format!("{}{mark}", opening.services),
             service(topology, &classes[opening.to].members[0], opening),
-        ]));
+        ]);
     }
-    let mut out = table(["FROM", "TO", "PORTS", "SERVICE"], &rows);
-    if listed.iter().any(|opening| opening.verdict == Verdict::Possible) {
-        out.push_str("(?) depends on addresses or routes that are unknown before deployment.\n");
+    let is_uncertain = listed.iter().any(|opening| opening.verdict == Verdict::Possible);
+    Summary {
+        rows,
+        note: is_uncertain
+            .then_some("(?) depends on addresses or routes that are unknown before deployment."),
+        is_complete: listed.len() == openings.len(),
     }
-    if listed.len() < openings.len() {
-        out.push_str("Some rows for other IP addresses are hidden; --all shows them.\n");
-    }
-    out.push_str("IPv4 only. Use --all for more detail, or --format json for the complete list.\n");
-    out
 }
 
 fn addresses(endpoint: &ReachEndpoint) -> Option<&Endpoints> {
@@ -90,7 +92,7 @@ fn label(topology: &Topology, members: &[ReachEndpoint]) -> String {
 }
 
 /// Names the listeners behind the ports of `opening`.
-pub(super) fn service(topology: &Topology, server: &ReachEndpoint, opening: &Opening) -> String {
+pub fn service(topology: &Topology, server: &ReachEndpoint, opening: &Opening) -> String {
     let Some(owners) = &opening.listening else { return "-".to_owned() };
     if owners.is_empty() {
         return "(no listener)".to_owned();
@@ -105,13 +107,4 @@ pub(super) fn service(topology: &Topology, server: &ReachEndpoint, opening: &Ope
         .map(|owner| if *owner == Owner::Itself { itself } else { owner.name(topology) })
         .collect();
     listeners.join(", ")
-}
-
-/// Wraps each cell of a row and returns one table row per line.
-fn wrap(row: &[String; 4]) -> Vec<[String; 4]> {
-    let cells: [String; 4] = std::array::from_fn(|column| wrapped(&row[column], WIDTHS[column]));
-    let height = cells.iter().map(|cell| cell.lines().count()).max().unwrap_or(0);
-    (0..height)
-        .map(|line| cells.each_ref().map(|cell| cell.lines().nth(line).unwrap_or("").to_owned()))
-        .collect()
 }

@@ -1,0 +1,85 @@
+//! The answers of `reach`, `simulate`, `matrix` and `flows` as values. The terminal, JSON and the page print the same ones.
+//!
+//! This module is public only for the command line. It knows no arguments and does no I/O.
+
+#![expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
+
+pub mod failure;
+pub mod flows;
+pub mod matrix;
+pub mod names;
+pub mod reach;
+
+use std::cell::OnceCell;
+
+use rancher_topology::failure::Simulation;
+use rancher_topology::flow::FlowGraph;
+use rancher_topology::lint::Report;
+use rancher_topology::policy::SecurityPolicy;
+use rancher_topology::reach::Reach;
+use rancher_topology::{Span, Topology};
+
+use crate::report::place::{Lines, Position};
+
+/// A topology prepared for questions. Each part is computed once, on first use.
+#[non_exhaustive]
+pub struct Analysis<'t> {
+    pub topology: &'t Topology,
+    pub flows: &'t FlowGraph,
+    pub policy: &'t SecurityPolicy,
+    text: &'t str,
+    lines: OnceCell<Lines<'t>>,
+    reach: OnceCell<Reach<'t>>,
+    simulation: OnceCell<Simulation<'t>>,
+}
+
+impl<'t> Analysis<'t> {
+    /// `text` is the topology file.
+    pub fn new(
+        topology: &'t Topology,
+        flows: &'t FlowGraph,
+        policy: &'t SecurityPolicy,
+        text: &'t str,
+    ) -> Self {
+        let (lines, reach, simulation) = Default::default();
+        Self { topology, flows, policy, text, lines, reach, simulation }
+    }
+
+    /// Returns `None` if the report has no topology.
+    pub fn of(report: &'t Report) -> Option<Self> {
+        Some(Self::new(
+            report.topology.as_ref()?,
+            report.flows.as_ref()?,
+            report.policy.as_ref()?,
+            &report.text,
+        ))
+    }
+
+    pub fn reach(&self) -> &Reach<'t> {
+        self.reach.get_or_init(|| Reach::of(self.topology, self.flows, self.policy))
+    }
+
+    pub fn simulation(&self) -> &Simulation<'t> {
+        self.simulation.get_or_init(|| Simulation::with_flows(self.topology, self.flows))
+    }
+
+    /// Returns the start of a location in the topology file.
+    pub fn position(&self, span: Span) -> Position {
+        self.lines.get_or_init(|| Lines::of(self.text)).range(span).0
+    }
+}
+
+/// A question that cannot be asked, such as one with an unknown name.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct InvalidQuestion {
+    pub message: String,
+    /// The remedy, followed by any further problems and their remedies.
+    pub more: Vec<String>,
+}
+
+impl InvalidQuestion {
+    pub(crate) fn new(message: impl Into<String>, help: impl Into<String>) -> Self {
+        Self { message: message.into(), more: vec![help.into()] }
+    }
+}
