@@ -133,7 +133,15 @@ pub use validate::validate;
 /// # Ok::<(), Vec<rancher_topology::Diagnostic>>(())
 /// ```
 pub fn load(text: &str) -> Result<Topology, Vec<Diagnostic>> {
-    let Resolved { topology, refused, .. } = resolved(text);
+    load_in(text, None)
+}
+
+/// Like [`load`], for one of the file's [`environments`](document::environments). A file that has any needs the choice.
+///
+/// # Errors
+/// Returns all errors, with their locations, if the text cannot be parsed or resolved.
+pub fn load_in(text: &str, environment: Option<&str>) -> Result<Topology, Vec<Diagnostic>> {
+    let Resolved { topology, refused, .. } = resolved(text, environment);
     topology.filter(|_| refused.is_empty()).ok_or(refused)
 }
 
@@ -147,8 +155,8 @@ struct Resolved {
     accepted: Vec<Diagnostic>,
 }
 
-fn resolved(text: &str) -> Resolved {
-    let read = document::read(text);
+fn resolved(text: &str, environment: Option<&str>) -> Resolved {
+    let read = document::read_in(text, environment);
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();
     let resolution = read.document.as_ref().map(|document| topology::resolve(document, &read.lost));

@@ -34,6 +34,7 @@ mod deploy;
 mod diff;
 mod docs;
 mod endpoints;
+mod environments;
 mod fates;
 mod files;
 mod firewall;

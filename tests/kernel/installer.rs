@@ -732,6 +732,28 @@ fn a_full_disk_leaves_the_installed_files_and_their_list() {
 }
 
 #[test]
+fn a_node_refuses_the_files_of_another_environment() {
+    let machine = Machine::new();
+    let node = rendered(HARDENED, &[], None, &machine.out());
+    let conf = fs::read_to_string(node.join("node.conf")).unwrap();
+    let choose = |line: &str| fs::write(node.join("node.conf"), format!("{conf}{line}")).unwrap();
+    choose("ENVIRONMENT=production\n");
+    machine.done(&node, &["--no-way-back"]);
+    let before = machine.state();
+    for (line, action) in [
+        ("", "--force"),
+        ("ENVIRONMENT=staging", "--any-host"),
+        ("ENVIRONMENT=staging", "--inspect"),
+        ("ENVIRONMENT=staging", "--uninstall"),
+    ] {
+        choose(line);
+        let told = machine.refused(&node, &[action]);
+        assert!(told.contains("this host belongs to the environment production"), "{told}");
+    }
+    machine.is_as(&before, "after the wrong environment");
+}
+
+#[test]
 fn another_node_s_folder_uninstalls_nothing() {
     let machine = Machine::new();
     let node = rendered(HARDENED, &[], None, &machine.out());

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use rancher_topology::document::{MOST_BYTES, too_large};
 use rancher_topology::lint::Report;
-use rancher_topology::validate::validate_with;
+use rancher_topology::topology::Sources;
+use rancher_topology::validate::validate_in;
 use rancher_topology::{Diagnostic, Span, Topology, validate};
 
-use super::Failure;
 use super::project::Project;
+use super::{Failure, environment};
 use rancher_gen::report::Source;
 use rancher_gen::text::{Decoded, Encoding, decode};
 
@@ -47,7 +48,8 @@ impl Input {
         if let Some(broken) = broken {
             return Err(Failure::Topology(source, vec![broken]));
         }
-        rancher_topology::load(&source.text).map_err(|diagnostics| Failure::Topology(source, diagnostics))
+        rancher_topology::load_in(&source.text, environment::chosen())
+            .map_err(|diagnostics| Failure::Topology(source, diagnostics))
     }
 
     /// Reads the topology and runs all lints. With a project, it also reads the configuration files.
@@ -118,9 +120,7 @@ pub(super) fn decoded(name: String, mut bytes: Vec<u8>) -> Text {
 /// Runs all lints, or reports only the decoding error `broken`.
 pub(super) fn look(source: &Source, broken: Option<Diagnostic>, project: Option<&Project>) -> Report {
     match broken {
-        None => {
-            project.map_or_else(|| validate(&source.text), |project| validate_with(&source.text, project))
-        }
+        None => validate_in(&source.text, environment::chosen(), project.map(|own| own as &dyn Sources)),
         Some(broken) => {
             // An undecodable file leaves the same lints unchecked as an empty one.
             let mut report = validate("");

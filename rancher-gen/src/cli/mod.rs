@@ -6,6 +6,7 @@ mod changed_files;
 mod completions;
 mod deploy;
 mod diff;
+mod environment;
 mod exec;
 mod explain;
 mod failure;
@@ -53,6 +54,9 @@ use serde::Serialize;
 struct Cli {
     #[command(subcommand)]
     command: Command,
+    /// Use this entry of the topology's `environments`
+    #[arg(long, global = true, value_name = "NAME", display_order = 900)]
+    environment: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -125,6 +129,9 @@ pub(crate) fn run() -> Exit {
             return if error.use_stderr() { Exit::Usage } else { Exit::Done };
         }
     };
+    if let Some(name) = cli.environment {
+        environment::choose(name);
+    }
     let result = match cli.command {
         Command::Render(args) => render::run(&args),
         Command::Validate(args) => validate::run(&args),

@@ -10,12 +10,12 @@ use rancher_topology::rollout::data_changes;
 use rancher_topology::topology::{NodeId, Sources as _};
 use rancher_topology::{Severity, Topology};
 
-use super::Failure;
 use super::apply::Apply;
 use super::diff::{data, restart};
 use super::input::Input;
 use super::project::{Project, SourceArgs};
 use super::validate::Deny;
+use super::{Failure, environment};
 use rancher_gen::exit::Exit;
 use rancher_gen::output::compose::{outdated, recreated};
 use rancher_gen::output::install::restarted;
@@ -94,6 +94,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Err(Failure::Topology(source, report.findings));
     };
     let selection = selection(args, topology)?;
+    environment::check_folder(&args.out)?;
     if args.deny.is_some_and(|deny| deny.refuses(&report)) {
         super::tell(&report::human_report(&source, &report, true));
         super::tell("nothing was written: --deny rejects these findings\n");
@@ -143,6 +144,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Ok(if diff.is_empty() { Exit::Done } else { Exit::No });
     }
     let written = tree::write(&tree, &args.out, &Options { force: args.force, scope: &scope })?;
+    if let Some(name) = &topology.environment {
+        tree::keep_environment(&args.out, name)?;
+    }
     if args.only.is_empty() && args.node.is_none() {
         tree::keep_source(&args.out, &source.text)?;
     } else if has_terraform && tree.get("terraform/versions.tf").is_some() {
@@ -180,7 +184,7 @@ fn withhold_earlier(
     differences: &[tree::Difference],
     tree: &mut tree::Tree,
 ) -> Result<(), Failure> {
-    if let Some(old) = tree::source(out)?.and_then(|text| rancher_topology::load(&text).ok()) {
+    if let Some(old) = tree::source(out)?.and_then(|text| environment::load_earlier(&text).ok()) {
         output::withhold(&old, tree, |file| {
             file.source.as_ref().is_some_and(|path| project.is_outside(path))
         });
@@ -193,7 +197,7 @@ fn withhold_earlier(
 
 /// Returns notes about stored data that services can no longer find since the previous render.
 fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
-    let Some(old) = tree::source(out)?.and_then(|text| rancher_topology::load(&text).ok()) else {
+    let Some(old) = tree::source(out)?.and_then(|text| environment::load_earlier(&text).ok()) else {
         return Ok(String::new());
     };
     let data = data::all(&old, new, &data_changes(&old, new));
@@ -202,7 +206,8 @@ fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
 
 /// Returns a warning about the effects of the next `terraform apply`, compared with the previous render.
 fn next_apply(out: &Path, file: &str, new: &Topology, tree: &tree::Tree) -> Result<String, Failure> {
-    let Some(old) = tree::terraform_source(out)?.and_then(|text| rancher_topology::load(&text).ok()) else {
+    let Some(old) = tree::terraform_source(out)?.and_then(|text| environment::load_earlier(&text).ok())
+    else {
         let mut files = tree.iter().filter(|(_, file)| file.output == "terraform");
         let differs = files.any(|(path, file)| {
             std::fs::read_to_string(out.join(path.as_str())).is_ok_and(|old| *old != *file.contents)

@@ -3,11 +3,11 @@
 use clap::ValueEnum;
 use rancher_topology::Severity;
 use rancher_topology::lint::Report;
-use rancher_topology::validate::mend_with;
+use rancher_topology::validate::{mend_with, validate_with};
 
 use super::input::{Input, Text, look};
 use super::project::SourceArgs;
-use super::{Failure, fix};
+use super::{Failure, environment, fix};
 use rancher_gen::exit::Exit;
 use rancher_gen::report::{self, Source};
 
@@ -18,6 +18,8 @@ use rancher_gen::report::{self, Source};
   rancher-gen validate cluster.yaml --format sarif > findings.sarif
   rancher-gen validate cluster.yaml --fix --diff            preview the changes of --fix
   rancher-gen validate - --fix < cluster.yaml > fixed.yaml
+
+Without --environment, it checks all environments of the file.
 
 Exit codes (the first that applies):
   3  the topology cannot be read or resolved
@@ -83,13 +85,21 @@ impl Deny {
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let text = args.input.text()?;
     if args.fix {
+        if environment::chosen().is_some() {
+            return Err(Failure::said(Exit::Usage, "--fix changes lines that all environments share")
+                .and("leave out --environment, so that each fix is checked against all of them"));
+        }
         if let Some(broken) = text.broken {
             return Err(Failure::Topology(text.source, vec![broken]));
         }
         return fixed(args, &text);
     }
     let Text { source, broken, .. } = text;
-    let report = look(&source, broken, Some(&args.sources.project(&args.input)));
+    let project = args.sources.project(&args.input);
+    let report = match (environment::chosen(), broken) {
+        (None, None) => validate_with(&source.text, &project),
+        (_, broken) => look(&source, broken, Some(&project)),
+    };
     super::print(&format_report(args.format, &source, &report)?)?;
     Ok(exit(args, &report))
 }

@@ -12,13 +12,13 @@ use rancher_gen::tree::Tree;
 use rancher_topology::lint::Report;
 use rancher_topology::rollout::Unchecked;
 use rancher_topology::topology::Sources;
-use rancher_topology::validate::validate_with;
+use rancher_topology::validate::validate_in;
 use rancher_topology::{Diagnostic, Topology};
 
-use super::Failure;
 use super::git::Revision;
 use super::input::{Input, Text, decoded};
 use super::project::{Project, SourceArgs};
+use super::{Failure, environment};
 
 /// A checked and rendered topology.
 pub(super) struct Version {
@@ -39,10 +39,8 @@ pub(super) fn old(
     new: &Input,
     sources: SourceArgs,
 ) -> Result<(Version, Vec<Unchecked>), Failure> {
-    if input.file().is_some_and(Path::is_file) {
-        return Ok((self::new(input, new, sources)?, Vec::new()));
-    }
-    let revision = input.file().and_then(Revision::parse);
+    let is_file = input.file().is_some_and(Path::is_file);
+    let revision = input.file().filter(|_| !is_file).and_then(Revision::parse);
     let Text { source, broken, .. } = match &revision {
         Some(revision) => decoded(revision.to_string(), revision.topology()?),
         None => input.text()?,
@@ -50,8 +48,13 @@ pub(super) fn old(
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
     }
+    let chosen = environment::of_earlier(&source.text);
+    if is_file {
+        let report = validate_in(&source.text, chosen, Some(&sources.project(input)));
+        return Ok((rendered(source, report)?, Vec::new()));
+    }
     let earlier = Earlier { revision, present: sources.project(new), unknown: RefCell::default() };
-    let report = validate_with(&source.text, &earlier);
+    let report = validate_in(&source.text, chosen, Some(&earlier));
     Ok((rendered(source, report)?, earlier.unknown.into_inner().into_iter().map(Unchecked::Source).collect()))
 }
 

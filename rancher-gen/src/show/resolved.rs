@@ -20,6 +20,7 @@ use super::Shown;
 pub fn resolved(topology: &Topology) -> Shown {
     let mut all = Fields::default();
     all.add("name", text(&topology.name));
+    all.maybe("environment", topology.environment.as_ref().map(text));
     all.maybe("title", topology.title.as_ref().map(text));
     all.add("deploy", known(&topology.deploy, word));
     all.add("network", network(topology));

@@ -24,7 +24,9 @@ pub use manifest::Entry;
 pub(crate) use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
-pub use read::{keep_source, keep_terraform_source, read, source, terraform_source};
+pub use read::{
+    environment, keep_environment, keep_source, keep_terraform_source, read, source, terraform_source,
+};
 pub use write::{Options, Written, write};
 
 /// The metadata folder inside a rendered tree. It holds the manifest, the lock and staged files.

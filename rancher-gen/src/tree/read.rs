@@ -42,6 +42,23 @@ pub fn keep_terraform_source(out: &Path, text: &str) -> Result<(), TreeError> {
     keep(&terraform_source_path(out)?, text)
 }
 
+/// Records the environment that a folder was rendered for.
+///
+/// # Errors
+/// When the file cannot be written.
+pub fn keep_environment(out: &Path, name: &str) -> Result<(), TreeError> {
+    keep(&Own::of(out)?.folder.join("environment"), &format!("{name}\n"))
+}
+
+/// Returns the name that [`keep_environment`] recorded, if any.
+///
+/// # Errors
+/// When the file cannot be read.
+pub fn environment(out: &Path) -> Result<Option<String>, TreeError> {
+    let text = if out.is_dir() { kept(Own::of(out)?.folder.join("environment"))? } else { None };
+    Ok(text.map(|text| text.trim().to_owned()))
+}
+
 fn keep(path: &Path, text: &str) -> Result<(), TreeError> {
     let new = path.with_extension("new");
     let io = |source| TreeError::Io { path: path.to_owned(), source };

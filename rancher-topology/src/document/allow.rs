@@ -61,7 +61,15 @@ impl Document {
         if let Some(rancher) = &self.rancher_1 {
             all.take(&rancher.allow, rancher.span);
         }
-        all.0.into_values().collect()
+        let mut all: Vec<Allowance> = all.0.into_values().collect();
+        // An item also consists of the lines that its environment merges into it.
+        let merged = self.chosen.as_ref().map_or(&[][..], |chosen| &chosen.merged);
+        for allow in &mut all {
+            let own = merged.iter().filter(|(shared, _)| allow.holds_at(*shared));
+            let own: Vec<Span> = own.map(|(_, overriding)| *overriding).collect();
+            allow.scopes.extend(own);
+        }
+        all
     }
 }
 

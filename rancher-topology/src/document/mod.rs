@@ -10,6 +10,7 @@ mod database;
 pub(crate) mod decode;
 mod deploy;
 mod entry;
+mod environments;
 mod external;
 mod files;
 mod forms;
@@ -40,6 +41,7 @@ pub use containers::{Registry, SecretFile};
 pub use database::{DatabasePassword, DatabaseUser};
 pub use deploy::Deploy;
 pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Scheme};
+pub use environments::{ChosenEnvironment, Overrides, environments};
 pub use external::External;
 pub use files::ConfigFile;
 pub use logging::Logging;
@@ -131,6 +133,13 @@ pub struct Document {
     /// Accepted findings for the whole topology, as `LINT: REASON`.
     #[serde(default)]
     pub allow: Allow,
+    /// Variants of the cluster, each with the keys that differ: `staging: {nodes: {web: {count: 1}}}`. Commands choose one
+    /// with `--environment`.
+    #[serde(default)]
+    pub environments: Named<Overrides>,
+    /// The environment whose keys are merged into this document.
+    #[serde(skip)]
+    pub chosen: Option<ChosenEnvironment>,
     /// The YAML tags that were ignored.
     #[serde(skip)]
     pub tags: Vec<Tag>,
@@ -182,17 +191,27 @@ pub struct Lost {
 /// ```
 #[must_use]
 pub fn read(text: &str) -> Read {
+    read_in(text, None)
+}
+
+/// Like [`read`], with the keys of one environment. A file with `environments` cannot be read without one.
+#[must_use]
+pub fn read_in(text: &str, environment: Option<&str>) -> Read {
+    let refused = |diagnostic| Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() };
     let mut tree = match source::parse(text) {
         Ok(tree) => tree,
-        Err(diagnostic) => {
-            return Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() };
-        }
+        Err(diagnostic) => return refused(diagnostic),
     };
     tree.expand_shared();
-    let errors = forms::unfold(&mut tree);
+    let mut errors = Vec::new();
+    let chosen = match environments::choose(&mut tree, environment, &mut errors) {
+        Ok(chosen) => chosen,
+        Err(diagnostic) => return refused(*diagnostic),
+    };
+    errors.extend(forms::unfold(&mut tree));
     let decode::Decoded { value, mut diagnostics, mut lost } = decode::decode(&tree);
     lost.values |= !errors.is_empty();
     diagnostics.extend(errors);
     diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
-    Read { document: value.map(|own: Document| own.with_details(tree)), diagnostics, lost }
+    Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }
 }

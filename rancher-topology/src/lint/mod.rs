@@ -17,6 +17,7 @@ pub mod data;
 pub mod database;
 pub mod document;
 pub mod entrances;
+pub(crate) mod environments;
 pub mod implied;
 pub mod load_balancer;
 pub mod names;
@@ -207,6 +208,7 @@ const GENERAL: &[Family] = &[
     entrances::FAMILY,
     load_balancer::FAMILY,
     database::FAMILY,
+    environments::FAMILY,
     allow::FAMILY,
 ];
 

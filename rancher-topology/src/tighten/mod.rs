@@ -87,11 +87,19 @@ fn slips(cx: &Context<'_>) -> BTreeMap<RuleId, Services> {
 /// # Ok::<(), Vec<rancher_topology::Diagnostic>>(())
 /// ```
 pub fn tighten(text: &str) -> Result<Tightened, Vec<Diagnostic>> {
-    in_rounds(text, ROUNDS)
+    tighten_in(text, None)
 }
 
-fn in_rounds(text: &str, most: usize) -> Result<Tightened, Vec<Diagnostic>> {
-    let (document, topology) = good(text)?;
+/// Like [`tighten`], for one environment. The edits can be in lines that other environments share.
+///
+/// # Errors
+/// When the file cannot be read or resolved.
+pub fn tighten_in(text: &str, environment: Option<&str>) -> Result<Tightened, Vec<Diagnostic>> {
+    in_rounds(text, environment, ROUNDS)
+}
+
+fn in_rounds(text: &str, environment: Option<&str>, most: usize) -> Result<Tightened, Vec<Diagnostic>> {
+    let (document, topology) = good(text, environment)?;
     let before = Context::new(&document, &topology);
     let given = (&before, text);
     let mut now = match round(&before, text)? {
@@ -101,7 +109,7 @@ fn in_rounds(text: &str, most: usize) -> Result<Tightened, Vec<Diagnostic>> {
     };
     let mut rounds = 1;
     loop {
-        let (document, topology) = good(&now)?;
+        let (document, topology) = good(&now, environment)?;
         let after = Context::new(&document, &topology);
         let made = (&after, now.as_str());
         now = match round(&after, &now)? {
@@ -113,8 +121,8 @@ fn in_rounds(text: &str, most: usize) -> Result<Tightened, Vec<Diagnostic>> {
     }
 }
 
-fn good(text: &str) -> Result<(Document, Topology), Vec<Diagnostic>> {
-    let Resolved { document, topology, refused, .. } = resolved(text);
+fn good(text: &str, environment: Option<&str>) -> Result<(Document, Topology), Vec<Diagnostic>> {
+    let Resolved { document, topology, refused, .. } = resolved(text, environment);
     document.zip(topology).filter(|_| refused.is_empty()).ok_or(refused)
 }
 
@@ -173,7 +181,7 @@ fn round(cx: &Context<'_>, text: &str) -> Result<Round, Vec<Diagnostic>> {
             of_list(cx, written, least, &list, &mut fixes, &mut unfit);
         }
         if unfit.is_subset(&fixed) {
-            return Ok(applied(&editor, text, &fixes, left));
+            return Ok(applied(cx, &editor, text, &fixes, left));
         }
         fixed.extend(unfit);
     }
@@ -184,12 +192,13 @@ fn quota(cx: &Context<'_>) -> Option<Quota> {
     aws::provides(cx.document).then_some(aws::RULES)
 }
 
-fn applied(editor: &Editor<'_>, text: &str, fixes: &[Fix], left: Left) -> Round {
+fn applied(cx: &Context<'_>, editor: &Editor<'_>, text: &str, fixes: &[Fix], left: Left) -> Round {
     let all: Vec<&Fix> = fixes.iter().collect();
     let mut next = None;
     largest(&all, |some| {
         let edited = editor.apply(some).filter(|edited| edited != text);
-        let is_good = edited.as_ref().is_some_and(|edited| good(edited).is_ok());
+        let is_good =
+            edited.as_ref().is_some_and(|edited| good(edited, cx.topology.environment.as_deref()).is_ok());
         if is_good {
             next = edited;
         }
@@ -331,17 +340,17 @@ services:
 
     #[test]
     fn unfinished_result_is_not_tight() {
-        let none = in_rounds(WIDE, 0).unwrap();
+        let none = in_rounds(WIDE, None, 0).unwrap();
         assert_eq!(
             (none.changed, none.finished, none.is_tight(), none.text.as_str()),
             (false, false, false, WIDE)
         );
-        let one = in_rounds(WIDE, 1).unwrap();
+        let one = in_rounds(WIDE, None, 1).unwrap();
         assert_eq!(
             (one.changed, one.finished, one.is_tight(), one.needs_a_person()),
             (true, true, false, false)
         );
-        let again = in_rounds(&one.text, 1).unwrap();
+        let again = in_rounds(&one.text, None, 1).unwrap();
         assert_eq!((again.changed, again.finished, again.is_tight()), (false, true, true));
     }
 }

@@ -130,6 +130,8 @@ pub struct Topology {
     pub name: Name,
     /// A one-line description.
     pub title: Option<Text>,
+    /// The environment, if the file has `environments`.
+    pub environment: Option<Name>,
     /// The cluster's network.
     pub network: Network,
     /// The tool that deploys the rendered files to the nodes.
@@ -228,6 +230,24 @@ impl Topology {
         self.subnets.iter().any(|subnet| subnet.nat.is_some())
             || self.pools.iter().any(|pool| *pool.public_address)
             || self.load_balancers.iter().any(|balancer| *balancer.scheme == Scheme::InternetFacing)
+    }
+
+    /// Returns the default prefix for the names that must be unique in an AWS account: `staging-`, or nothing.
+    #[must_use]
+    pub fn name_prefix(&self) -> String {
+        self.environment.as_ref().map(|name| format!("{name}-")).unwrap_or_default()
+    }
+
+    /// Returns the characters that the names of load balancers and databases leave for a prefix, with their locations.
+    ///
+    /// AWS allows 32 characters in the name of a load balancer, 40 for a cache, and 63 for a database.
+    pub fn room_for_prefix(&self) -> impl Iterator<Item = (usize, crate::Span)> {
+        let balancers = self.load_balancers.iter().map(|own| (32_usize, &own.name, own.span));
+        let databases = self
+            .databases
+            .iter()
+            .map(|own| (if own.create_as.is_cache() { 40 } else { 63 }, &own.name, own.span));
+        balancers.chain(databases).map(|(longest, name, span)| (longest.saturating_sub(name.len()), span))
     }
 
     /// Returns the names of a node and of its pool.

@@ -2,6 +2,7 @@
 //!
 //! Start with [`validate()`]. It runs the general and product-specific lint sets, and applies the `allow` entries.
 
+mod environments;
 mod example;
 mod mend;
 mod port_lists;
@@ -46,6 +47,8 @@ pub fn lint(id: &str) -> Option<&'static Lint> {
 
 /// Validates the text of a topology file with every lint that applies to its kind of cluster.
 ///
+/// In a file with `environments`, it checks them all. The report has the first one's topology, unless one is invalid.
+///
 /// ```
 /// let report = rancher_topology::validate("name: x\nnetwork: {name: lab, cidr: 10.0.0.1/16, subnets: {}}\n");
 /// let ids: Vec<_> = report.findings.iter().map(|finding| finding.id).collect();
@@ -54,17 +57,24 @@ pub fn lint(id: &str) -> Option<&'static Lint> {
 /// ```
 #[must_use]
 pub fn validate(text: &str) -> Report {
-    checked(text, None)
+    environments::all(text, None)
 }
 
 /// Like [`validate()`], and also reads and checks the configuration files that have a `source`.
 #[must_use]
 pub fn validate_with(text: &str, sources: &dyn Sources) -> Report {
-    checked(text, Some(sources))
+    environments::all(text, Some(sources))
 }
 
-fn checked(text: &str, sources: Option<&dyn Sources>) -> Report {
-    let Resolved { document, mut topology, mut refused, accepted } = resolved(text);
+/// Returns the findings and the topology of one environment. A file that has `environments` needs the choice.
+#[must_use]
+pub fn validate_in(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>) -> Report {
+    environments::one(text, environment, sources)
+}
+
+/// Checks one environment. `all` has the topologies of all environments.
+fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>, all: &[Topology]) -> Report {
+    let Resolved { document, mut topology, mut refused, accepted } = resolved(text, environment);
     let Some(document) = document else { return unreadable(refused) };
     if let Some((topology, sources)) = topology.as_mut().zip(sources).filter(|_| refused.is_empty()) {
         refused = topology.read_from(sources);
@@ -82,6 +92,7 @@ fn checked(text: &str, sources: Option<&dyn Sources>) -> Report {
         mark_unchecked(&mut findings, active(), false);
         None
     };
+    findings.found.extend(crate::lint::environments::overlaps(&document, all));
     references::locate(text, &mut findings.found);
     let topology = topology.filter(|_| refused.is_empty());
     let mut report = report(&document, topology, refused, findings);

@@ -15,6 +15,7 @@ use crate::cases::cases;
 
 /// Lints whose findings have no edit, each with the reason.
 const BY_HAND: &[(&str, &[&str])] = &[
+    ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (
         "only the user knows the program and the secret's value",

@@ -39,8 +39,9 @@ pub(super) fn commands(
         let names = super::limited(found.blocked.iter().map(ToString::to_string).collect()).join(", ");
         all.push(format!("# the installed firewalls block {names}, so they open first"));
         all.push(format!(
-            "rancher-gen deploy {} --open-firewalls",
-            sh(file).unwrap_or_else(|_| file.to_owned())
+            "rancher-gen deploy {}{} --open-firewalls",
+            sh(file).unwrap_or_else(|_| file.to_owned()),
+            crate::cli::environment::option()
         ));
     }
     if !targeted.is_empty() {

@@ -148,7 +148,9 @@ const fn setting(setting: Setting) -> &'static str {
         Setting::ClientAddress => "`preserve-client-address`",
         Setting::Docker => "the version of Docker",
         Setting::Deploy => "`deploy`",
-        Setting::TopologyName => "the path of the secrets contains the topology's `name`, which",
+        Setting::TopologyName => {
+            "the path of the secrets contains the environment and the topology's `name`, which"
+        }
     }
 }
 

@@ -76,6 +76,15 @@ pub(super) fn audit(topology: &Topology, live: &Source) -> Result<Answer, Failur
         return Err(Failure::said(Exit::Usage, message)
             .and("audit the nodes' rule sets and containers instead, or set `provider: aws` if the network is a VPC"));
     }
+    if let Some(owner) =
+        terraform::environment(&live.text).filter(|own| topology.environment.as_deref() != Some(own))
+    {
+        return Err(Failure::said(
+            Exit::Usage,
+            format!("{}: this is the state of the environment {owner}", live.name),
+        )
+        .and(format!("to compare it, write --environment {owner}")));
+    }
     let policy = SecurityPolicy::of(topology, &FlowGraph::of(topology));
     let compared = audit::groups(&policy, &read.groups);
     let resources = audit::resources(topology, &policy, &read.resources);

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use rancher_gen::exit::Exit;
-use rancher_topology::document;
+use rancher_topology::fix::Editor;
+use rancher_topology::{Applicability, Edit, Fix, document};
 
-use crate::cli::Failure;
+use crate::cli::{Failure, environment};
 
 /// Parses the value of the option.
 pub(super) fn parse(value: &str) -> Result<(String, String), String> {
@@ -24,7 +25,9 @@ pub(super) fn parse(value: &str) -> Result<(String, String), String> {
 /// Returns the text with the new images. Services that share an image through a YAML anchor change together.
 pub(super) fn edit(text: &str, images: &[(String, String)]) -> Result<String, Failure> {
     // The errors of a file that cannot be read are reported when it is validated.
-    let Some(document) = document::read(text).document else { return Ok(text.to_owned()) };
+    let Some(document) = document::read_in(text, environment::chosen()).document else {
+        return Ok(text.to_owned());
+    };
     let refused = |message: String| Failure::said(Exit::Usage, format!("--image: {message}"));
     let mut edits = BTreeMap::new();
     for (name, image) in images {
@@ -46,6 +49,23 @@ pub(super) fn edit(text: &str, images: &[(String, String)]) -> Result<String, Fa
         }
     }
     let mut text = text.to_owned();
+    if let Some(chosen) = &document.chosen {
+        // The shared line would change the other environments too.
+        for (name, service) in &document.services {
+            let span = service.image.span;
+            let Some((_, (_, image))) = edits.range(span.start..span.end).next() else { continue };
+            let keys = ["environments", chosen.name.as_str(), "services", name.as_str(), "image"];
+            let fix = Fix { edits: vec![Edit::set(None, keys, *image)], applicability: Applicability::Safe };
+            text = Editor::new(&text).ok().and_then(|editor| editor.apply(&[&fix])).ok_or_else(|| {
+                refused(format!(
+                    "the environment {} is not written in a form that can be edited",
+                    chosen.name
+                ))
+                .and(format!("set the image of {} there by hand", name.value))
+            })?;
+        }
+        return Ok(text);
+    }
     for (start, (length, image)) in edits.into_iter().rev() {
         text.replace_range(start..start + length, image);
     }

@@ -289,7 +289,7 @@ impl CommonArgs {
         let report = Report::new(outcome, progress.take(), choices);
         let file =
             self.input.file().map_or_else(|| "FILE".to_owned(), |path| quoted(&path.to_string_lossy()));
-        let summary = report.summary(&file, checked, start.get().elapsed());
+        let summary = report.summary(&(file + &super::environment::option()), checked, start.get().elapsed());
         if report.exit() == Exit::Done {
             say(&summary);
         } else {

@@ -13,7 +13,7 @@ use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::cli::Failure;
+use crate::cli::{Failure, environment};
 
 /// A topology with its rendered files.
 pub(super) struct Version {
@@ -69,8 +69,10 @@ impl Version {
         templates: &Templates,
     ) -> Result<Self, Failure> {
         let source = || Source { name: "the earlier version".to_owned(), text: record.topology.clone() };
-        let mut topology =
-            rancher_topology::load(&record.topology).map_err(|errors| Failure::Topology(source(), errors))?;
+        let mut topology = environment::load_earlier(&record.topology)
+            .map_err(|errors| Failure::Topology(source(), errors))?;
+        // The nodes keep their environment, also if the version is older than the section `environments`.
+        topology.environment = environment::chosen().and_then(|name| name.parse().ok());
         let errors = topology.read_sources(|path| {
             let wanted = record.digests.get(path);
             let kept = others

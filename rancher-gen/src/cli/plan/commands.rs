@@ -12,6 +12,7 @@ use rancher_topology::rollout::{Action, Fate, Reason, needs_deploy};
 use rancher_topology::topology::{NodeId, Service, ServiceId};
 
 use super::Planned;
+use crate::cli::environment;
 
 /// The program that updates the nodes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,7 +55,11 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
     let has_bucket = *planned.new.deploy == Deploy::SystemsManager;
     let applies = planned.changes_terraform || (updates_nodes && has_bucket);
     if tool == Tool::Rendered || applies || (updates_nodes && has_certificates(planned)) {
-        all.push(format!("rancher-gen render {file} --out {}", quoted(planned.folder)));
+        all.push(format!(
+            "rancher-gen render {file}{} --out {}",
+            environment::option(),
+            quoted(planned.folder)
+        ));
     }
     if updates_nodes && has_certificates(planned) {
         all.push(format!(
@@ -156,7 +161,8 @@ fn update(planned: &Planned<'_>, tool: Tool) -> String {
         planned.new.services.iter().flat_map(Service::secrets).any(|name| planned.secrets.contains_key(name))
             || planned.secrets.keys().any(|name| name.as_str() == rancher_gen::rollout::WITHHELD_SECRET);
     if tool == Tool::Deploy {
-        let mut command = format!("rancher-gen deploy {}", quoted(Path::new(&planned.file)));
+        let mut command =
+            format!("rancher-gen deploy {}{}", quoted(Path::new(&planned.file)), environment::option());
         for (is_needed, file) in
             [(is_new, "secrets.env"), (has_certificates(planned), "pki/certificates.yaml")]
         {

@@ -97,7 +97,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         one.severity == Severity::Error
             && !known.iter().any(|own| own.severity == one.severity && own.message == one.message)
     });
-    let folder = if args.old.is_dir() { args.old.as_path() } else { Path::new("rendered") };
+    let default = super::environment::default_folder();
+    let folder = if args.old.is_dir() { args.old.as_path() } else { &default };
     let files = changed_files((&old, &before), (&new, &after));
     let mut plan = Plan::between(&old, &new, &files);
     plan.unchecked.extend(unchecked);
@@ -186,9 +187,11 @@ fn deployed(path: &Path, new: &Input, sources: SourceArgs) -> Result<Deployed, F
         .and("older versions of rancher-gen, `--only` and `--node` do not save one")
         .and("pass the old topology file instead: rancher-gen plan HEAD:FILE FILE"));
     };
-    let findings = rancher_topology::validate(&text).findings;
+    super::environment::check_folder(path)?;
+    let findings =
+        rancher_topology::validate::validate_in(&text, super::environment::of_earlier(&text), None).findings;
     let name = path.display().to_string();
-    let topology = rancher_topology::load(&text)
+    let topology = super::environment::load_earlier(&text)
         .map_err(|findings| Failure::Topology(Source { name, text }, findings))?;
     Ok(Deployed { topology, files: tree::read(path)?, findings, unchecked: Vec::new() })
 }

@@ -88,7 +88,7 @@ fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit,
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
     }
-    let topology = match rancher_topology::load(&source.text) {
+    let topology = match rancher_topology::load_in(&source.text, super::environment::chosen()) {
         Ok(topology) => topology,
         Err(diagnostics) => return Err(Failure::Topology(source, diagnostics)),
     };

@@ -8,12 +8,14 @@ use clap::ValueEnum;
 use rancher_gen::exit::Exit;
 use rancher_gen::report::Source;
 use rancher_gen::report::place::Lines;
+use rancher_gen::show::resolved;
+use rancher_topology::document;
 use rancher_topology::policy::Endpoints;
-use rancher_topology::tighten::{Admitted, Because, RulePackets, RuleWords, Tightened, Widened};
+use rancher_topology::tighten::{Admitted, Because, RulePackets, RuleWords, Tightened, Widened, tighten_in};
 
 use super::input::{Input, Text};
 use super::table::paragraph;
-use super::{Failure, fix};
+use super::{Failure, environment, fix};
 use printed::json;
 pub(super) use printed::schema;
 
@@ -58,10 +60,11 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
     }
-    let tightened = match rancher_topology::tighten(&source.text) {
+    let tightened = match tighten_in(&source.text, environment::chosen()) {
         Ok(tightened) => tightened,
         Err(diagnostics) => return Err(Failure::Topology(source, diagnostics)),
     };
+    spare_other_environments(&source.text, &tightened.text)?;
     let diff = fix::diff(&source, &tightened.text);
     match args.format {
         Format::Human => {
@@ -71,6 +74,24 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         Format::Json => super::print(&json(&source, &tightened, &diff))?,
     }
     Ok(if tightened.is_tight() { Exit::Done } else { Exit::No })
+}
+
+/// Refuses an edit that changes the rules of another environment, unless that environment needs the same edit.
+fn spare_other_environments(before: &str, after: &str) -> Result<(), Failure> {
+    for name in document::environments(before) {
+        let shown = |text: &str| {
+            rancher_topology::load_in(text, Some(&name)).ok().map(|own| resolved(&own).to_yaml())
+        };
+        let wanted = || tighten_in(before, Some(&name)).ok().map(|own| own.text);
+        let now = shown(after);
+        if now != shown(before) && now != wanted().as_deref().and_then(shown) {
+            let message =
+                format!("these rules are shared with the environment {name}, which needs other ones");
+            return Err(Failure::said(Exit::No, message)
+                .and("write the rules that differ under `environments`, and run this again"));
+        }
+    }
+    Ok(())
 }
 
 /// Formats the summary that accompanies the diff.

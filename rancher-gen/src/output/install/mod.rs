@@ -31,6 +31,7 @@ const SYSCTL_HEADING: &str = "# The kernel parameters of this node. Rendered by 
 #[derive(Serialize)]
 struct Conf {
     node: String,
+    environment: Option<String>,
     addresses: String,
     kernel_modules: Option<&'static str>,
     selinux_booleans: Option<&'static str>,
@@ -129,6 +130,7 @@ impl Output for Install {
             .chain(compose::secrets_of(topology, &processes).into_iter().map(|name| format!("- {name}")));
         let conf = Conf {
             node: topology[node].name.to_string(),
+            environment: topology.environment.as_ref().map(ToString::to_string),
             addresses: topology[node].address.to_string(),
             kernel_modules: topology.pool_of(node).platform().kernel_modules,
             // Without it, HAProxy may bind and connect to a few web ports only. Source: fedora-selinux/selinux-policy, rhcs.te.

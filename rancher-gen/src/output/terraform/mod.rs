@@ -46,6 +46,8 @@ pub struct Terraform;
 #[derive(Serialize)]
 struct Cluster {
     topology: String,
+    environment: Option<String>,
+    name_prefix: String,
     region: String,
     network: String,
     cidr: String,
@@ -113,6 +115,7 @@ impl Output for Terraform {
         out.file("terraform/variables.tf", variables, Mode::Plain)?;
         let files = [
             ("provider.tf", !has_provider && !topology.network.terraform_module),
+            ("environment.tf", view.environment.is_some()),
             ("moved.tf", !view.moves.is_empty()),
             ("network.tf", true),
             ("network-addresses.tf", view.vpc.reserves_addresses),
@@ -171,6 +174,8 @@ fn cluster(cx: &Context<'_>, region: &str) -> Result<Cluster, Unquotable> {
     };
     Ok(Cluster {
         topology: topology.name.to_string(),
+        environment: topology.environment.as_ref().map(ToString::to_string),
+        name_prefix: topology.name_prefix(),
         region: region.to_owned(),
         network: topology.network.name.to_string(),
         cidr: topology.network.cidr.to_string(),
@@ -191,7 +196,7 @@ fn cluster(cx: &Context<'_>, region: &str) -> Result<Cluster, Unquotable> {
         domains: topology.network.domains(),
         host_domains: map(hosts.iter().map(|host| (host.name.as_str(), host.domain.clone())))?,
         group_labels: map(cx.policy.groups.iter().map(|group| (group.name.as_str(), label(&group.name))))?,
-        longest_prefix: longest_prefix(topology),
+        longest_prefix: topology.room_for_prefix().map(|(room, _)| room).fold(LONGEST_PREFIX, usize::min),
         moves: moved::moves(topology, cx.policy)?,
         certificates: load_balancer::certificates(topology),
         load_balancers,
@@ -238,16 +243,6 @@ fn heading(name: &Name, title: Option<&Text>) -> String {
 fn map<'k, T>(entries: impl Iterator<Item = (&'k str, T)>) -> Result<Vec<(Raw, T)>, Unquotable> {
     let (keys, values): (Vec<&str>, Vec<T>) = entries.unzip();
     Ok(aligned(keys.into_iter())?.into_iter().zip(values).collect())
-}
-
-/// AWS allows 32 characters in the name of a load balancer, 40 for a cache, and 63 for a database.
-fn longest_prefix(topology: &Topology) -> usize {
-    let balancers = topology.load_balancers.iter().map(|own| 32_usize.saturating_sub(own.name.len()));
-    let databases = topology.databases.iter().map(|own| {
-        let longest: usize = if own.create_as.is_cache() { 40 } else { 63 };
-        longest.saturating_sub(own.name.len())
-    });
-    balancers.chain(databases).fold(LONGEST_PREFIX, usize::min)
 }
 
 fn names_of(topology: &Topology, subnets: &[SubnetId]) -> Vec<String> {

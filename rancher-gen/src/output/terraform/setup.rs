@@ -23,6 +23,7 @@ use crate::tree::Mode;
 #[derive(Serialize)]
 struct Setup<'t> {
     topology: &'t str,
+    environment: Option<&'t str>,
     region: &'t str,
     /// The beginning of a parameter's ARN.
     parameters: String,
@@ -134,6 +135,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     let clients = Clients::of(topology, region, partition, out);
     let view = Setup {
         topology: topology.name.as_str(),
+        environment: topology.environment.as_deref(),
         region,
         parameters: format!("arn:{partition}:ssm:{region}:*:parameter"),
         nodes: nodes.collect(),

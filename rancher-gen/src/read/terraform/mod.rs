@@ -67,6 +67,16 @@ pub fn read(text: &str) -> Result<Read, Vec<Diagnostic>> {
     Ok(reader.read)
 }
 
+/// Returns the environment that a state was applied for, if the topology had `environments`.
+#[must_use]
+pub fn environment(text: &str) -> Option<String> {
+    let state: Value = serde_json::from_str(text).ok()?;
+    let mut resources = Vec::new();
+    collect(&state["values"]["root_module"], &mut resources);
+    let guard = resources.iter().find(|one| kind(one) == "terraform_data" && one["name"] == "environment")?;
+    guard["values"]["input"].as_str().map(str::to_owned)
+}
+
 /// Collects the resources of a module and its descendants.
 fn collect<'s>(module: &'s Value, resources: &mut Vec<&'s Value>) {
     resources.extend(module["resources"].as_array().into_iter().flatten());
@@ -141,6 +151,7 @@ impl Reader {
             Some("nodes") => kind.starts_with("aws_iam_"),
             Some("setup") => kind.starts_with("aws_s3_"),
             Some("bundle" | "data") => kind == "aws_s3_object",
+            Some("environment") => kind == "terraform_data",
             _ => false,
         };
         if is_setup {

@@ -13,7 +13,8 @@ impl Comparison<'_> {
             return;
         }
         if new.services.iter().any(|service| service.secrets().next().is_some()) {
-            self.add(&setup, Effect::Endangered, changed(Setting::TopologyName, &old.name, &new.name));
+            let [before, after] = [old, new].map(|own| own.name_prefix() + own.name.as_str());
+            self.add(&setup, Effect::Endangered, changed(Setting::TopologyName, &before, &after));
         }
     }
 }

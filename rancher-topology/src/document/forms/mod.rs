@@ -59,6 +59,19 @@ pub(super) fn unfold(tree: &mut Tree) -> Vec<Diagnostic> {
     forms.errors
 }
 
+/// Returns a list of `KEY=VALUE` as a mapping, and any other node as it is.
+pub(super) fn as_pairs(
+    tree: &mut Tree,
+    node: NodeId,
+    needs_value: bool,
+    errors: &mut Vec<Diagnostic>,
+) -> NodeId {
+    let mut forms = Forms { tree, errors: Vec::new() };
+    let mapping = forms.pairs(node, needs_value).map(|kind| forms.tree.add(forms.span(node), kind));
+    errors.append(&mut forms.errors);
+    mapping.unwrap_or(node)
+}
+
 struct Forms<'t> {
     tree: &'t mut Tree,
     errors: Vec<Diagnostic>,

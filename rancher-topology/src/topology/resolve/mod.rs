@@ -120,6 +120,7 @@ impl<'d> Resolver<'d> {
         let mut topology = Topology {
             name: document.name.value.clone(),
             title: document.title.as_ref().map(|title| title.value.clone()),
+            environment: document.chosen.as_ref().map(|chosen| chosen.name.clone()),
             deploy: self.deploy(*network.provider),
             network,
             subnets,

@@ -18,6 +18,8 @@ use crate::cli::remote::Host;
 pub(super) struct Applied {
     /// `None` with `deploy: ansible`.
     pub(super) deployment: Option<Deployment>,
+    /// The environment that was applied, if the topology has `environments`.
+    pub(super) environment: Option<String>,
     /// The output `load_balancers`, by the names in the topology.
     pub(super) load_balancers: BTreeMap<String, LoadBalancer>,
     /// The ids of the instances. An address identifies a node, because it stays when the node is renamed.
@@ -93,6 +95,8 @@ impl Applied {
         let outputs = all.get("outputs").unwrap_or(&all);
         let unreadable = |error| format!("the outputs are not those of the rendered Terraform: {error}");
         let deployment = if all.get("digests").is_some() { &all } else { &outputs["deployment"]["value"] };
+        let environment = outputs["environment"]["value"].as_str().or(deployment["environment"].as_str());
+        let environment = environment.map(str::to_owned);
         let deployment = Option::<Deployment>::deserialize(deployment).map_err(unreadable)?;
         let load_balancers = Option::deserialize(&outputs["load_balancers"]["value"]).map_err(unreadable)?;
         let pair =
@@ -114,7 +118,7 @@ impl Applied {
                 .filter_map(|(_, node)| pair(&node["private"], &node["id"]))
                 .collect(),
         };
-        Ok(Self { deployment, load_balancers: load_balancers.unwrap_or_default(), instances })
+        Ok(Self { deployment, environment, load_balancers: load_balancers.unwrap_or_default(), instances })
     }
 }
 

@@ -15,6 +15,7 @@ use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
 
 use super::{Failure, quoted};
+use crate::cli::environment;
 use applied::Applied;
 use cli::Program;
 
@@ -24,9 +25,9 @@ pub(in crate::cli) use systems_manager::SystemsManager;
 /// The options that lead to what Terraform has applied.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct TerraformArgs {
-    /// On AWS: the rendered folder in which Terraform or OpenTofu was applied
-    #[arg(long, value_name = "DIR", default_value = "rendered")]
-    rendered: PathBuf,
+    /// On AWS: the rendered folder in which Terraform or OpenTofu was applied [default: rendered, or rendered/ENVIRONMENT]
+    #[arg(long, value_name = "DIR")]
+    rendered: Option<PathBuf>,
     /// On AWS: read the saved `terraform output -json`, or its output `deployment`, instead of the state
     #[arg(long, value_name = "FILE", conflicts_with = "rendered")]
     deployment: Option<PathBuf>,
@@ -34,8 +35,23 @@ pub(in crate::cli) struct TerraformArgs {
 
 impl TerraformArgs {
     fn applied(&self) -> Result<Applied, String> {
+        let applied = self.read()?;
+        // A state from before the first environment has none. Its nodes are checked when they are contacted.
+        match &applied.environment {
+            Some(owner) if Some(owner.as_str()) != environment::chosen() => {
+                Err(format!("the applied environment is {owner}"))
+            }
+            _ => Ok(applied),
+        }
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.rendered.clone().unwrap_or_else(environment::default_folder)
+    }
+
+    fn read(&self) -> Result<Applied, String> {
         let Some(file) = &self.deployment else {
-            return Applied::of_folder(&self.rendered.join("terraform"));
+            return Applied::of_folder(&self.folder().join("terraform"));
         };
         let text = std::fs::read(file).map_err(|error| error.to_string());
         text.and_then(|text| Applied::read(&text)).map_err(|reason| format!("{}: {reason}", file.display()))
@@ -71,7 +87,7 @@ impl TerraformArgs {
 
     /// Returns the commands that apply a topology file, as indented lines.
     pub(in crate::cli) fn commands(&self, file: &str, templates: Option<&Path>) -> Vec<String> {
-        let (file, folder) = (quoted(file), self.rendered.display().to_string());
+        let (file, folder) = (quoted(file) + &environment::option(), self.folder().display().to_string());
         let templates = templates.map(|path| format!(" --templates {}", quoted(&path.display().to_string())));
         let mut lines = vec![format!(
             "  rancher-gen render {file} --out {}{}",

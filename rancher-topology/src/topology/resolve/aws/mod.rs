@@ -40,6 +40,7 @@ pub(super) fn refuse(
     groups(topology, names_are_known, diagnostics);
     machines(document, topology, diagnostics);
     host_names(topology, diagnostics);
+    name_prefix(topology, diagnostics);
     for (balancer, spec) in topology.load_balancers.iter().zip(document.load_balancers.values()) {
         load_balancer::refuse(topology, balancer, spec, names_are_known, &overfull, diagnostics);
     }
@@ -190,6 +191,23 @@ fn machines(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diag
                 .help(format!("set `root-volume` to a number from {image} to 65536")),
             );
         }
+    }
+}
+
+/// The name of an environment has to fit in front of the names of load balancers and databases.
+fn name_prefix(topology: &Topology, diagnostics: &mut Vec<Diagnostic>) {
+    let prefix = topology.name_prefix();
+    for (room, span) in topology.room_for_prefix().filter(|(room, _)| *room < prefix.len()) {
+        diagnostics.push(
+            Diagnostic::error(
+                "environment",
+                format!("with the prefix `{prefix}`, this name is too long for AWS"),
+                span,
+            )
+            .here(format!("leaves room for a prefix of {room}"))
+            .why("the prefix keeps the names of environments apart in one account")
+            .help("shorten this name or the name of the environment"),
+        );
     }
 }
 

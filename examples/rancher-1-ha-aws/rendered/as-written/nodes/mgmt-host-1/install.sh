@@ -49,7 +49,7 @@ export LC_ALL=C
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
-SETS='' PROCESSES='' COMPOSE='' STARTED='' CONTAINERS=() ACTIVE=() SECRETS=() PATIENCE=60 ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=()
+ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STARTED='' CONTAINERS=() ACTIVE=() SECRETS=() PATIENCE=60 ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=()
 # shellcheck source=/dev/null
 if [ -r "$HERE/iptables/firewall.conf" ]; then . "$HERE/iptables/firewall.conf"; fi
 # shellcheck source=/dev/null
@@ -1722,8 +1722,15 @@ units_are_whole() {
     done
 }
 
+# Separate networks can have the same addresses, so an address does not tell staging from production.
+right_environment() {
+    if [ ! -s "$STATE/environment" ] || [ "$(cat "$STATE/environment")" = "$ENVIRONMENT" ]; then return; fi
+    die "this host belongs to the environment $(cat "$STATE/environment"), and these files are for ${ENVIRONMENT:-a topology without environments}. Nothing was changed. To reassign the host on purpose, remove $STATE/environment"
+}
+
 right_host() {
     local address
+    right_environment
     if [ -n "$ANY_HOST" ]; then return; fi
     for address in $ADDRESSES; do
         if ip -o addr show to "$address" | grep -q .; then return; fi
@@ -2907,6 +2914,7 @@ install_all() {
     local target before after new firewall=''
     run_due_jobs
     prepare
+    if live && [ -z "$DRY" ] && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
     hold_waiting
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then
@@ -3142,6 +3150,7 @@ remove_network() {
 # Takes the node's name from what is installed, and refuses another node's folder.
 installed_here() {
     local installed
+    if [ -n "$ENVIRONMENT" ]; then right_environment; fi
     if [ -s "$STATE/node" ]; then
         installed=$(cat "$STATE/node")
         if [ "$installed" != "$NODE" ] && [ -z "$ANY_HOST" ]; then
@@ -3182,7 +3191,7 @@ uninstall_all() {
     rm -rf "$UNFINISHED" "$HOLD" "$JOBS"
     if live; then
         run systemctl daemon-reload
-        rm -f "$STATE/node" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"
+        rm -f "$STATE/node" "$STATE/environment" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"
     fi
     remove_secret_files
     remove_certificates ''

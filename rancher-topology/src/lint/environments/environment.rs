@@ -1,0 +1,26 @@
+//! An environment that cannot be chosen or merged.
+
+use crate::diagnostic::Severity;
+use crate::lint::{Found, Lint};
+
+pub(super) const LINT: Lint = Lint {
+    id: "environment",
+    severity: Severity::Error,
+    summary: "An environment cannot be chosen, or does not fit the rest of the file.",
+    reason: "A file with `environments` describes several clusters, so each command except `validate` needs \
+             `--environment`. An environment can remove only keys that the shared part has: a misspelt name would \
+             leave the service or the pool in place.",
+    source: "The section `environments` of the topology file.",
+    bad: "\
+title: The shop
+environments:
+  staging: {titel: ~}
+",
+    good: "\
+title: The shop
+environments:
+  staging: {title: ~}
+",
+    instead_of: &[],
+    found: Found::Refused,
+};

@@ -1,0 +1,59 @@
+//! A bucket that one environment writes and another one uses.
+
+use std::collections::BTreeMap;
+
+use crate::diagnostic::{Diagnostic, Severity, Span};
+use crate::lint::{Found, Lint};
+use crate::scalar::Bucket;
+use crate::topology::Topology;
+
+pub(super) const LINT: Lint = Lint {
+    id: "shared-bucket",
+    severity: Severity::Warning,
+    summary: "One environment can write to a bucket that another one uses.",
+    reason: "An environment inherits the buckets of the shared part. A test in staging could then overwrite or delete \
+             the objects of production, or read its data. Buckets that both environments only read are not reported.",
+    source: "The keys `read-buckets` and `write-buckets` of the environments in the file.",
+    bad: "\
+network: {name: lab, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
+security-groups: {}
+nodes:
+  node: {first-address: 10.0.1.10, os: debian-13, engine: docker-29, access: {write-buckets: uploads}}
+environments:
+  production: {}
+  staging: {}
+",
+    good: "\
+network: {name: lab, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
+security-groups: {}
+nodes:
+  node: {first-address: 10.0.1.10, os: debian-13, engine: docker-29, access: {write-buckets: uploads}}
+environments:
+  production: {}
+  staging: {nodes: {node: {access: {write-buckets: staging-uploads}}}}
+",
+    instead_of: &[],
+    found: Found::Afterwards,
+};
+
+/// The buckets of a topology, each with a pool that uses it, and with true if a pool writes to it.
+fn buckets(topology: &Topology) -> BTreeMap<&Bucket, (Span, bool)> {
+    let pools = || topology.pools.iter().filter_map(|pool| Some((pool.access.as_ref()?, pool.span)));
+    let read = pools().flat_map(|(own, span)| own.read_buckets.iter().map(move |name| (name, (span, false))));
+    let written =
+        pools().flat_map(|(own, span)| own.write_buckets.iter().map(move |name| (name, (span, true))));
+    read.chain(written).collect()
+}
+
+pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {
+    let others = buckets(first);
+    let shared = buckets(second).into_iter().filter(|(name, (_, writes))| {
+        others.get(name).is_some_and(|(_, other_writes)| *writes || *other_writes)
+    });
+    let finding = |(name, (span, _)): (&Bucket, (Span, bool))| {
+        LINT.finding(format!("{both} both use the bucket `{name}`, with write access"), span)
+            .why("one environment can change the objects that the other one relies on")
+            .help("name another bucket under `access` in one of the environments")
+    };
+    shared.map(finding).collect()
+}

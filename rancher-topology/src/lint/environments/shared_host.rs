@@ -1,0 +1,60 @@
+//! An address or a domain that two environments have.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use crate::diagnostic::{Diagnostic, Severity, Span};
+use crate::document::Provider;
+use crate::lint::{Found, Lint};
+use crate::topology::Topology;
+
+pub(super) const LINT: Lint = Lint {
+    id: "shared-host",
+    severity: Severity::Error,
+    summary: "Two environments have the same node, virtual address or domain.",
+    reason: "A machine runs one environment, and a domain leads to one. Environments on AWS can use the same addresses \
+             if each has a VPC of its own. If plain machines with equal addresses are in separate networks, accept the \
+             finding with `allow`: each node still refuses the files of another environment.",
+    source: "The addresses and domains of the environments in the file.",
+    bad: "\
+nodes:
+  node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes}
+environments:
+  production: {}
+  staging: {title: For tests}
+",
+    good: "\
+nodes:
+  node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes}
+environments:
+  production: {}
+  staging: {nodes: {node: {first-address: {a: 10.0.1.50}}}}
+",
+    instead_of: &[],
+    found: Found::Afterwards,
+};
+
+/// The addresses of each pool and each virtual address, with the location of its item and the key that sets it.
+fn addresses(topology: &Topology) -> impl Iterator<Item = (Vec<Ipv4Addr>, Span, &'static str)> {
+    let pools = topology.pools.iter().map(|pool| {
+        (pool.nodes.iter().map(|node| topology[*node].address).collect(), pool.span, "first-address")
+    });
+    let balancers = topology.load_balancers.iter();
+    pools.chain(balancers.filter_map(|own| Some((vec![own.haproxy.as_ref()?.address], own.span, "address"))))
+}
+
+pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {
+    let mut found = Vec::new();
+    let share_network = [first, second].iter().all(|own| *own.network.provider == Provider::Plain);
+    if share_network {
+        let taken: BTreeSet<Ipv4Addr> = addresses(first).flat_map(|(all, ..)| all).collect();
+        for (all, span, key) in addresses(second) {
+            found.extend(all.iter().find(|address| taken.contains(address)).map(|address| {
+                LINT.finding(format!("{both} both use the address {address}"), span)
+                    .why("an address belongs to one machine, and a machine runs one environment")
+                    .help(format!("set another `{key}` in one of the environments"))
+            }));
+        }
+    }
+    found
+}
