@@ -88,6 +88,11 @@ impl Raw {
         Self::unchecked(word.to_owned())
     }
 
+    /// Wraps a value as JSON for a `script` element of HTML.
+    pub(crate) fn json(value: &impl Serialize) -> Self {
+        Self::unchecked(quote::script_json(value))
+    }
+
     /// Concatenates pieces, and quotes each [`Piece::Value`].
     ///
     /// # Errors
@@ -320,6 +325,10 @@ fn printed(state: &State<'_, '_>, value: &Value) -> Result<String, minijinja::Er
     if let Some(text) = value.as_str() {
         if value.is_safe() {
             return Ok(text.to_owned());
+        }
+        // `Format` is released and exhaustive, so it cannot have a variant for these.
+        if [".html.j2", ".svg.j2"].iter().any(|ending| state.name().ends_with(ending)) {
+            return Ok(quote::markup(text));
         }
         let format =
             Format::of(state.name()).ok_or_else(|| wrong("the template has an unknown file extension"))?;

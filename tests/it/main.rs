@@ -43,6 +43,7 @@ mod haproxy;
 mod health;
 mod iptables_options;
 mod jobs;
+mod map;
 mod node_settings;
 mod open_ports;
 mod outputs;

@@ -36,6 +36,7 @@ mod endpoints;
 mod firewall;
 mod jobs;
 mod open_ports;
+mod page;
 mod plan;
 mod processes;
 mod products;

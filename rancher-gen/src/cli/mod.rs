@@ -28,6 +28,7 @@ mod render;
 mod rules;
 mod run;
 mod schema;
+mod serve;
 mod show;
 mod simulate;
 mod status;
@@ -65,6 +66,8 @@ enum Command {
     Render(render::Args),
     /// Check a topology for problems and suggest fixes
     Validate(validate::Args),
+    /// Show the map of a topology in a browser, and follow the file
+    Serve(serve::Args),
     /// Bring a topology to its nodes: show the steps, and run them
     Deploy(deploy::Args),
     /// Go back to the previous version that was healthy on the whole cluster
@@ -135,6 +138,7 @@ pub(crate) fn run() -> Exit {
     let result = match cli.command {
         Command::Render(args) => render::run(&args),
         Command::Validate(args) => validate::run(&args),
+        Command::Serve(args) => serve::run(&args),
         Command::Deploy(args) => deploy::run(&args),
         Command::Rollback(args) => deploy::rollback::run(&args),
         Command::Status(args) => status::run(&args),

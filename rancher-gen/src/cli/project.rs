@@ -1,5 +1,7 @@
 //! The files that `source` names, and the boundary of the project.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -23,7 +25,7 @@ impl SourceArgs {
         let folder = Path::new(".").join(input.file().and_then(Path::parent).unwrap_or(Path::new("")));
         let folder = folder.canonicalize().unwrap_or(folder);
         let root = folder.ancestors().find(|above| above.join(".git").exists()).unwrap_or(&folder).to_owned();
-        Project { folder, root, refuses_outside: self.refuse_outside_sources }
+        Project { folder, root, refuses_outside: self.refuse_outside_sources, paths: RefCell::default() }
     }
 }
 
@@ -34,6 +36,14 @@ pub(super) struct Project {
     /// The Git work tree, or else `folder`.
     root: PathBuf,
     refuses_outside: bool,
+    paths: RefCell<BTreeSet<PathBuf>>,
+}
+
+impl Project {
+    /// Returns the files that a topology has asked for, whether or not they exist.
+    pub(super) fn take_paths(&self) -> BTreeSet<PathBuf> {
+        self.paths.take()
+    }
 }
 
 impl Sources for Project {
@@ -51,6 +61,7 @@ impl Sources for Project {
             return Err(io::Error::other("it is outside the project, and `--refuse-outside-sources` is set"));
         }
         let path = self.folder.join(path);
+        self.paths.borrow_mut().insert(path.clone());
         // Opening a named pipe would block until it has a writer.
         if !std::fs::metadata(&path)?.is_file() {
             return Err(io::Error::other("it is not a file"));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_gen::exit::Exit;
+use rancher_gen::output::map::{Health, Live};
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 use schemars::{JsonSchema, Schema};
@@ -10,7 +11,7 @@ use serde::Serialize;
 
 use super::deploy::holder::has_ended;
 use super::input::Input;
-use super::remote::{ConnectionArgs, JobState, Reply, on_all, service_of, statuses};
+use super::remote::{Connection, ConnectionArgs, JobState, Reply, on_all, service_of, statuses};
 use super::table::{paragraph, table};
 use super::{Failure, Format, audit};
 
@@ -82,23 +83,8 @@ pub(super) fn schema() -> Schema {
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
     let connection = args.connection.open(&topology)?;
-    let (mut status, mut answering) = (Status::default(), Vec::new());
-    for (node, (host, answer)) in topology.node_ids().zip(statuses(&*connection, &topology)) {
-        match answer {
-            Err(problem) => status.problems.push(problem.of(&host.name)),
-            Ok(reply) if !reply.installed => {
-                status.problems.push(format!("{}: nothing is installed", host.name));
-            }
-            Ok(reply) => {
-                status.services.extend(rows(&topology, node, &reply));
-                status
-                    .deployments
-                    .extend(reply.lock.map(|lock| lock.holder).filter(|holder| !has_ended(holder)));
-                answering.extend(args.audit.then_some(node));
-            }
-        }
-    }
-    status.services.sort_by(|one, other| one.name.cmp(&other.name));
+    let (mut status, mut answering) = ask(&*connection, &topology);
+    answering.retain(|_| args.audit);
     let mut audits = Vec::new();
     for result in on_all(&answering, |node| audit::collect(&*connection, &topology, *node)) {
         match result {
@@ -113,6 +99,45 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         Format::Json => super::json(&status),
     })?;
     Ok(if status.is_healthy() { audit::exit(&audits) } else { Exit::No })
+}
+
+/// Asks all nodes. Also returns those that have something installed.
+fn ask<'a>(connection: &dyn Connection, topology: &Topology) -> (Status<'a>, Vec<NodeId>) {
+    let (mut status, mut answering) = (Status::default(), Vec::new());
+    for (node, (host, answer)) in topology.node_ids().zip(statuses(connection, topology)) {
+        match answer {
+            Err(problem) => status.problems.push(problem.of(&host.name)),
+            Ok(reply) if !reply.installed => {
+                status.problems.push(format!("{}: nothing is installed", host.name));
+            }
+            Ok(reply) => {
+                status.services.extend(rows(topology, node, &reply));
+                status
+                    .deployments
+                    .extend(reply.lock.map(|lock| lock.holder).filter(|holder| !has_ended(holder)));
+                answering.push(node);
+            }
+        }
+    }
+    status.services.sort_by(|one, other| one.name.cmp(&other.name));
+    (status, answering)
+}
+
+/// Asks all nodes, for the map.
+pub(super) fn live(connection: &dyn Connection, topology: &Topology) -> Live {
+    let (Status { services, problems, deployments, .. }, _) = ask(connection, topology);
+    let mut live = Live::default();
+    live.problems = problems;
+    live.problems.extend(deployments.iter().map(|holder| format!("a deployment is running: {holder}")));
+    for row in services {
+        let mut health = Health::default();
+        let has_result = row.problem.is_some() || matches!(row.last_run, None | Some("succeeded"));
+        health.is_healthy = has_result.then_some(row.problem.is_none());
+        health.state = row.state();
+        health.version = row.image.as_deref().map(|image| version(image).to_owned());
+        live.instances.insert((row.name, row.node), health);
+    }
+    live
 }
 
 fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
@@ -176,6 +201,21 @@ const fn last_run(job: &JobState) -> &'static str {
     }
 }
 
+impl Row {
+    fn state(&self) -> String {
+        let mut state = match (&self.problem, self.last_run) {
+            (Some(why), _) => format!("NOT HEALTHY: {why}"),
+            (None, None) => "healthy".to_owned(),
+            (None, Some("none")) => "job, has not run yet".to_owned(),
+            (None, Some(result @ ("running" | "succeeded"))) => format!("job, {result}"),
+            (None, Some(_)) => "job; a run of another version has failed".to_owned(),
+        };
+        state.extend(self.image_in_file.iter().map(|image| format!("; the file has {}", version(image))));
+        state.extend(self.certificate_expires.iter().map(|day| format!("; certificate until {day}")));
+        state
+    }
+}
+
 impl Status<'_> {
     fn is_healthy(&self) -> bool {
         self.problems.is_empty() && self.services.iter().all(|row| row.problem.is_none())
@@ -183,18 +223,9 @@ impl Status<'_> {
 
     fn human(&self) -> String {
         let line = |row: &Row| {
-            let mut state = match (&row.problem, row.last_run) {
-                (Some(why), _) => format!("NOT HEALTHY: {why}"),
-                (None, None) => "healthy".to_owned(),
-                (None, Some("none")) => "job, has not run yet".to_owned(),
-                (None, Some(result @ ("running" | "succeeded"))) => format!("job, {result}"),
-                (None, Some(_)) => "job; a run of another version has failed".to_owned(),
-            };
-            state.extend(row.image_in_file.iter().map(|image| format!("; the file has {}", version(image))));
-            state.extend(row.certificate_expires.iter().map(|day| format!("; certificate until {day}")));
             let (image, started) =
                 (row.image.as_deref().map_or("-", version), row.started.as_deref().unwrap_or("-"));
-            [row.name.clone(), row.node.clone(), image.to_owned(), started.to_owned(), state]
+            [row.name.clone(), row.node.clone(), image.to_owned(), started.to_owned(), row.state()]
         };
         let rows: Vec<_> = self.services.iter().map(line).collect();
         let mut text = table(["SERVICE", "NODE", "VERSION", "STARTED", "STATE"], &rows);

@@ -13,6 +13,8 @@ mod haproxy;
 pub mod install;
 pub mod iptables;
 pub(crate) mod jobs;
+#[doc(hidden)]
+pub mod map;
 pub mod probe;
 pub mod rancher;
 mod secrets;
@@ -87,6 +89,8 @@ pub struct Context<'t> {
     pub templates: &'t Templates,
     /// `true` if a node's folder must be self-contained, with copies of the files that nodes normally share.
     pub standalone: bool,
+    /// The result of the validation, if the caller has one.
+    report: Option<&'t Report>,
     shared: Mutex<BTreeMap<&'static str, Arc<str>>>,
     made: Mutex<BTreeMap<TypeId, Arc<dyn Any + Send + Sync>>>,
 }
@@ -235,11 +239,10 @@ pub fn render(
 ) -> Result<Rendered, RenderError> {
     let flows = FlowGraph::of(topology);
     let policy = SecurityPolicy::of(topology, &flows);
-    render_all(&Inputs { topology, flows: &flows, policy: &policy, allowed: &[] }, templates, selection)
+    render_all(&Inputs { topology, flows: &flows, policy: &policy, report: None }, templates, selection)
 }
 
-/// Renders a validated topology. Unlike [`render`], it lists the accepted findings and their reasons in the
-/// documentation.
+/// Renders a validated topology. Unlike [`render`], it writes `docs/index.html`, and the documentation has the findings.
 ///
 /// Returns `None` if the report has no topology.
 ///
@@ -250,12 +253,19 @@ pub fn render_report(
     templates: &Templates,
     selection: &Selection,
 ) -> Result<Option<Rendered>, RenderError> {
-    let (Some(topology), Some(flows), Some(policy)) = (&report.topology, &report.flows, &report.policy)
-    else {
-        return Ok(None);
-    };
-    let inputs = Inputs { topology, flows, policy, allowed: &report.allowed };
-    render_all(&inputs, templates, selection).map(Some)
+    Inputs::of(report).map(|inputs| render_all(&inputs, templates, selection)).transpose()
+}
+
+/// Renders the cluster's files and those of some nodes, without the documentation. An output that fails has no files.
+fn files_of(report: &Report, templates: &Templates, nodes: &[NodeId]) -> Tree {
+    let mut all = Rendering::default();
+    let Some(cx) = Inputs::of(report).map(|inputs| inputs.context(templates, false)) else { return all.tree };
+    for output in ALL.into_iter().filter(|output| output.name() != docs::Docs.name()) {
+        let _ = output
+            .cluster(&cx, &mut all)
+            .and_then(|()| nodes.iter().try_for_each(|node| output.node(&cx, *node, &mut all)));
+    }
+    all.tree
 }
 
 /// A topology and the data derived from it before rendering.
@@ -263,7 +273,30 @@ struct Inputs<'t> {
     topology: &'t Topology,
     flows: &'t FlowGraph,
     policy: &'t SecurityPolicy,
-    allowed: &'t [Allowed],
+    report: Option<&'t Report>,
+}
+
+impl<'t> Inputs<'t> {
+    fn of(report: &'t Report) -> Option<Self> {
+        let (flows, policy) = (report.flows.as_ref()?, report.policy.as_ref()?);
+        Some(Self { topology: report.topology.as_ref()?, flows, policy, report: Some(report) })
+    }
+
+    fn context(&self, templates: &'t Templates, standalone: bool) -> Context<'t> {
+        let Self { topology, flows, policy, report } = *self;
+        Context {
+            topology,
+            allowed: report.map_or(&[], |report| &report.allowed),
+            flows,
+            policy,
+            hosts: host_policies(topology, policy),
+            templates,
+            standalone,
+            report,
+            shared: Mutex::default(),
+            made: Mutex::default(),
+        }
+    }
 }
 
 fn render_all(
@@ -271,18 +304,7 @@ fn render_all(
     templates: &Templates,
     selection: &Selection,
 ) -> Result<Rendered, RenderError> {
-    let Inputs { topology, flows, policy, allowed } = *inputs;
-    let cx = Context {
-        topology,
-        allowed,
-        flows,
-        policy,
-        hosts: host_policies(topology, policy),
-        templates,
-        standalone: selection.node.is_some(),
-        shared: Mutex::default(),
-        made: Mutex::default(),
-    };
+    let (topology, cx) = (inputs.topology, inputs.context(templates, selection.node.is_some()));
     let outputs: Vec<&dyn Output> = ALL.into_iter().filter(|output| selection.has(output.name())).collect();
     let nodes: Vec<NodeId> = match selection.node {
         Some(node) => vec![node],
@@ -299,6 +321,11 @@ fn render_all(
         let part = part?;
         whole.tree.extend(part.tree)?;
         whole.notes.extend(part.notes);
+    }
+    if selection.node.is_none() && selection.has(docs::Docs.name()) {
+        // The page links to the other files, so it comes last.
+        whole.output = docs::Docs.name();
+        map::render(&cx, outputs.len() == ALL.len(), &mut whole)?;
     }
     withhold(topology, &mut whole.tree, |file| file.is_outside);
     withhold_secret_names(topology, &mut whole.tree);

@@ -9,7 +9,7 @@ use similar::TextDiff;
 use super::disk::{Disk, Found};
 use super::manifest::Manifest;
 use super::write::Own;
-use super::{Entry, Tree, TreeError};
+use super::{Entry, PAGE, PICTURE, Tree, TreeError};
 
 /// A path that differs between the rendered tree and the disk.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -105,6 +105,10 @@ pub fn diff(tree: &Tree, out: &Path, scope: &dyn Fn(&str, &Entry) -> bool) -> Re
             }
             DifferenceKind::Mode => {
                 let _ = writeln!(text, "# {path}: its mode differs");
+            }
+            // Their text is coordinates and packed answers, which would bury the changes of the other files.
+            _ if [PICTURE, PAGE].contains(&path.as_str()) => {
+                let _ = writeln!(text, "# {path}: it differs; open it in a browser after rendering");
             }
             _ if tree.withheld.contains(&path) || on_disk.contains(&path) => {
                 let _ = writeln!(

@@ -32,6 +32,10 @@ pub use write::{Options, Written, write};
 /// The metadata folder inside a rendered tree. It holds the manifest, the lock and staged files.
 pub const OWN_FOLDER: &str = ".rancher-gen";
 
+/// The paths of the map and its page.
+pub(crate) const PICTURE: &str = "docs/map.svg";
+pub(crate) const PAGE: &str = "docs/index.html";
+
 /// The permissions of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Mode {
@@ -105,6 +109,15 @@ impl Tree {
     /// Keeps the text at `path` out of diffs, both in this tree and on disk.
     pub(crate) fn withhold(&mut self, path: String) {
         self.withheld.insert(path);
+    }
+
+    /// Returns the folders at the top, each with its `/`.
+    pub(crate) fn folders(&self) -> Vec<&str> {
+        let mut all: Vec<&str> =
+            self.files.keys().filter_map(|path| path.as_str().split_inclusive('/').next()).collect();
+        all.dedup();
+        all.retain(|folder| folder.ends_with('/'));
+        all
     }
 
     /// Returns the file at `path`.

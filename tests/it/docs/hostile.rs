@@ -59,7 +59,7 @@ fn reads_back(text: &str) {
     assert_eq!(node.table("Host firewall")[1][2], text);
     assert!(node.texts.iter().any(|own| own.ends_with(&format!(": {text}"))), "{:#?}", node.texts);
     let links: BTreeSet<&str> = main.links.iter().map(String::as_str).collect();
-    let ours = ["assumptions.md", "nodes/web-1.md", "nodes/web-2.md", "topology.mmd"];
+    let ours = ["assumptions.md", "map.svg", "nodes/web-1.md", "nodes/web-2.md", "topology.mmd"];
     assert!(links.iter().all(|link| ours.contains(link)), "{links:?}");
 }
 

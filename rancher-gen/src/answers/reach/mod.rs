@@ -144,6 +144,9 @@ pub struct Packet {
     /// The action of the listener at the destination.
     #[serde(skip)]
     pub arrival: Option<String>,
+    /// True if the packet cannot leave its source.
+    #[serde(skip)]
+    pub is_blocked_at_source: bool,
 }
 
 /// A rule that allows a hop.
@@ -337,6 +340,10 @@ fn packet(analysis: &Analysis<'_>, hop: &Hop, next: Option<&Hop>, ports: Option<
         doubts: hop.doubts.clone(),
         line: format!("{} -> {}{port}", hop.source, hop.destination),
         arrival: words::at_listener(hop, next),
+        is_blocked_at_source: hop
+            .refused
+            .iter()
+            .any(|own| matches!(own.cause, Cause::NoRule(Direction::Outbound, _))),
     }
 }
 

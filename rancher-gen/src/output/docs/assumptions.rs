@@ -103,6 +103,19 @@ pub(super) fn assumptions(cx: &Context<'_>) -> Assumptions {
     }
 }
 
+/// Returns the setting, the value and the reason of each default of a pool, service, database or load balancer.
+pub(crate) fn defaults(topology: &Topology, of: FlowEndpoint) -> Vec<[String; 3]> {
+    let aws = *topology.network.provider == Provider::Aws;
+    let rows = match of {
+        FlowEndpoint::Pool(id) => pool(&topology[id], aws),
+        FlowEndpoint::Service(id) => service_rows(&topology[id]),
+        FlowEndpoint::Database(id) => database(topology, &topology[id], aws),
+        FlowEndpoint::LoadBalancer(id) => balancer(topology, &topology[id], aws),
+        FlowEndpoint::Internet | FlowEndpoint::External(_) => Vec::new(),
+    };
+    rows.into_iter().map(|row| [row.what.as_str().to_owned(), row.value, row.because]).collect()
+}
+
 fn network(topology: &Topology) -> Vec<Row> {
     let mut all = Rows::of(&topology.network.name);
     all.known("provider", &topology.network.provider, ToString::to_string);

@@ -8,7 +8,7 @@ use rancher_topology::netfilter::InterfacePattern;
 use rancher_topology::topology::NodeId;
 
 /// The longest list that is always printed in full.
-pub(super) const HANDFUL: usize = 8;
+pub(crate) const HANDFUL: usize = 8;
 
 /// Lists up to `HANDFUL` addresses in the given order. More become ascending ranges.
 pub(super) fn addresses(all: &[Ipv4Addr]) -> String {
@@ -33,7 +33,7 @@ pub(super) fn addresses(all: &[Ipv4Addr]) -> String {
 }
 
 /// The addresses of nodes.
-pub(super) fn addresses_of(topology: &Topology, nodes: &[NodeId]) -> String {
+pub(crate) fn addresses_of(topology: &Topology, nodes: &[NodeId]) -> String {
     let all: Vec<Ipv4Addr> = nodes.iter().map(|node| topology[*node].address).collect();
     addresses(&all)
 }
@@ -49,7 +49,7 @@ pub(super) fn interfaces(named: &[InterfacePattern]) -> String {
 }
 
 /// Joins the result of [`few`] with commas.
-pub(super) fn some<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
+pub(crate) fn some<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
     listed(few(all))
 }
 
@@ -66,7 +66,7 @@ pub(super) fn few<T: ToString>(all: impl IntoIterator<Item = T>) -> Vec<String> 
 }
 
 /// Formats a number with thousands separators.
-pub(super) fn count(number: usize) -> String {
+pub(crate) fn count(number: usize) -> String {
     let digits = number.to_string();
     let mut out = String::new();
     for (position, digit) in digits.chars().enumerate() {

@@ -7,6 +7,8 @@
 //! docs/topology.mmd     the diagram alone
 //! ```
 //!
+//! `map` adds `docs/map.svg` and `docs/index.html`.
+//!
 //! If a stated value differs from the derived one, the page prints the stated value and lists the difference. Flows,
 //! rules and tunnels all come from `rancher_topology`.
 
@@ -15,13 +17,15 @@ mod diagram;
 mod endpoints;
 mod groups;
 mod listeners;
-mod many;
+pub(super) mod many;
 mod node;
 mod page;
 mod reach;
 mod stack;
 
 use rancher_topology::topology::NodeId;
+
+pub(super) use assumptions::defaults;
 
 use super::{Context, Output, RenderError, Rendering};
 

@@ -26,6 +26,7 @@ pub(super) struct Page {
     /// The registration URL for hosts, in a Rancher 1.x cluster.
     registration: Option<Setting>,
     diagram: Raw,
+    has_page: bool,
     network: Network,
     pools: Vec<Pool>,
     databases: Vec<DatabaseView>,
@@ -217,6 +218,7 @@ pub(super) fn page(cx: &Context<'_>, reach: &Reach, diagram: Raw) -> Page {
             .as_ref()
             .map(|rancher| Setting::new(&rancher.registration_url, ToString::to_string)),
         diagram,
+        has_page: cx.report.is_some(),
         endpoints: topology.external_ids().map(|id| endpoints::view(cx, id)).collect(),
         network: network(topology),
         pools: topology.pool_ids().map(|id| pool(cx, reach, &mut printed, id)).collect(),

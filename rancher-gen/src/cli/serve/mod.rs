@@ -1,0 +1,173 @@
+//! `rancher-gen serve`.
+//!
+//! One thread has the topology and answers all questions. The threads of `http` pass requests to it, and the thread of
+//! `live` passes the state of the nodes.
+
+mod http;
+mod live;
+mod watch;
+
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use rancher_gen::exit::Exit;
+use rancher_gen::output::map::{Live, Page, Served};
+use rancher_gen::report;
+use rancher_gen::template::Templates;
+use rancher_topology::lint::Report;
+
+use super::Failure;
+use super::input::{Input, Text, look};
+use super::project::SourceArgs;
+use super::remote::{ConnectionArgs, locked, quoted};
+use watch::Watch;
+
+/// The pause between two looks at the files.
+const TICK: Duration = Duration::from_millis(20);
+
+/// The time after which a page that waits for a change gets an answer anyway.
+const LONGEST_WAIT: Duration = Duration::from_secs(20);
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  rancher-gen serve cluster.yaml
+  rancher-gen serve cluster.yaml --live --port 9000
+
+The page follows the file as you save it. While the file has errors, the page
+shows them above the last good map. The server changes nothing, and listens on
+127.0.0.1 only; other users of this machine can open it too. From another
+machine, forward the port: ssh -L 8400:127.0.0.1:8400 HOST")]
+pub(super) struct Args {
+    #[command(flatten)]
+    input: Input,
+    /// The port; 0 chooses a free one [default: 8400, or a free one if that is taken]
+    #[arg(long)]
+    port: Option<u16>,
+    /// Show the health and the version of each instance, as `status` reports them
+    #[arg(long)]
+    live: bool,
+    #[command(flatten)]
+    sources: SourceArgs,
+    #[command(flatten)]
+    connection: ConnectionArgs,
+}
+
+enum Event {
+    Request(Request, Sender<Result<String, String>>),
+    Live(Live),
+}
+
+enum Request {
+    Page,
+    Answer(String),
+    /// The number of the current version, as soon as it differs from this one.
+    Version(Option<u64>),
+}
+
+/// The state that outlasts a version of the file.
+struct Server<'a> {
+    args: &'a Args,
+    events: Receiver<Event>,
+    served: Served,
+    watch: Watch,
+    /// The pages that wait for the next version.
+    waiting: Vec<(Instant, Sender<Result<String, String>>)>,
+}
+
+pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
+    let Some(file) = args.input.file() else {
+        return Err(Failure::said(
+            Exit::Usage,
+            "`serve` follows a file, so it cannot read the standard input",
+        ));
+    };
+    let (sender, events) = channel();
+    let mut served = Served::default();
+    served.file = quoted(&file.to_string_lossy());
+    served.live = args.live.then(Live::default);
+    let mut server = Server { args, events, served, watch: Watch::new(file), waiting: Vec::new() };
+    let report = server.load()?;
+    let current = Mutex::new(report.topology.clone().filter(|_| args.live).map(Arc::new));
+    if let Some(topology) = &*locked(&current) {
+        args.connection.open(topology)?;
+    }
+    let port = http::listen(args.port, sender.clone())?;
+    super::print(&format!(
+        "the map of {} is at http://127.0.0.1:{port}/; Ctrl-C stops the server\n",
+        file.display()
+    ))?;
+    std::thread::scope(|scope| {
+        if args.live {
+            scope.spawn(|| live::follow(&args.connection, &current, &sender));
+        }
+        let (templates, mut report) = (Templates::embedded(), report);
+        while let Some(next) = Page::served(&report, &templates).and_then(|page| server.serve(&page)) {
+            report = next;
+            *locked(&current) = report.topology.clone().filter(|_| args.live).map(Arc::new);
+        }
+        *locked(&current) = None;
+    });
+    Ok(Exit::Done)
+}
+
+impl Server<'_> {
+    /// Reads and checks the file. The report has a topology.
+    fn load(&mut self) -> Result<Report, Failure> {
+        let project = self.args.sources.project(&self.args.input);
+        self.watch.restart();
+        let Text { source, broken, .. } = self.args.input.text()?;
+        let report = look(&source, broken, Some(&project));
+        self.watch.add(project.take_paths());
+        if report.topology.is_none() { Err(Failure::Topology(source, report.findings)) } else { Ok(report) }
+    }
+
+    /// Answers requests until the file has another good version, and returns that.
+    fn serve(&mut self, page: &Page<'_>) -> Option<Report> {
+        loop {
+            match self.events.recv_timeout(TICK) {
+                Ok(Event::Request(request, reply)) => self.answer(page, request, reply),
+                Ok(Event::Live(live)) if self.served.live.as_ref() != Some(&live) => {
+                    self.served.live = Some(live);
+                    self.announce();
+                }
+                Ok(Event::Live(_)) | Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return None,
+            }
+            let version = self.served.version.to_string();
+            for (_, reply) in self.waiting.extract_if(.., |(since, _)| since.elapsed() > LONGEST_WAIT) {
+                let _ = reply.send(Ok(version.clone()));
+            }
+            if self.watch.has_changed() {
+                let loaded = self.load();
+                self.served.errors = loaded.as_ref().err().map(|failure| match failure {
+                    Failure::Topology(source, findings) => report::human(source, findings, false),
+                    Failure::Said { .. } => failure.message(),
+                });
+                self.announce();
+                if let Ok(report) = loaded {
+                    return Some(report);
+                }
+            }
+        }
+    }
+
+    fn answer(&mut self, page: &Page<'_>, request: Request, reply: Sender<Result<String, String>>) {
+        let _ = reply.send(match request {
+            Request::Version(known) if known == Some(self.served.version) => {
+                return self.waiting.push((Instant::now(), reply));
+            }
+            Request::Version(_) => Ok(self.served.version.to_string()),
+            Request::Page => page.html(Some(&self.served)).map_err(|error| error.to_string()),
+            Request::Answer(question) => Ok(page.json(&question, self.served.live.as_ref())),
+        });
+    }
+
+    /// Tells the open pages about a new version.
+    fn announce(&mut self) {
+        self.served.version += 1;
+        for (_, reply) in self.waiting.drain(..) {
+            let _ = reply.send(Ok(self.served.version.to_string()));
+        }
+    }
+}

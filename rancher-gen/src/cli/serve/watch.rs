@@ -1,0 +1,52 @@
+//! Notices changes of the topology file and its `source` files.
+//!
+//! It compares their metadata by path, which also works when an editor replaces a file, and on network file systems.
+
+use std::path::{Path, PathBuf};
+use std::time::{Instant, SystemTime};
+
+use super::TICK;
+
+/// The time and the size of a file, if it exists.
+type Stamp = Option<(Option<SystemTime>, u64)>;
+
+pub(super) struct Watch {
+    /// The topology file comes first.
+    files: Vec<(PathBuf, Stamp)>,
+    looked: Instant,
+    /// True if a file differed at the last look.
+    is_changing: bool,
+}
+
+fn stamp(path: &Path) -> Stamp {
+    path.metadata().ok().map(|own| (own.modified().ok(), own.len()))
+}
+
+impl Watch {
+    pub(super) fn new(file: &Path) -> Self {
+        Self { files: vec![(file.to_owned(), stamp(file))], looked: Instant::now(), is_changing: false }
+    }
+
+    /// Forgets the `source` files.
+    pub(super) fn restart(&mut self) {
+        self.files.truncate(1);
+    }
+
+    pub(super) fn add(&mut self, paths: impl IntoIterator<Item = PathBuf>) {
+        self.files.extend(paths.into_iter().map(|path| (path.clone(), stamp(&path))));
+    }
+
+    /// Returns true once after a change. It waits for one look without a difference, because an editor saves in several steps.
+    pub(super) fn has_changed(&mut self) -> bool {
+        if self.looked.elapsed() < TICK {
+            return false;
+        }
+        self.looked = Instant::now();
+        let was_changing = std::mem::take(&mut self.is_changing);
+        for (path, known) in &mut self.files {
+            let now = stamp(path);
+            self.is_changing |= std::mem::replace(known, now) != now;
+        }
+        was_changing && !self.is_changing
+    }
+}

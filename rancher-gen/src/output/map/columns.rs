@@ -1,0 +1,120 @@
+//! The columns of the map, grouped by zone and subnet.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use rancher_topology::Topology;
+use rancher_topology::document::Provider;
+use rancher_topology::topology::{NodeId, PoolId, SubnetId};
+
+use super::edges::servers;
+use super::rows::subnets;
+use super::words::{Words, counted};
+
+/// A pool has one column in each subnet if it and the cluster have more nodes than one of these pairs.
+const LARGE: [(usize, usize); 2] = [(8, 12), (3, 24)];
+
+pub(super) struct Columns {
+    pub(super) zones: Vec<Zone>,
+    pub(super) subnets: Vec<Subnet>,
+    pub(super) all: Vec<Column>,
+    of_nodes: Vec<usize>,
+}
+
+/// A zone, or a subnet without one.
+pub(super) struct Zone {
+    /// The name, and the word for `simulate --fail`.
+    pub(super) name: Option<(String, String)>,
+    pub(super) subnets: Range<usize>,
+}
+
+pub(super) struct Subnet {
+    pub(super) id: SubnetId,
+    pub(super) name: String,
+    /// `private`, `public` or nothing.
+    pub(super) kind: &'static str,
+    pub(super) columns: Range<usize>,
+}
+
+/// A node, or the nodes of a large pool in one subnet.
+pub(super) struct Column {
+    /// The name in the page's links.
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) detail: String,
+    pub(super) nodes: Vec<NodeId>,
+    /// The words of the first node, for `reach` and for `simulate --fail`.
+    pub(super) word: String,
+    pub(super) failure: String,
+}
+
+impl Columns {
+    pub(super) fn of(topology: &Topology, words: &Words<'_>) -> Self {
+        let mut nodes: BTreeMap<SubnetId, BTreeMap<PoolId, Vec<NodeId>>> = BTreeMap::new();
+        for id in topology.node_ids() {
+            nodes.entry(topology[id].subnet).or_default().entry(topology[id].pool).or_default().push(id);
+        }
+        let managed = servers(topology).flat_map(|subject| subnets(topology, subject));
+        let used: BTreeSet<SubnetId> = nodes.keys().chain(managed).copied().collect();
+        // Zones are sorted by name, and subnets without one follow in file order.
+        let mut zones: BTreeMap<Result<&str, SubnetId>, Vec<SubnetId>> = BTreeMap::new();
+        for id in used {
+            zones.entry(topology[id].zone.as_deref().ok_or(id)).or_default().push(id);
+        }
+        let mut all = Self {
+            zones: Vec::new(),
+            subnets: Vec::new(),
+            all: Vec::new(),
+            of_nodes: vec![0; topology.nodes.len()],
+        };
+        for (name, mut ids) in zones {
+            ids.sort_by_key(|id| topology[*id].private);
+            let first = all.subnets.len();
+            for id in ids {
+                all.add_subnet(topology, id, nodes.remove(&id).unwrap_or_default(), words);
+            }
+            let name = name.ok().map(|name| (name.to_owned(), words.failure("zone", name)));
+            all.zones.push(Zone { name, subnets: first..all.subnets.len() });
+        }
+        all
+    }
+
+    fn add_subnet(
+        &mut self,
+        topology: &Topology,
+        id: SubnetId,
+        pools: BTreeMap<PoolId, Vec<NodeId>>,
+        words: &Words<'_>,
+    ) {
+        let (subnet, first) = (&topology[id], self.all.len());
+        for (pool, nodes) in pools {
+            let is_large = LARGE
+                .iter()
+                .any(|(own, all)| topology[pool].nodes.len() > *own && topology.nodes.len() > *all);
+            for nodes in nodes.chunks(if is_large { nodes.len() } else { 1 }) {
+                for node in nodes {
+                    self.of_nodes[node.position()] = self.all.len();
+                }
+                let (node, pool) = (&topology[nodes[0]], &topology[pool].name);
+                let (id, name, detail) = match nodes.len() {
+                    1 => (format!("node:{}", node.name), node.name.to_string(), node.address.to_string()),
+                    count => {
+                        (format!("nodes:{pool}/{}", subnet.name), pool.to_string(), counted(count, "node"))
+                    }
+                };
+                let (word, failure) = (words.endpoint("node", &node.name), words.failure("node", &node.name));
+                self.all.push(Column { id, name, detail, nodes: nodes.to_vec(), word, failure });
+            }
+        }
+        let kind = match (subnet.private, *topology.network.provider) {
+            (true, _) => "private",
+            (false, Provider::Aws) => "public",
+            (false, _) => "",
+        };
+        self.subnets.push(Subnet { id, name: subnet.name.to_string(), kind, columns: first..self.all.len() });
+    }
+
+    pub(super) fn of_node(&self, node: NodeId) -> usize {
+        self.of_nodes[node.position()]
+    }
+}

@@ -1,0 +1,105 @@
+//! The questions that `docs/index.html` answers by itself. docs/map.md states these limits.
+
+use super::Page;
+use super::pack::Pack;
+
+/// The most rows, columns and flows with details.
+const MOST_DETAILS: usize = 1_000;
+
+/// Failures and paths fill the page until it has this size; the last part can add 20 KB.
+/// In a larger page, they get [`LEAST_BYTES`].
+const MOST_BYTES: usize = 270_000;
+const LEAST_BYTES: usize = 30_000;
+
+/// The time for one failure or path grows with the size of the cluster. This is the most for their number times that size.
+const MOST_WORK: usize = 80_000;
+
+/// Three failures at once are stored only if so few things can fail.
+const MOST_FOR_TRIPLES: usize = 6;
+
+impl Page<'_> {
+    /// `rest` is the size of the page without its answers.
+    pub(super) fn stored(&self, rest: usize) -> Vec<String> {
+        let (map, mut pack) = (&self.map, Pack::default());
+        let ids = (map.rows.iter().map(|row| row.id.clone()))
+            .chain(map.columns.all.iter().map(|column| column.id.clone()))
+            .chain(map.edges.iter().map(|edge| map.flow_id(edge)));
+        let tabs = ["connections", "failures", "findings", "files"].map(|tab| format!("tab={tab}"));
+        let details = ids.take(MOST_DETAILS).map(|id| format!("about={id}"));
+        for question in tabs.into_iter().chain([String::new()]).chain(details) {
+            self.store(question, &mut pack);
+        }
+        pack.compress();
+        let (limit, mut left) =
+            (MOST_BYTES.saturating_sub(rest).max(pack.bytes() + LEAST_BYTES), MOST_WORK / self.size());
+        for question in self.questions() {
+            if left == 0 || pack.bytes() > limit {
+                break;
+            }
+            if !pack.has(&question) {
+                left -= 1;
+                self.store(question, &mut pack);
+            }
+        }
+        pack.finish()
+    }
+
+    fn store(&self, question: String, pack: &mut Pack) {
+        if let Some(panel) = self.answer(&question, None) {
+            pack.add(question, &panel);
+        }
+    }
+
+    /// Returns the number of nodes, instances and flows.
+    pub(super) fn size(&self) -> usize {
+        let topology = self.analysis.topology;
+        (topology.nodes.len() + topology.instances.len() + self.analysis.flows.flow_ids().count()).max(1)
+    }
+
+    /// Lists the failures and paths, the most useful first.
+    fn questions(&self) -> impl Iterator<Item = String> {
+        let map = &self.map;
+        let zones = map.columns.zones.iter().filter_map(|zone| Some(zone.name.as_ref()?.1.as_str()));
+        let units: Vec<&str> =
+            zones.chain(map.columns.all.iter().map(|column| column.failure.as_str())).collect();
+        let few = if units.len() > MOST_FOR_TRIPLES { Vec::new() } else { units.clone() };
+        let singles = sets(units.clone(), 1).map(fail);
+        let flows = map.edges.iter().filter_map(|edge| self.path_question(edge.from, edge.to));
+        let rows =
+            map.rows.iter().filter_map(|row| self.failure_word(row.subject)).map(|word| fail(vec![&word]));
+        let examples = self.search().into_iter().flat_map(|search| self.examples(search));
+        let pairs = (0..map.rows.len()).flat_map(|from| (0..map.rows.len()).map(move |to| (from, to)));
+        let pairs = pairs.filter_map(|(from, to)| self.path_question(from, to));
+        singles
+            .chain(flows)
+            .chain(examples)
+            .chain(rows)
+            .chain(sets(units, 2).map(fail))
+            .chain(pairs)
+            .chain(sets(few, 3).map(fail))
+    }
+
+    /// Returns the question whether one row reaches another. A row reaches itself only if it has several members.
+    pub(super) fn path_question(&self, from: usize, to: usize) -> Option<String> {
+        let (client, server) = (&self.map.rows[from], &self.map.rows[to]);
+        let (from, to) = (client.word.as_ref()?, server.word.as_ref()?);
+        (from != to || client.cells.values().sum::<usize>() > 1).then(|| format!("from={from}&to={to}"))
+    }
+}
+
+/// Returns the question about some failures. The script sorts them too.
+pub(super) fn fail(mut words: Vec<&str>) -> String {
+    words.sort_unstable();
+    format!("fail={}", words.join(","))
+}
+
+/// Lists all subsets with `size` members.
+fn sets<'u>(all: Vec<&'u str>, size: usize) -> Box<dyn Iterator<Item = Vec<&'u str>> + 'u> {
+    match size {
+        0 | 1 => Box::new(all.into_iter().map(|one| vec![one])),
+        _ => Box::new((1..all.len()).flat_map(move |last| {
+            let word = all[last];
+            sets(all[..last].to_vec(), size - 1).map(move |set| [set, vec![word]].concat())
+        })),
+    }
+}
