@@ -21,6 +21,7 @@ mod arbitrary;
 mod audit;
 mod audit_terraform;
 mod aws_load_balancers;
+mod bridges;
 mod certificates;
 mod changes;
 mod changes_by_chain;

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use rancher_gen::exit::Exit;
+use rancher_topology::document::compose::{SERVICE_KEYS, Support};
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
@@ -15,6 +16,7 @@ use crate::support::examples::top;
 fn the_reference_is_current() {
     current("docs/topology-file.md", &topology_file());
     current("docs/commands.md", &commands());
+    current("docs/compose-keys.md", &compose_keys());
 }
 
 #[test]
@@ -67,6 +69,29 @@ fn topology_file() -> String {
         let mut mentioned = Vec::new();
         describe(definition, &mut out, &mut mentioned);
         waiting.extend(mentioned.into_iter().rev());
+    }
+    out
+}
+
+fn compose_keys() -> String {
+    let mut out = String::from(
+        "# Compose keys\n\nThe keys of a service in a compose file, and what to write in a topology file. \
+         [Containers](containers.md) explains them.\nThis page is generated from the table that `validate`, `render` and \
+         `audit` use.\n\n| Compose | in a topology file | needs Docker | `audit` compares the option |\n| --- | --- | --- | --- |\n",
+    );
+    let mut keys = SERVICE_KEYS.to_vec();
+    keys.sort_by_key(|key| key.name);
+    for key in keys {
+        let own = match key.support {
+            Support::Renamed(own) => format!("`{own}`"),
+            Support::Converted(advice) | Support::Ignored(advice) | Support::Unsupported(advice) => {
+                advice.to_owned()
+            }
+            _ => format!("`{}`", key.name.replace('_', "-")),
+        };
+        let since = key.since.map(|(major, minor)| format!("{major}.{minor:02}")).unwrap_or_default();
+        let _ =
+            writeln!(out, "| `{}` | {own} | {since} | {} |", key.name, key.inspected.map_or("", |_| "yes"));
     }
     out
 }

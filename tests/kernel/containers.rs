@@ -16,7 +16,10 @@ const OPTIONS: &str = "image: 'lab/app:1', network: bridge, entrypoint: /busybox
     user: '999:999', hostname: 'app-${{ index }}', cap-add: NET_ADMIN, cap-drop: CHOWN, read-only: true, \
     security-opt: 'no-new-privileges:true', shm-size: 8m, ulimits: {nofile: '100:200'}, mem-limit: 64m, \
     mem-reservation: 32m, cpus: 0.29, extra-hosts: 'ldap:10.0.9.5', stop-signal: KILL, stop-grace-period: 2m, \
-    env-file: /etc/rancher-gen/app.env, volumes: 'store:/data', \
+    env-file: /etc/rancher-gen/app.env, volumes: 'store:/data:z,nocopy', \
+    dns: 10.0.0.2, dns-search: lab.internal, dns-opt: 'ndots:2', devices: '/dev/null:/dev/void', group-add: 44, \
+    tty: true, working-dir: /data, memswap-limit: -1, cpu-shares: 512, oom-score-adj: 500, ipc: shareable, \
+    restart: 'on-failure:5', \
     secrets: [KEY, {source: KEY, target: /own, mode: 400, owner: 999}], \
     health: {probe: {command: [CMD, /busybox, grep, -qF, 'pa$s \"', /own]}, interval: 1s, start-period: 1h, \
     unhealthy: 1, timeout: 60s}";
@@ -36,8 +39,18 @@ fn shell(engine: &Engine, etc: &Path, script: &str) -> String {
 fn containers_get_their_options_in_every_format() {
     assert_containers_get_their_options(&[
         ("1.10.3", "docker-compose", Some("config_schema_v2.0.json"), ""),
-        ("1.12.6", "docker-compose", Some("config_schema_v2.1.json"), "sysctls: {kernel.msgmax: 999}"),
-        ("20.10.24", "docker compose", None, "sysctls: {kernel.msgmax: 999}, runtime: runc"),
+        (
+            "1.12.6",
+            "docker-compose",
+            Some("config_schema_v2.1.json"),
+            "sysctls: {kernel.msgmax: 999}, pids-limit: 99",
+        ),
+        (
+            "20.10.24",
+            "docker compose",
+            None,
+            "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99, init: true",
+        ),
     ]);
 }
 
@@ -45,7 +58,7 @@ fn containers_get_their_options_in_every_format() {
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn containers_get_their_options_from_the_newest_compose() {
     let compose = installed("bin/docker-compose-5");
-    let more = "sysctls: {kernel.msgmax: 999}, runtime: runc";
+    let more = "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99, init: true";
     assert_containers_get_their_options(&[("20.10.24", compose.to_str().unwrap(), None, more)]);
 }
 

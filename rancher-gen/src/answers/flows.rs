@@ -50,15 +50,25 @@ fn route(topology: &Topology, flow: &Flow) -> String {
         Route::Loopback => "loopback".to_owned(),
         Route::Tunnels(mesh) => format!("tunnels {}", topology[*mesh].name),
         Route::Overlay(overlay) => format!("overlay {}", topology[*overlay].name),
-        Route::Bridge => match flow.server {
-            FlowEndpoint::Service(id) if topology.is_in_service_network(id) => "service network".to_owned(),
-            _ => "default bridge".to_owned(),
-        },
+        Route::Bridge => bridge(topology, flow),
         Route::Published(range) => format!("published {range}"),
         Route::Direct => "direct".to_owned(),
         Route::Balanced { balancer, listen, forward } => {
             format!("{}:{listen} -> :{forward}", topology[*balancer].name)
         }
         Route::Nowhere => "nowhere: nothing leads there".to_owned(),
+    }
+}
+
+fn bridge(topology: &Topology, flow: &Flow) -> String {
+    let FlowEndpoint::Service(server) = flow.server else { return "default bridge".to_owned() };
+    let shared = match flow.client {
+        FlowEndpoint::Service(client) => topology.shared_bridge(client, server),
+        _ => None,
+    };
+    match (shared, topology.bridges_of(server).first()) {
+        (None, _) if topology.is_in_service_network(server) => "service network".to_owned(),
+        (Some(id), _) | (None, Some(&id)) => format!("bridge {}", topology[id].name),
+        (None, None) => "default bridge".to_owned(),
     }
 }

@@ -1,53 +1,82 @@
 //! Reads the options of a container from `docker inspect`.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
+use rancher_topology::document::compose::{SERVICE_KEYS, Shape};
 use rancher_topology::scalar::{Cpus, Memory};
 use serde_json::Value;
 
-type Reader = fn(&Value) -> Vec<String>;
-
-/// The key in the topology file, the field of `docker inspect`, and its conversion.
-const FIELDS: [(&str, &str, Reader); 18] = [
-    ("entrypoint", "/Config/Entrypoint", words),
-    ("hostname", "/Config/Hostname", words),
-    ("user", "/Config/User", words),
-    ("stop-signal", "/Config/StopSignal", words),
-    ("stop-grace-period", "/Config/StopTimeout", |time| {
-        Vec::from_iter(time.as_i64().map(|time| format!("{time}s")))
-    }),
-    ("privileged", "/HostConfig/Privileged", words),
-    ("cap-add", "/HostConfig/CapAdd", capabilities),
-    ("cap-drop", "/HostConfig/CapDrop", capabilities),
-    ("security-opt", "/HostConfig/SecurityOpt", words),
-    ("read-only", "/HostConfig/ReadonlyRootfs", words),
-    ("mem-limit", "/HostConfig/Memory", memory),
-    ("mem-reservation", "/HostConfig/MemoryReservation", memory),
-    ("shm-size", "/HostConfig/ShmSize", memory),
-    ("ulimits", "/HostConfig/Ulimits", ulimits),
-    ("sysctls", "/HostConfig/Sysctls", words),
-    ("extra-hosts", "/HostConfig/ExtraHosts", words),
-    ("runtime", "/HostConfig/Runtime", words),
-    ("volumes", "/Mounts", named_volumes),
-];
+/// The field of `docker inspect` and the kind of value, by key in the topology file.
+static FIELDS: LazyLock<Vec<(String, &str, Shape)>> = LazyLock::new(|| {
+    SERVICE_KEYS
+        .iter()
+        .filter_map(|key| Some((key.name.replace('_', "-"), key.inspected?, key.shape)))
+        .collect()
+});
 
 /// Returns the options that the input shows.
 pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
-    let shown = FIELDS.iter().filter_map(|(key, field, read)| Some((*key, read(container.pointer(field)?))));
+    let shown = FIELDS
+        .iter()
+        .filter_map(|(key, field, shape)| Some((key.as_str(), values(container.pointer(field)?, *shape)?)));
     let mut all: BTreeMap<_, _> = shown.collect();
-    let host = &container["HostConfig"];
-    if host["CpuQuota"].is_number() {
-        let quota = positive(&host["CpuQuota"])
-            .map(|quota| quota.saturating_mul(1_000) / positive(&host["CpuPeriod"]).unwrap_or(100_000));
-        let share =
-            positive(&host["NanoCpus"]).map(|nano| nano.saturating_add(500_000) / 1_000_000).or(quota);
-        all.insert("cpus", Vec::from_iter(share.map(|thousandths| Cpus { thousandths }.to_string())));
+    all.extend(container.get("Mounts").map(|mounts| ("volumes", named_volumes(mounts))));
+    all.extend(
+        container
+            .pointer("/HostConfig/RestartPolicy/MaximumRetryCount")
+            .map(|limit| ("restart-limit", number(limit))),
+    );
+    if let Some(networks) = container["NetworkSettings"]["Networks"].as_object() {
+        let of_each = |field: &str| {
+            networks.values().filter_map(|one| one.pointer(field)).flat_map(words).collect::<Vec<_>>()
+        };
+        all.insert("network", networks.keys().cloned().collect());
+        all.insert("aliases", of_each("/Aliases"));
+        all.insert(
+            "address",
+            [of_each("/IPAMConfig/IPv4Address"), of_each("/IPAMConfig/IPv6Address")].concat(),
+        );
+    }
+    if all.contains_key("cpus") {
         // The input is complete, and Docker omits these fields if they are empty.
-        for key in ["sysctls", "stop-signal"] {
+        for key in ["sysctls", "stop-signal", "init"] {
             all.entry(key).or_default();
         }
     }
     all
+}
+
+fn values(value: &Value, shape: Shape) -> Option<Vec<String>> {
+    Some(match shape {
+        Shape::Number => number(value),
+        Shape::Memory if *value == -1 => number(value),
+        Shape::Memory => memory(value),
+        Shape::Processors => return value["CpuQuota"].is_number().then(|| processors(value)),
+        Shape::Seconds => Vec::from_iter(value.as_i64().map(|time| format!("{time}s"))),
+        Shape::Capabilities => capabilities(value),
+        Shape::Ulimits => ulimits(value),
+        Shape::Devices => items(value).filter_map(device).collect(),
+        _ => words(value),
+    })
+}
+
+/// Docker stores 0 for a number that is not set.
+fn number(value: &Value) -> Vec<String> {
+    Vec::from_iter(value.as_i64().filter(|number| *number != 0).map(|number| number.to_string()))
+}
+
+fn processors(host: &Value) -> Vec<String> {
+    let quota = positive(&host["CpuQuota"])
+        .map(|quota| quota.saturating_mul(1_000) / positive(&host["CpuPeriod"]).unwrap_or(100_000));
+    let share = positive(&host["NanoCpus"]).map(|nano| nano.saturating_add(500_000) / 1_000_000).or(quota);
+    Vec::from_iter(share.map(|thousandths| Cpus { thousandths }.to_string()))
+}
+
+fn device(one: &Value) -> Option<String> {
+    let [on_node, inside, permissions] =
+        ["PathOnHost", "PathInContainer", "CgroupPermissions"].map(|key| one[key].as_str());
+    Some(format!("{}:{}:{}", on_node?, inside?, permissions?))
 }
 
 fn positive(value: &Value) -> Option<u64> {

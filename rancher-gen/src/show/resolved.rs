@@ -33,6 +33,18 @@ pub fn resolved(topology: &Topology) -> Shown {
             (overlay.name.to_string(), own.done())
         }),
     );
+    all.named(
+        "bridges",
+        topology.bridges.iter().map(|bridge| {
+            let mut own = Fields::default();
+            own.add("name-in-docker", text(&bridge.docker_name()));
+            own.truth("internal", bridge.internal);
+            own.truth("existing", bridge.existing);
+            own.maybe("cidr", bridge.cidr.as_ref().map(|range| known(range, text)));
+            own.maybe("ipv6-cidr", bridge.ipv6_cidr.as_ref().map(|range| known(range, text)));
+            (bridge.name.to_string(), own.done())
+        }),
+    );
     all.named("nodes", topology.pools.iter().map(|own| (own.name.to_string(), pool(topology, own))));
     all.named(
         "endpoints",
@@ -457,9 +469,14 @@ fn service(topology: &Topology, id: ServiceId) -> Shown {
     match &service.network {
         ServiceNetwork::Of(owner) => own.add("network-of", text(&topology[*owner].name)),
         ServiceNetwork::Host => own.add("network", Shown::List(vec![text("host")])),
-        ServiceNetwork::Bridge { .. } if service.in_service_network => {
-            own.add("network", Shown::List(vec![text("service network")]));
+        ServiceNetwork::Bridge { .. } if service.in_service_network || !service.bridges.is_empty() => {
+            let bridges = service.bridges.iter().map(|id| text(&topology[*id].name));
+            own.list(
+                "network",
+                service.in_service_network.then(|| text("service network")).into_iter().chain(bridges),
+            );
         }
+        network if network.is_none() => own.add("network", Shown::List(vec![text("none")])),
         ServiceNetwork::Bridge { overlays } => {
             let overlays = overlays.iter().map(|id| text(&topology[*id].name));
             own.add("network", Shown::List(std::iter::once(text("bridge")).chain(overlays).collect()));
@@ -510,6 +527,11 @@ fn service(topology: &Topology, id: ServiceId) -> Shown {
 }
 
 fn container_options(service: &Service, own: &mut Fields) {
+    own.maybe("container-name", service.options.container_name.as_ref().map(text));
+    own.list("aliases", service.options.aliases.iter().map(text));
+    own.list("address", service.options.addresses.iter().map(text));
+    own.maybe("restart-limit", service.options.restart_limit.as_ref().map(number));
+    own.truth("without-health-check", service.options.without_health_check);
     for (key, value) in service.options.stated() {
         match value {
             OptionValue::True => own.truth(key, true),
@@ -609,6 +631,7 @@ fn health(health: &Health) -> Shown {
     match &health.probe {
         Probe::Tcp { port } => own.add("tcp", number(port)),
         Probe::Http { port, path } => own.add("http", text(&format!(":{port}{path}"))),
+        Probe::Command { .. } if health.is_of_image() => own.truth("image", true),
         Probe::Command { arguments } => own.list("command", arguments.iter().map(text)),
     }
     if health.tls {

@@ -179,6 +179,7 @@ pub fn containers_with_exits(
 
 fn network_of(topology: &Topology, node: NodeId, network: &ServiceNetwork) -> LiveNetwork {
     match network {
+        _ if network.is_none() => LiveNetwork::Nothing,
         ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => LiveNetwork::Engine,
         ServiceNetwork::Host => LiveNetwork::Node,
         ServiceNetwork::Of(owner) => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{ContainerDifference, LiveContainer};
-use crate::topology::{NodeId, Segment, Service, StartedBy, Topology};
+use crate::topology::{NodeId, Segment, Service, ServiceNetwork, StartedBy, Topology, is_read_only};
 
 pub(super) fn differences(
     topology: &Topology,
@@ -20,6 +20,17 @@ pub(super) fn differences(
     stated.extend(service.user.iter().map(|user| ("user", vec![user.clone()])));
     stated.extend(service.privileged.then(|| ("privileged", vec!["true".to_owned()])));
     stated.insert("volumes", service.volumes.iter().filter_map(|volume| named_volume(volume)).collect());
+    let networks = service.bridges.iter().map(|id| topology[*id].docker_name());
+    stated.insert(
+        "network",
+        networks.chain(service.in_service_network.then(|| topology.service_network_name())).collect(),
+    );
+    stated.insert("address", service.options.addresses.iter().map(ToString::to_string).collect());
+    stated.extend(service.options.restart_limit.map(|limit| ("restart-limit", vec![limit.to_string()])));
+    // The aliases of a container with `network-of` belong to the owner of the network.
+    if !matches!(service.network, ServiceNetwork::Of(_)) {
+        stated.insert("aliases", service.options.aliases.iter().map(ToString::to_string).collect());
+    }
     let entrypoint: Vec<_> =
         service.options.entrypoint.iter().flatten().map(|word| topology.segments_on(node, word)).collect();
     let different = live.options.iter().filter_map(|(&key, found)| {
@@ -33,9 +44,23 @@ pub(super) fn differences(
                 return (!is_same)
                     .then(|| ContainerDifference::Option(live.name.clone(), key, hidden, expected));
             }
+            "oom-score-adj" if expected == ["0"] => found.is_empty(),
             // The image or the daemon has a default.
             "entrypoint" | "hostname" | "user" | "shm-size" | "stop-signal" | "stop-grace-period"
-            | "runtime" => !stated.contains_key(key) || *found == expected,
+            | "runtime" | "working-dir" | "memswap-limit" | "init" | "oom-score-adj" => {
+                !stated.contains_key(key) || *found == expected
+            }
+            "ipc" if expected.is_empty() => found.iter().all(|mode| mode != "host"),
+            // Docker stores "no limit" and its defaults as 0 or not at all.
+            "pids-limit" if expected.iter().all(|limit| limit == "-1" || limit == "0") => {
+                found.iter().all(|limit| limit == "-1")
+            }
+            // A node that 0.1.0 installed can still use Docker's default bridge.
+            "network" if service.bridges.is_empty() => {
+                !found.iter().any(|name| name.starts_with("rancher-gen_"))
+            }
+            // Compose adds aliases of its own.
+            "aliases" => has_all,
             // `docker inspect` includes the daemon's defaults (moby/moby#26405).
             "ulimits" if has_all => {
                 let extra: Vec<_> = found.iter().filter(|word| !expected.contains(word)).cloned().collect();
@@ -72,6 +97,5 @@ fn named_volume(volume: &str) -> Option<String> {
     let mut parts = volume.split(':');
     let name = parts.next().filter(|source| !source.starts_with('/'))?;
     let path: Vec<&str> = parts.next()?.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
-    let is_read_only = parts.flat_map(|modes| modes.split(',')).any(|mode| mode == "ro");
-    Some(format!("{name}:/{}{}", path.join("/"), if is_read_only { ":ro" } else { "" }))
+    Some(format!("{name}:/{}{}", path.join("/"), if is_read_only(volume) { ":ro" } else { "" }))
 }

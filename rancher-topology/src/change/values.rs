@@ -16,6 +16,24 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
         topology.uses_service_network().then(|| topology.network.service_network.to_string())
     };
     all.compare(|| "service network".to_owned(), services(old), services(new));
+    for pair in pairs(&old.bridges, &new.bridges, |bridge| bridge.name.as_str()) {
+        all.both(
+            "bridge",
+            pair,
+            |own| own.name.to_string(),
+            |_, own| {
+                let ranges = own
+                    .cidr
+                    .iter()
+                    .map(|range| range.to_string())
+                    .chain(own.ipv6_cidr.iter().map(|range| range.to_string()));
+                let kinds = [(own.internal, "internal"), (own.existing, "existing")]
+                    .into_iter()
+                    .filter(|(is, _)| *is);
+                ranges.chain(kinds.map(|(_, word)| word.to_owned())).collect::<Vec<_>>().join(", ")
+            },
+        );
+    }
     for pair in pairs(&old.subnets, &new.subnets, |subnet| subnet.name.as_str()) {
         all.both(
             "subnet",

@@ -5,6 +5,7 @@
 
 mod allow;
 mod certificate;
+pub mod compose;
 mod containers;
 mod database;
 pub(crate) mod decode;
@@ -49,7 +50,7 @@ pub use needs::{
     FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductPeers,
     ProductReady, SettingPlace,
 };
-pub use network::{Network, Overlay, Provider, Subnet};
+pub use network::{Bridge, Network, Overlay, Provider, Subnet};
 pub use nodes::Pool;
 pub use one_or_many::OneOrMany;
 pub use products::{PortRisk, Product, ProductData, ProductPort, ProductSizes};
@@ -85,6 +86,9 @@ pub struct Document {
     /// Overlay networks, which connect containers on different nodes.
     #[serde(default)]
     pub overlays: Named<Overlay>,
+    /// Networks that separate the containers of a node: `{front: {}, back: {internal: true}}`.
+    #[serde(default)]
+    pub bridges: Named<Bridge>,
     /// Pools of identical nodes: `web: {count: 3, first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29}`.
     #[serde(default)]
     pub nodes: Named<Pool>,

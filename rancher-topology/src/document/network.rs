@@ -116,3 +116,25 @@ pub struct Overlay {
 #[schemars(transparent)]
 #[expect(dead_code, reason = "only its schema is used")]
 pub(crate) struct Cidr(#[schemars(regex(pattern = r"^[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}$"))] String);
+
+/// A Docker bridge network. It exists on each node that runs one of its services, and does not connect nodes.
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct Bridge {
+    /// If `true`, the network has no route to other hosts, and Docker publishes no port through it.
+    #[serde(default)]
+    pub internal: bool,
+    /// If `true`, you create the network, and its name in Docker is this entry's name. The other keys then describe it.
+    #[serde(default)]
+    pub existing: bool,
+    /// The IPv4 range: `172.22.1.0/24`. Default: a free private range with 256 addresses, chosen by the name.
+    #[serde(default)]
+    #[schemars(with = "Option<Cidr>")]
+    pub cidr: Option<Spanned<Ipv4Net>>,
+    /// If `true`, the containers also get IPv6 addresses.
+    #[serde(default)]
+    pub ipv6: bool,
+    /// The IPv6 range, which implies `ipv6`: `fd4d:6169:6c63::/64`. Default: a private range, chosen by the name.
+    #[serde(default)]
+    pub ipv6_cidr: Option<Spanned<String>>,
+}

@@ -11,7 +11,7 @@ use schemars::transform::{Transform, transform_subschemas};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 
-use super::{ConfigFile, Document, Environment, SecretFile};
+use super::{ConfigFile, Document, Environment, Health, Probe, Restart, SecretFile};
 use crate::scalar::{Key, Name, Publish, Traffic, Ulimit};
 
 /// A whole number in quotes, as templates and spreadsheets write it.
@@ -112,13 +112,30 @@ pub(super) fn volumes(_: &mut SchemaGenerator) -> Schema {
             "read_only": { "type": "boolean" },
             "bind": {
                 "type": "object",
-                "properties": { "create_host_path": { "const": true } },
+                "properties": { "create_host_path": { "const": true }, "selinux": { "enum": ["z", "Z"] } },
                 "additionalProperties": false,
             },
         },
         "required": ["source", "target"],
         "additionalProperties": false,
     }] } })
+}
+
+/// A health check, or its short forms.
+pub(super) fn health(generator: &mut SchemaGenerator) -> Schema {
+    let word = json!({ "type": "string", "pattern": "^(image|none)$" });
+    json_schema!({ "anyOf": [generator.subschema_for::<Health>(), word, { "type": "null" }] })
+}
+
+/// A probe, or the one of the image.
+pub(super) fn probe(generator: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "anyOf": [generator.subschema_for::<Probe>(), { "type": "string", "pattern": "^image$" }] })
+}
+
+/// A restart policy, also with a limit.
+pub(super) fn restart(generator: &mut SchemaGenerator) -> Schema {
+    let limited = json!({ "type": "string", "pattern": format!("^on-failure:(0|{PORT})$") });
+    json_schema!({ "anyOf": [generator.subschema_for::<Restart>(), limited, { "type": "null" }] })
 }
 
 /// Secret files, each also as the name of its secret.

@@ -82,14 +82,23 @@ pub struct Service {
     /// The naming scheme of the containers. Default: `plain`.
     #[serde(default)]
     pub naming: Naming,
+    /// The name of the container on each node: `container-name: shop_db`. Default: the service's name.
+    #[serde(default)]
+    pub container_name: Option<Spanned<Name>>,
     /// The entry of `starters` that starts the containers. Default: `person`, which means an administrator or the
     /// rendered systemd unit.
     #[serde(default)]
     pub started_by: Option<Spanned<Name>>,
-    /// The container network: `host`, `bridge` (Docker's default bridge) or the names of overlays. By default,
-    /// containers join their node's service network, where they can resolve each other by name.
+    /// The container networks: entries of `bridges` or `overlays`, `host`, `none`, or `bridge` (Docker's default
+    /// bridge). Default: `default`, the node's service network, where containers resolve each other by name.
     #[serde(default)]
     pub network: Option<OneOrMany<Spanned<Name>>>,
+    /// Further host names of the containers in all their networks: `aliases: [db]`.
+    #[serde(default)]
+    pub aliases: OneOrMany<Spanned<Name>>,
+    /// Fixed addresses of the container, each in the range of one of its `bridges`: `address: 172.22.1.254`.
+    #[serde(default)]
+    pub address: OneOrMany<Spanned<String>>,
     /// The service whose network namespace the containers join on each node, like Docker's `--network container:NAME`.
     #[serde(default)]
     pub network_of: Option<Spanned<Name>>,
@@ -131,15 +140,18 @@ pub struct Service {
     #[serde(default)]
     pub requires: OneOrMany<Spanned<Name>>,
     /// The health check: `health: {probe: {tcp: 6379}}`. It runs inside the container if Docker supports health checks
-    /// and the image is known to have bash. Otherwise the node runs it.
+    /// and the image is known to have bash. Otherwise the node runs it. `health: image` uses the check of the image,
+    /// and `health: none` turns that check off.
     #[serde(default)]
+    #[schemars(schema_with = "super::schema::health")]
     pub health: Option<Spanned<Health>>,
     /// Environment variables: `environment: {LOG_LEVEL: info, DB_PASSWORD: {secret: DB_PASSWORD}}`.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::variables")]
     pub environment: IndexMap<Spanned<Key>, Spanned<Environment>>,
     /// Folders of the node or named volumes, each with its path in the container:
-    /// `volumes: ["/srv/data:/data", "uploads:/uploads"]`. Append `:ro` for a read-only mount.
+    /// `volumes: ["/srv/data:/data", "uploads:/uploads"]`. Append `:ro` for a read-only mount, `:z` or `:Z` for an
+    /// SELinux label, or both: `:ro,z`.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::volumes")]
     pub volumes: OneOrMany<Spanned<String>>,
@@ -226,15 +238,61 @@ pub struct Service {
     /// A container runtime that is installed on the nodes: `runtime: nvidia`.
     #[serde(default)]
     pub runtime: Option<Spanned<String>>,
+    /// Name servers for names outside the containers' networks: `dns: [10.0.0.2]`. Default: those of the node.
+    #[serde(default)]
+    pub dns: OneOrMany<Spanned<String>>,
+    /// Search domains: `dns-search: [shop.internal]`.
+    #[serde(default)]
+    pub dns_search: OneOrMany<Spanned<String>>,
+    /// Options of `resolv.conf`: `dns-opt: ["ndots:1"]`.
+    #[serde(default)]
+    pub dns_opt: OneOrMany<Spanned<String>>,
+    /// Devices of the node that the containers may use: `devices: ["/dev/dri:/dev/dri"]`.
+    #[serde(default)]
+    pub devices: OneOrMany<Spanned<String>>,
+    /// Further groups of the user, by name or id: `group-add: [video]`.
+    #[serde(default)]
+    pub group_add: OneOrMany<Spanned<String>>,
+    /// If `true`, Docker's init process forwards signals and reaps zombie processes.
+    #[serde(default)]
+    pub init: Option<Spanned<bool>>,
+    /// If `true`, the containers get a terminal.
+    #[serde(default)]
+    pub tty: Option<Spanned<bool>>,
+    /// The folder in which the command starts: `working-dir: /app`. Default: that of the image.
+    #[serde(default)]
+    pub working_dir: Option<Spanned<String>>,
+    /// The maximum number of processes and threads in each container: `pids-limit: 200`. -1 means no limit.
+    #[serde(default)]
+    pub pids_limit: Option<Spanned<String>>,
+    /// The limit of memory and swap together: `memswap-limit: 1g`. -1 means unlimited swap.
+    #[serde(default)]
+    pub memswap_limit: Option<Spanned<String>>,
+    /// The weight of the containers when processors are short: `cpu-shares: 512`. Default: 1024.
+    #[serde(default)]
+    pub cpu_shares: Option<Spanned<String>>,
+    /// The preference of the kernel's out-of-memory killer, from -1000 (never) to 1000: `oom-score-adj: -500`.
+    #[serde(default)]
+    pub oom_score_adj: Option<Spanned<String>>,
+    /// With `pid: host`, the containers see the processes of the node.
+    #[serde(default)]
+    pub pid: Option<Spanned<String>>,
+    /// The IPC namespace: `private`, `shareable`, `host` or `none`.
+    #[serde(default)]
+    pub ipc: Option<Spanned<String>>,
     /// If `true`, the containers run in privileged mode, with the rights of root on the node.
     #[serde(default)]
     pub privileged: bool,
     /// If `true`, standard input stays open, like Compose's `stdin_open`.
     #[serde(default)]
     pub stdin: bool,
-    /// The restart policy. Default: `always`, or `on-failure` with `unit`.
+    /// The restart policy. Default: `always`, or `on-failure` with `unit`. `on-failure:5` also sets `restart-limit`.
     #[serde(default)]
+    #[schemars(schema_with = "super::schema::restart")]
     pub restart: Option<Restart>,
+    /// The number of restarts after which Docker gives up, with `restart: on-failure`. Default: no limit.
+    #[serde(default)]
+    pub restart_limit: Option<Spanned<u16>>,
     /// The wording of the page that this topology was transcribed from, where it differs from the derived values.
     #[serde(default)]
     pub stated: Stated,
@@ -401,6 +459,8 @@ impl JsonSchema for TrafficTo {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Health {
     /// The test to run: `{tcp: 6379}`, `{http: {port: 8080, path: /health}}` or `{command: [pg_isready]}`.
+    /// `image` is the test of the image, whose times are then the defaults of the other keys.
+    #[schemars(schema_with = "super::schema::probe")]
     pub probe: Probe,
     /// The time between two checks. Default: `30s`.
     #[serde(default)]
@@ -431,8 +491,16 @@ pub enum Probe {
     ),
     /// Passes if an HTTP GET request succeeds.
     Http(HttpProbe),
-    /// Passes if a command exits with 0. Write a list of arguments, or a string for `/bin/sh`.
+    /// Passes if a command exits with 0. Write a list of arguments, or a string for `/bin/sh`. As in Docker, `[]` is
+    /// the test of the image, and `[NONE]` turns it off.
     Command(Vec<String>),
+}
+
+impl Health {
+    /// Returns whether this is `health: none`.
+    pub(crate) fn is_off(&self) -> bool {
+        matches!(&self.probe, Probe::Command(words) if *words == ["NONE"])
+    }
 }
 
 /// The HTTP request of a health check.

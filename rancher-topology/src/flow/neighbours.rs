@@ -8,7 +8,7 @@ use crate::topology::{NodeId, ServiceId, ServiceNetwork, Topology};
 
 /// Splits a flow to a service into the connections within a node and those between nodes.
 ///
-/// Within a node, containers of the service network use that network. All other clients use it where no published port
+/// Within a node, containers that find each other by name use their network. All other clients use it where no published port
 /// leads to the server. They need the container's address, because they cannot resolve its name.
 pub(super) fn split(topology: &Topology, flow: Flow) -> Vec<Flow> {
     let FlowEndpoint::Service(server) = flow.server else { return vec![flow] };
@@ -31,8 +31,7 @@ pub(super) fn split(topology: &Topology, flow: Flow) -> Vec<Flow> {
 
 /// Returns whether a client can connect to a service's container on its own node by name.
 pub(crate) fn resolves(topology: &Topology, client: FlowEndpoint, server: ServiceId) -> bool {
-    let client = matches!(client, FlowEndpoint::Service(id) if topology.is_in_service_network(id));
-    client && topology.is_in_service_network(server)
+    matches!(client, FlowEndpoint::Service(id) if topology.share_names(id, server))
 }
 
 /// Returns whether a client on the same node can reach the server's container address.

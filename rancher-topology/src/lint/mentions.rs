@@ -21,7 +21,14 @@ pub(crate) fn mentions(topology: &Topology) -> BTreeMap<ServiceId, BTreeSet<Flow
         });
         let arguments = service.arguments();
         let words = arguments.iter().chain(variables).flat_map(|text| words(text));
-        let all: BTreeSet<FlowEndpoint> = words.filter_map(|word| servers.get(word).copied()).collect();
+        let server = |word| {
+            topology
+                .aliased(id, word)
+                .next()
+                .map(FlowEndpoint::Service)
+                .or_else(|| servers.get(word).copied())
+        };
+        let all: BTreeSet<FlowEndpoint> = words.filter_map(server).collect();
         (!all.is_empty()).then_some((id, all))
     };
     topology.service_ids().filter_map(mentioned).collect()

@@ -125,6 +125,7 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
                     .iter()
                     .copied()
                     .chain(topology.service_network_of(id))
+                    .chain(topology.bridge_ranges(id).into_iter().map(|(_, range)| range))
                     .chain(overlays.clone().filter(|_| pool.has_engine()))
                     .collect(),
                 routed: pool.routed.clone(),

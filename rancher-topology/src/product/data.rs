@@ -3,7 +3,7 @@
 use super::settings::{Value, settings};
 use super::{Data, Image, Server, recognisable};
 use crate::scalar;
-use crate::topology::{Service, ServiceId, Topology, is_configuration};
+use crate::topology::{Service, ServiceId, Topology, is_configuration, is_read_only};
 
 /// A folder in a container in which a server stores data.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -104,7 +104,7 @@ pub(crate) fn written_volumes(service: &Service) -> impl Iterator<Item = (&str, 
     let parts = service.volumes.iter().filter_map(|volume| {
         let mut parts = volume.split(':');
         let (source, target) = (parts.next()?, parts.next()?);
-        (parts.next() != Some("ro")).then_some((source.trim_end_matches('/'), target.trim_end_matches('/')))
+        (!is_read_only(volume)).then_some((source.trim_end_matches('/'), target.trim_end_matches('/')))
     });
     // A host process sees its folders at their own paths.
     let folders = service.process.iter().flat_map(|process| &process.data);
@@ -179,10 +179,10 @@ fn default_folder(data: &Data, major: Option<u32>) -> String {
 /// Returns whether a configuration file may set another folder: the service has such a file and an unexplained volume.
 fn may_be_set_in_a_file(service: &Service, folder: &str) -> bool {
     let targets = || {
-        let volumes = service.volumes.iter().filter_map(|volume| {
-            let mut parts = volume.split(':').skip(1);
-            Some((parts.next()?, parts.next() != Some("ro")))
-        });
+        let volumes = service
+            .volumes
+            .iter()
+            .filter_map(|volume| Some((volume.split(':').nth(1)?, !is_read_only(volume))));
         volumes.chain(service.files.iter().map(|file| (file.path.as_str(), false)))
     };
     let arguments = service.arguments();

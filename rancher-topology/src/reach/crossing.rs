@@ -38,6 +38,7 @@ impl Reach<'_> {
             return path;
         }
         path = path.from(kind, self.source(client), destination.clone(), ports.range);
+        path = self.leaving(path, client, here == there);
         if here.is_some() && here == there {
             return path;
         }

@@ -11,6 +11,7 @@ mod assertion;
 mod classes;
 mod crossing;
 mod external;
+mod isolation;
 mod matrix;
 mod path;
 mod ways;

@@ -159,6 +159,7 @@ impl Reach<'_> {
         if ways.is_empty() {
             // Show the path through a port that could be published, so that all missing rules are reported too.
             let (refusal, free) = self.not_published(service, ports);
+            let refusal = self.with_bridges(refusal, client, service);
             let host = free.unwrap_or(ports);
             let path = self.cross(
                 Path::new(question),
@@ -252,7 +253,8 @@ impl Reach<'_> {
         if topology[owner].network == ServiceNetwork::Host {
             ways.extend(self.to_port_of(question, node, ports, &Behind::Host(name)));
         } else {
-            for publish in topology[owner].publish.iter().filter(|own| own.protocol == ports.protocol) {
+            let published = topology[owner].publish.iter().filter(|_| !topology.is_isolated(owner));
+            for publish in published.filter(|own| own.protocol == ports.protocol) {
                 let bounds =
                     (publish.host_port_of(ports.range.first()), publish.host_port_of(ports.range.last()));
                 let (Some(first), Some(last)) = bounds else { continue };
@@ -350,12 +352,17 @@ impl Reach<'_> {
             ReachEndpoint::Addresses(addresses) | ReachEndpoint::Internet(addresses) => addresses.clone(),
             ReachEndpoint::End(_) => return None,
         };
-        if own.intersection(&routed).is_empty() || self.node(client) == Some(topology[server].node) {
+        let is_isolated = topology.is_isolated(topology[server].service);
+        if is_isolated
+            || own.intersection(&routed).is_empty()
+            || self.node(client) == Some(topology[server].node)
+        {
             return None;
         }
         let name = ConnectionEndpoint::Instance(server).name(topology);
         let mut path =
             Path::new(question).from(HopKind::Opens, self.source(client), name.clone(), ports.range);
+        path = self.leaving(path, client, false);
         path.cuts.push(routed.clone());
         if !own.is_subset(&routed)
             && let Some(last) = path.last()

@@ -62,7 +62,9 @@ impl Topology {
     pub fn container_name(&self, instance: InstanceId) -> Name {
         let Instance { service, number, .. } = self[instance];
         match self[service].naming {
-            Naming::Plain => self[service].name.clone(),
+            Naming::Plain => {
+                self[service].options.container_name.as_ref().unwrap_or(&self[service].name).clone()
+            }
             Naming::Numbered => self[service].name.numbered('_', number),
         }
     }
@@ -122,9 +124,8 @@ impl Topology {
     /// different bridges. Source: Docker Docs, "Bridge network driver".
     #[must_use]
     pub fn share_a_bridge(&self, one: ServiceId, other: ServiceId) -> bool {
-        self.is_on_bridge(one)
-            && self.is_on_bridge(other)
-            && self.is_in_service_network(one) == self.is_in_service_network(other)
+        let is_on_default = |id| self.is_on_bridge(id) && !self.share_names(id, id);
+        self.share_names(one, other) || is_on_default(one) && is_on_default(other)
     }
 
     /// Returns whether a service's containers are on a bridge of their node.

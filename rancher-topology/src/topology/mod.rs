@@ -4,6 +4,7 @@
 
 mod access;
 mod assertion;
+mod bridges;
 mod certificate;
 mod database;
 mod endpoint;
@@ -32,6 +33,7 @@ use std::ops::Index;
 
 pub use access::{Access, Permission};
 pub use assertion::Assertion;
+pub use bridges::Bridge;
 pub use certificate::Certificate;
 pub use database::DatabaseUser;
 pub use endpoint::{Endpoint, EndpointError};
@@ -44,7 +46,7 @@ pub use job::Job;
 pub use known::{Known, Origin};
 pub use membership::Membership;
 pub use mounted::MountedFile;
-pub(crate) use mounted::{as_config_file, is_configuration};
+pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, made_writable};
 pub use network::{Database, Listener, LoadBalancer, Network, Overlay, SecurityGroup, SecurityRule, Subnet};
 pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
@@ -100,6 +102,8 @@ handles! {
     SubnetId => subnets: Subnet,
     /// An overlay of a topology.
     OverlayId => overlays: Overlay,
+    /// An entry of `bridges` of a topology.
+    BridgeId => bridges: Bridge,
     /// A pool of a topology.
     PoolId => pools: Pool,
     /// A node of a topology.
@@ -140,6 +144,8 @@ pub struct Topology {
     pub subnets: Vec<Subnet>,
     /// Networks between containers of different nodes.
     pub overlays: Vec<Overlay>,
+    /// Networks that separate the containers of a node.
+    pub bridges: Vec<Bridge>,
     /// Pools of identical nodes.
     pub pools: Vec<Pool>,
     /// The nodes, pool by pool.
@@ -170,6 +176,8 @@ pub struct Topology {
     first_instances: Vec<usize>,
     /// The services by name and by role.
     services_by_name: std::collections::BTreeMap<String, Vec<ServiceId>>,
+    /// The services by their `aliases` and `container-name`, in lower case.
+    services_by_alias: std::collections::BTreeMap<String, Vec<ServiceId>>,
 }
 
 impl Topology {

@@ -31,6 +31,18 @@ pub struct MountedFile<'t> {
     pub volume: usize,
 }
 
+/// Returns whether an entry of `volumes` has the mode `ro`.
+pub(crate) fn is_read_only(volume: &str) -> bool {
+    volume.split(':').nth(2).is_some_and(|modes| modes.split(',').any(|mode| mode == "ro"))
+}
+
+/// Returns a read-only entry of `volumes` without the mode `ro`.
+pub(crate) fn made_writable(volume: &str) -> String {
+    let (mount, modes) = volume.rsplit_once(':').unwrap_or((volume, ""));
+    let modes = modes.split(',').filter(|mode| *mode != "ro").collect::<Vec<_>>().join(",");
+    if modes.is_empty() { mount.to_owned() } else { format!("{mount}:{modes}") }
+}
+
 impl Service {
     /// Returns the volumes that mount a single file, judging by the extension: `nginx.conf`.
     ///
@@ -38,8 +50,8 @@ impl Service {
     pub fn mounted_files(&self) -> impl Iterator<Item = MountedFile<'_>> {
         self.volumes.iter().enumerate().filter_map(|(volume, text)| {
             let mut parts = text.split(':');
-            let (on_node, in_container, mode) = (parts.next()?, parts.next()?, parts.next());
-            let file = MountedFile { on_node, in_container, is_read_only: mode == Some("ro"), volume };
+            let (on_node, in_container) = (parts.next()?, parts.next()?);
+            let file = MountedFile { on_node, in_container, is_read_only: is_read_only(text), volume };
             (on_node.starts_with('/') && (is_file(on_node) || is_file(in_container))).then_some(file)
         })
     }
@@ -48,14 +60,14 @@ impl Service {
     pub fn writable_folders(&self) -> impl Iterator<Item = &str> {
         self.volumes.iter().filter_map(|text| {
             let mut parts = text.split(':');
-            let (on_node, in_container, mode) = (parts.next()?, parts.next()?, parts.next());
+            let (on_node, in_container) = (parts.next()?, parts.next()?);
             let is_folder = on_node.starts_with('/') && !is_file(on_node) && !is_file(in_container);
             let folder = on_node.trim_end_matches('/');
             let is_log = folder.starts_with("/var/log/");
             // A folder such as `/root/.ssh` must keep its owner.
             let is_own =
                 !folder.contains("/.") && (is_log || !is_of_system(folder)) && !SHARED.contains(&folder);
-            (is_folder && is_own && mode != Some("ro")).then_some(on_node)
+            (is_folder && is_own && !is_read_only(text)).then_some(on_node)
         })
     }
 }

@@ -50,6 +50,18 @@ pub struct ContainerOptions {
     pub secrets: Vec<SecretFile>,
     /// The owner for whom the installer creates [`Service::writable_folders`]. Otherwise Docker creates them for root.
     pub volume_owner: Option<Known<FileOwner>>,
+    /// The name of the container, if it is not named after the service.
+    pub container_name: Option<Name>,
+    /// Further host names in all networks of the container.
+    pub aliases: Vec<Name>,
+    /// Fixed addresses, each in one of the service's bridges.
+    pub addresses: Vec<std::net::IpAddr>,
+    /// The number of restarts after which Docker gives up.
+    pub restart_limit: Option<u16>,
+    /// `true` if the health check of the image is turned off.
+    pub without_health_check: bool,
+    /// The options that only Docker interprets, by their keys in the topology file.
+    pub(crate) plain: Vec<(&'static str, OptionValue)>,
 }
 
 /// A secret that containers read from a file.
@@ -90,7 +102,7 @@ impl OptionValue {
 }
 
 impl ContainerOptions {
-    /// Returns the options that are set, except `secrets` and `volume-owner`, by their keys in the topology file.
+    /// Returns the options that Compose takes as they are, by their keys in the topology file.
     #[must_use]
     pub fn stated(&self) -> Vec<(&'static str, OptionValue)> {
         fn one(value: Option<impl ToString>) -> Option<OptionValue> {
@@ -120,7 +132,10 @@ impl ContainerOptions {
             ("platform", one(self.platform.as_ref())),
             ("runtime", one(self.runtime.as_ref())),
         ];
-        all.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()
+        all.into_iter()
+            .filter_map(|(key, value)| Some((key, value?)))
+            .chain(self.plain.iter().cloned())
+            .collect()
     }
 
     /// Like [`Self::stated`], with the references in `entrypoint` and `hostname` expanded for a node.

@@ -45,9 +45,11 @@ pub struct Service {
     pub network: ServiceNetwork,
     /// `true` if the containers join the node's service network, a user-defined bridge with name resolution.
     ///
-    /// In that case, `network` is [`ServiceNetwork::Bridge`] without overlays. Otherwise that variant means Docker's
-    /// default bridge.
+    /// In that case, `network` is [`ServiceNetwork::Bridge`] without overlays. That variant means Docker's default
+    /// bridge only if this is `false` and `bridges` is empty.
     pub in_service_network: bool,
+    /// The entries of `bridges` that the containers join.
+    pub bridges: Vec<super::BridgeId>,
     /// The published ports.
     pub publish: Vec<Publish>,
     /// Ports that the image exposes and that are not published.
@@ -204,7 +206,7 @@ pub enum ServiceNetwork {
         /// The overlays.
         overlays: Vec<OverlayId>,
     },
-    /// Overlays alone.
+    /// Overlays alone. Without any, the containers have no network.
     Overlays(Vec<OverlayId>),
     /// The node's own network.
     Host,
@@ -283,6 +285,14 @@ pub struct Health {
     pub start_period: Option<Duration>,
 }
 
+impl Health {
+    /// Returns whether the check is the one of the image.
+    #[must_use]
+    pub const fn is_of_image(&self) -> bool {
+        matches!(&self.probe, Probe::Command { arguments } if arguments.is_empty())
+    }
+}
+
 /// The test that a health check runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Probe {
@@ -300,7 +310,7 @@ pub enum Probe {
     },
     /// Passes if a command exits with 0.
     Command {
-        /// The program and its arguments, with references as written.
+        /// The program and its arguments, with references as written. Without any, it is the command of the image.
         arguments: Vec<String>,
     },
 }

@@ -18,6 +18,10 @@ const BY_HAND: &[(&str, &[&str])] = &[
     ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (
+        "only the user knows which containers belong together",
+        &["bridge-address", "isolated-service", "ambiguous-alias"],
+    ),
+    (
         "only the user knows the program and the secret's value",
         &["secret-file-access", "secret-in-command", "secret-encoding", "secret-in-quotes"],
     ),

@@ -124,6 +124,8 @@ struct Check {
     /// `None` for a command.
     port: Option<u16>,
     arguments: Vec<String>,
+    /// `true` if the command is the one of the image.
+    of_image: bool,
     path: Option<String>,
     tls: bool,
     /// `true` if the arguments are templates.
@@ -183,6 +185,7 @@ pub(super) fn script(topology: &Topology, node: NodeId) -> Result<Option<Script>
             unit,
             port,
             arguments,
+            of_image: health.is_of_image(),
             path,
             tls: health.tls,
             has_secrets,

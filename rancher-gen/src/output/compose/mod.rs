@@ -26,7 +26,7 @@ use rancher_topology::topology::{
 pub use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub use health::{period, probes};
-pub(super) use network::words as network_words;
+pub(super) use network::{bridges, creation as bridge_creation, words as network_words};
 pub(super) use options::grace_seconds;
 pub(crate) use options::lines as option_lines;
 pub(super) use recreated::on_nodes;

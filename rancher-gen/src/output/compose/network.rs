@@ -1,10 +1,10 @@
-//! The service network of a node: a bridge network that its compose files share.
+//! The networks of a node: its service network and its `bridges`, which its compose files share.
 //!
-//! A systemd unit creates it. If a compose file owned it, that file would always have to start first.
+//! A systemd unit creates them. If a compose file owned one, that file would always have to start first.
 
 use std::collections::BTreeSet;
 
-use rancher_topology::topology::{InstanceId, Namespace, NodeId, ServiceKind, Topology};
+use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, Service, ServiceKind, Topology};
 use serde::Serialize;
 
 use super::Stack;
@@ -13,14 +13,6 @@ use crate::template::{Piece, Raw};
 
 /// The unit that creates the network. No starter's unit has this name, because names contain no `@`.
 pub(super) const UNIT: &str = "rancher-gen-network@services.service";
-
-/// Returns the network's name in Docker.
-///
-/// The name contains the address range, so every version of Compose recreates the containers when the range changes.
-pub(super) fn name(topology: &Topology) -> String {
-    let range = *topology.network.service_network;
-    format!("rancher-gen-{}-{}", range.network(), range.prefix_len())
-}
 
 /// Returns the name of the network's interface.
 ///
@@ -36,13 +28,15 @@ pub(super) fn command(topology: &Topology) -> String {
         "docker network create --subnet {} -o com.docker.network.bridge.name={} {}",
         *topology.network.service_network,
         bridge(topology),
-        name(topology)
+        topology.service_network_name()
     )
 }
 
 /// Returns the network's name, and then the words of the command that creates it.
 pub(in crate::output) fn words(topology: &Topology) -> Vec<String> {
-    std::iter::once(name(topology)).chain(command(topology).split(' ').map(str::to_owned)).collect()
+    std::iter::once(topology.service_network_name())
+        .chain(command(topology).split(' ').map(str::to_owned))
+        .collect()
 }
 
 /// Returns whether a container of a stack is in the service network.
@@ -50,7 +44,43 @@ pub(super) fn is_used(topology: &Topology, stack: &Stack) -> bool {
     stack.instances.iter().any(|instance| topology[topology[*instance].service].in_service_network)
 }
 
-/// Returns a container's DNS aliases: its service name, and the names of the containers in its network namespace.
+/// Returns the entries of `bridges` that some containers are in, in file order.
+pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[InstanceId]) -> Vec<&'t Bridge> {
+    let ids: BTreeSet<_> =
+        instances.iter().flat_map(|one| &topology[topology[*one].service].bridges).collect();
+    ids.into_iter().map(|id| &topology[*id]).collect()
+}
+
+/// Returns the name of a bridge, and then the words of the command that creates it.
+pub(in crate::output) fn creation(bridge: &Bridge) -> Vec<String> {
+    let command = ["docker", "network", "create"].map(str::to_owned).into_iter().chain(bridge.settings());
+    std::iter::once(bridge.docker_name()).chain(command).chain([bridge.docker_name()]).collect()
+}
+
+/// A network of a container, with its fixed addresses there.
+#[derive(Serialize)]
+pub(super) struct Attachment {
+    name: String,
+    ipv4: Option<String>,
+    ipv6: Option<String>,
+}
+
+/// Returns the networks of a service that has `bridges`.
+pub(super) fn attachments(topology: &Topology, service: &Service) -> Vec<Attachment> {
+    let bridges = service.bridges.iter().map(|id| {
+        let own = || service.options.addresses.iter().filter(|address| topology[*id].contains(**address));
+        let address = |is_ipv4| own().find(|address| address.is_ipv4() == is_ipv4).map(ToString::to_string);
+        Attachment { name: topology[*id].docker_name(), ipv4: address(true), ipv6: address(false) }
+    });
+    let services = (service.in_service_network && !service.bridges.is_empty()).then(|| Attachment {
+        name: topology.service_network_name(),
+        ipv4: None,
+        ipv6: None,
+    });
+    bridges.chain(services).collect()
+}
+
+/// Returns a container's DNS aliases: its service name, its `aliases`, and the names of the containers in its network namespace.
 pub(super) fn aliases(topology: &Topology, instance: InstanceId) -> Vec<String> {
     let own = topology.container_name(instance);
     let node = topology.instances_on(topology[instance].node).iter().copied();
@@ -60,6 +90,7 @@ pub(super) fn aliases(topology: &Topology, instance: InstanceId) -> Vec<String> 
         let service = &topology[topology[other].service];
         if service.kind == ServiceKind::Declared {
             names.extend([topology.container_name(other), service.name.clone()]);
+            names.extend(service.options.aliases.iter().cloned());
         }
     }
     names.remove(&own);
@@ -74,11 +105,16 @@ pub(super) struct Unit {
     name: String,
     bridge: String,
     range: String,
+    has_service_network: bool,
+    /// The name of each bridge, followed by the command that creates it.
+    bridges: Vec<Vec<String>>,
 }
 
-/// Returns the view for the unit, or `None` if the node has no service network.
+/// Returns the view for the unit, or `None` if the node has no network to create.
 pub(super) fn unit(topology: &Topology, node: NodeId) -> Result<Option<Unit>, Unquotable> {
-    if !topology.has_service_network(node) {
+    let mut created = bridges(topology, topology.instances_on(node));
+    created.retain(|bridge| !bridge.existing);
+    if !topology.has_service_network(node) && created.is_empty() {
         return Ok(None);
     }
     let range = *topology.network.service_network;
@@ -88,10 +124,15 @@ pub(super) fn unit(topology: &Topology, node: NodeId) -> Result<Option<Unit>, Un
         node: topology[node].name.to_string(),
         units: stacks
             .iter()
-            .filter(|stack| is_used(topology, stack))
+            .filter(|stack| {
+                is_used(topology, stack)
+                    || bridges(topology, &stack.instances).iter().any(|own| !own.existing)
+            })
             .map(|stack| word(&stack.unit()))
             .collect::<Result<_, _>>()?,
-        name: name(topology),
+        name: topology.service_network_name(),
+        has_service_network: topology.has_service_network(node),
+        bridges: created.into_iter().map(creation).collect(),
         bridge: bridge(topology),
         range: range.to_string(),
     }))

@@ -1,5 +1,6 @@
 //! Container options as entries of a compose file, and the time that containers need to stop.
 
+use rancher_topology::document::compose::{Shape, service_key};
 use rancher_topology::topology::{InstanceId, OptionValue, Service, Topology};
 
 use super::{Dialect, Stack, words};
@@ -17,12 +18,17 @@ pub(crate) fn lines(
     let user = service.user.iter().map(|user| ("user", OptionValue::One(user.clone())));
     let mut lines = Vec::new();
     for (key, value) in user.chain(options.stated_on(topology, topology[instance].node)) {
-        let key = key.replace('-', "_");
-        let line = match (key.as_str(), value, options.cpus) {
-            ("cpus", _, Some(cpus)) if dialect == Dialect::Specification => format!("cpus: {cpus}"),
+        let Some((key, shape)) = service_key(key).map(|row| (row.name, row.shape)) else { continue };
+        let line = match (shape, value, options.cpus) {
+            (Shape::Number | Shape::Memory, OptionValue::One(number), _) if number.parse::<i32>().is_ok() => {
+                format!("{key}: {number}")
+            }
+            (Shape::Processors, _, Some(cpus)) if dialect == Dialect::Specification => {
+                format!("cpus: {cpus}")
+            }
             // `cpus` needs format 2.2. The quota counts microseconds in a period of 100 ms.
-            ("cpus", _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
-            ("ulimits", ..) => {
+            (Shape::Processors, _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
+            (Shape::Ulimits, ..) => {
                 let limits = options
                     .ulimits
                     .iter()
@@ -30,10 +36,10 @@ pub(crate) fn lines(
                 format!("ulimits: {{{}}}", limits.collect::<Vec<_>>().join(", "))
             }
             // Source: moby, `daemon/create.go`: this value resets the entrypoint.
-            ("entrypoint", OptionValue::List(words), _) if words.is_empty() => {
+            (Shape::Arguments, OptionValue::List(words), _) if words.is_empty() => {
                 "entrypoint: [\"\"]".to_owned()
             }
-            ("entrypoint", ..) => {
+            (Shape::Arguments, ..) => {
                 let written = options.entrypoint.as_deref().unwrap_or_default();
                 let all = words::words(topology, topology[instance].node, written)?;
                 format!("entrypoint: [{}]", all.iter().map(Raw::as_str).collect::<Vec<_>>().join(", "))
@@ -47,7 +53,31 @@ pub(crate) fn lines(
         };
         lines.push(Raw::quoted(Format::Compose, &[Piece::Checked(&line)])?);
     }
+    if let Some(settings) = check_of_image(service, dialect).filter(|settings| !settings.is_empty()) {
+        lines.push(Raw::quoted(
+            Format::Compose,
+            &[Piece::Checked(&format!("healthcheck: {{{}}}", settings.join(", ")))],
+        )?);
+    }
     Ok(lines)
+}
+
+/// Returns the changes to the health check of the image. Docker takes each missing setting from the image.
+fn check_of_image(service: &Service, dialect: Dialect) -> Option<Vec<String>> {
+    if service.options.without_health_check {
+        return dialect.has_health_checks().then(|| vec!["disable: true".to_owned()]);
+    }
+    let health = service.health.as_ref().filter(|health| health.is_of_image())?;
+    let settings = [
+        (!health.interval.is_assumed()).then(|| format!("interval: {}", *health.interval)),
+        (!health.timeout.is_assumed()).then(|| format!("timeout: {}", *health.timeout)),
+        (!health.unhealthy.is_assumed()).then(|| format!("retries: {}", *health.unhealthy)),
+        health
+            .start_period
+            .filter(|_| dialect == Dialect::Specification)
+            .map(|time| format!("start_period: {time}")),
+    ];
+    Some(settings.into_iter().flatten().collect())
 }
 
 /// Returns the seconds between the stop signal and `SIGKILL`. Docker's default is 10.

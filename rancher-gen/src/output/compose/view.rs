@@ -41,6 +41,10 @@ pub(super) struct File {
     network_unit: &'static str,
     /// The command that creates the network.
     network_command: String,
+    /// The names of the bridges in Docker.
+    bridges: Vec<String>,
+    /// The commands that create those of them that are not `existing`.
+    bridge_commands: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -49,10 +53,12 @@ struct Service {
     container: String,
     image: String,
     command: Vec<Raw>,
-    /// Set unless the container is in the service network.
+    /// Set unless the container is in the service network or in `bridges`.
     network_mode: Option<String>,
-    /// Further names in the service network.
+    /// Further names in its networks.
     aliases: Vec<String>,
+    /// All networks, if the container is in an entry of `bridges`.
+    networks: Vec<network::Attachment>,
     ports: Vec<String>,
     expose: Vec<String>,
     depends_on: Vec<String>,
@@ -65,7 +71,7 @@ struct Service {
     options: Vec<Raw>,
     privileged: bool,
     stdin: bool,
-    restart: &'static str,
+    restart: String,
     health: Option<HealthCheck>,
 }
 
@@ -128,6 +134,7 @@ pub(super) fn stack(
     };
     let project = stack.project();
     let later = start::later(topology, stack);
+    let bridges = network::bridges(topology, &stack.instances);
     Ok(File {
         topology: topology.name.to_string(),
         heading,
@@ -147,7 +154,13 @@ pub(super) fn stack(
             .iter()
             .map(|i| service(topology, stack, *i, dialect, later.contains(i)))
             .collect::<Result<_, _>>()?,
-        network: network::is_used(topology, stack).then(|| network::name(topology)),
+        network: network::is_used(topology, stack).then(|| topology.service_network_name()),
+        bridges: bridges.iter().map(|bridge| bridge.docker_name()).collect(),
+        bridge_commands: bridges
+            .iter()
+            .filter(|bridge| !bridge.existing)
+            .map(|bridge| network::creation(bridge)[1..].join(" "))
+            .collect(),
         volumes: stack.named_volumes(topology).into_iter().map(str::to_owned).collect(),
         preparation: stack.preparation(topology),
         encoded: stack.encoded_secrets(topology),
@@ -186,6 +199,7 @@ fn service(
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
+        networks: network::attachments(topology, service),
         ports: if shares { Vec::new() } else { service.publish.iter().map(ToString::to_string).collect() },
         expose: if shares { Vec::new() } else { service.expose.iter().map(ToString::to_string).collect() },
         depends_on: depends_on(topology, stack, id),
@@ -212,32 +226,40 @@ fn service(
         options: options::lines(topology, instance, dialect)?,
         privileged: service.privileged,
         stdin: service.stdin,
-        restart: match stack.restart(topology, instance) {
-            // With `always`, Docker would start the container at boot without waiting for the health checks.
-            Restart::Always if waits => "unless-stopped",
-            Restart::Always => "always",
-            Restart::OnFailure => "on-failure",
-            Restart::UnlessStopped => "unless-stopped",
-            Restart::No => "no",
-        },
+        restart: restart(stack.restart(topology, instance), service.options.restart_limit, waits),
         health: match &service.health {
-            Some(health) if health::runs_in_container(service, dialect) => Some(HealthCheck {
-                arguments: match &health.probe {
-                    Probe::Command { arguments } => words::words(topology, node, arguments)?,
-                    _ => health::arguments(topology, node, health)?
-                        .iter()
-                        .map(|word| plain(word))
-                        .collect::<Result<_, _>>()?,
-                },
-                start_period: health.start_period.map(|time| time.to_string()),
-                command: health::command(topology, node, health)?,
-                interval: health.interval.to_string(),
-                timeout: health.timeout.to_string(),
-                retries: *health.unhealthy,
-            }),
+            Some(health) if health::runs_in_container(service, dialect) && !health.is_of_image() => {
+                Some(HealthCheck {
+                    arguments: match &health.probe {
+                        Probe::Command { arguments } => words::words(topology, node, arguments)?,
+                        _ => health::arguments(topology, node, health)?
+                            .iter()
+                            .map(|word| plain(word))
+                            .collect::<Result<_, _>>()?,
+                    },
+                    start_period: health.start_period.map(|time| time.to_string()),
+                    command: health::command(topology, node, health)?,
+                    interval: health.interval.to_string(),
+                    timeout: health.timeout.to_string(),
+                    retries: *health.unhealthy,
+                })
+            }
             _ => None,
         },
     })
+}
+
+fn restart(policy: Restart, limit: Option<u16>, waits: bool) -> String {
+    match (policy, limit) {
+        // With `always`, Docker would start the container at boot without waiting for the health checks.
+        (Restart::Always, _) if waits => "unless-stopped",
+        (Restart::Always, _) => "always",
+        (Restart::OnFailure, Some(limit)) => return format!("on-failure:{limit}"),
+        (Restart::OnFailure, None) => "on-failure",
+        (Restart::UnlessStopped, _) => "unless-stopped",
+        (Restart::No, _) => "no",
+    }
+    .to_owned()
 }
 
 /// Returns the key under `services`. It is the container name, which users already know.
@@ -291,7 +313,12 @@ fn command(topology: &Topology, instance: InstanceId) -> Result<Vec<Raw>, Unquot
 fn network_mode(topology: &Topology, stack: &Stack, id: ServiceId, node: NodeId) -> Option<String> {
     match topology[id].network {
         ServiceNetwork::Host => Some("host".into()),
-        ServiceNetwork::Bridge { .. } if topology[id].in_service_network => None,
+        ServiceNetwork::Bridge { .. }
+            if topology[id].in_service_network || !topology[id].bridges.is_empty() =>
+        {
+            None
+        }
+        _ if topology[id].network.is_none() => Some("none".into()),
         ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => Some("bridge".into()),
         ServiceNetwork::Of(owner) => {
             let owner = topology.instance_on(owner, node)?;

@@ -128,6 +128,11 @@ fn network(topology: &Topology) -> Vec<Row> {
     if topology.uses_service_network() {
         all.known("service network", &topology.network.service_network, ToString::to_string);
     }
+    for bridge in &topology.bridges {
+        if let Some(range) = &bridge.cidr {
+            all.known("bridge", range, |range| format!("{} {range}", bridge.name));
+        }
+    }
     for subnet in &topology.subnets {
         if let Some(because) = &subnet.assumed {
             let zone = subnet.zone.as_ref().map_or_else(String::new, |zone| format!(" ({zone})"));

@@ -297,8 +297,20 @@ fn network(topology: &Topology, service: ServiceId) -> String {
     match &topology[service].network {
         ServiceNetwork::Host => "host network".to_owned(),
         ServiceNetwork::Of(owner) => format!("shared with {}", topology[*owner].name),
+        network if network.is_none() => "none".to_owned(),
         ServiceNetwork::Overlays(overlays) => many::listed(names(overlays)),
-        ServiceNetwork::Bridge { .. } if topology[service].in_service_network => "service network".to_owned(),
+        ServiceNetwork::Bridge { .. }
+            if topology[service].in_service_network || !topology[service].bridges.is_empty() =>
+        {
+            let bridges = topology[service].bridges.iter().map(|id| topology[*id].name.to_string());
+            many::listed(
+                topology[service]
+                    .in_service_network
+                    .then(|| "service network".to_owned())
+                    .into_iter()
+                    .chain(bridges),
+            )
+        }
         ServiceNetwork::Bridge { overlays } => {
             many::listed(std::iter::once("bridge".to_owned()).chain(names(overlays)))
         }

@@ -32,6 +32,8 @@ struct Container {
     encoded: Option<String>,
     /// The name of the service network and the command that creates it, or nothing if the job is not in it.
     network: Vec<String>,
+    /// The same for each of its bridges.
+    bridges: Vec<Vec<String>>,
     grace: u64,
     stop_timeout: Option<u64>,
     sandbox: Vec<Raw>,
@@ -93,6 +95,11 @@ fn container(topology: &Topology, instance: InstanceId, version: u16) -> Contain
         preparation: stack.preparation(topology),
         encoded: stack.encoded_secrets(topology),
         network: if service.in_service_network { compose::network_words(topology) } else { Vec::new() },
+        bridges: compose::bridges(topology, &[instance])
+            .into_iter()
+            .filter(|own| !own.existing)
+            .map(compose::bridge_creation)
+            .collect(),
         grace: compose::grace_seconds(service),
         stop_timeout: stack.stop_timeout(topology),
         sandbox: directives::sandbox(version, directives::Needs::Engine),

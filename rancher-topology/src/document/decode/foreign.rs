@@ -4,6 +4,8 @@
 //! `aws_db_instance`, `aws_elb`, `aws_subnet`, `aws_vpc`); the Kubernetes API reference (`Deployment`, `Container`,
 //! `Probe`).
 
+use crate::document::compose::{BUILD, CONFIGS, NO_EQUIVALENT, SERVICE_KEYS, Support};
+
 /// The equivalent of another tool's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Foreign {
@@ -22,6 +24,17 @@ pub(super) fn of(type_name: &str, key: &str) -> Option<Foreign> {
     }
     let (_, rows) = TYPES.iter().find(|(name, _)| *name == type_name)?;
     let is_key = |word: &str| letters(word).eq(letters(key));
+    if type_name == "Service"
+        && let Some(row) = SERVICE_KEYS.iter().find(|row| is_key(row.name))
+    {
+        return match row.support {
+            Support::Same => None,
+            Support::Renamed(own) => Some(Key(own)),
+            Support::Converted(help) | Support::Ignored(help) | Support::Unsupported(help) => {
+                Some(Help(help))
+            }
+        };
+    }
     rows.iter().find(|(words, _)| words.split(' ').any(is_key)).map(|(_, foreign)| *foreign)
 }
 
@@ -31,6 +44,7 @@ const TYPES: &[(&str, Rows)] = &[
     ("Document", DOCUMENT),
     ("Network", NETWORK),
     ("Subnet", SUBNET),
+    ("Bridge", BRIDGE),
     ("Pool", POOL),
     ("External", EXTERNAL),
     ("SecurityGroup", SECURITY_GROUP),
@@ -53,7 +67,12 @@ const DOCUMENT: Rows = &[
     ("containers workloads deployments", Key("services")),
     ("hosts machines servers instances pools node_pools", Key("nodes")),
     ("vpc", Key("network")),
-    ("networks", Help("write `network: {name: …, cidr: …, subnets: …}`, the network of the nodes")),
+    (
+        "networks",
+        Help(
+            "write Docker's networks under `bridges`, and the network of the nodes as `network: {name: …, cidr: …, subnets: …}`",
+        ),
+    ),
     ("subnets", Help("move the subnets into the network: `network: {subnets: …}`")),
     ("provider cloud", Help("set the provider in the network: `network: {provider: aws}`")),
     ("region", Help("write the zone of each subnet: `zone: eu-central-1a`")),
@@ -210,68 +229,45 @@ const LISTENER: Rows = &[
 
 const PROBE: Foreign =
     Help("write `health: {probe: {tcp: 80}}`, or `{http: {port: 80, path: /}}` as the probe");
-const IN_THE_IMAGE: Foreign = Help("this key is not supported: remove it, and set it in the image");
-const FOR_THE_ENGINE: Foreign =
-    Help("this key is not supported: remove it, or set it for all containers of a node in its `daemon.json`");
-const NOT_SUPPORTED: Foreign = Help("this key is not supported and has no equivalent: remove it");
+const NOT_SUPPORTED: Foreign = Help(NO_EQUIVALENT);
 
+/// The keys of other tools than Compose, whose keys are in [`SERVICE_KEYS`].
 const SERVICE: Rows = &[
     ("cron crontab timer on_calendar", Key("schedule")),
-    ("ports", Key("publish")),
-    ("depends_on", Key("after")),
     ("env", Key("environment")),
     ("args", Key("command")),
-    ("network_mode", Key("network")),
     ("replicas instances", Key("scale")),
-    ("stdin_open", Key("stdin")),
     ("restart_policy", Key("restart")),
     ("volume volume_mounts mounts", Key("volumes")),
-    ("healthcheck", Key("health")),
     ("liveness_probe readiness_probe startup_probe", PROBE),
-    (
-        "deploy",
-        Help(
-            "write the number of containers as `scale: 2`, their limits as `mem-limit: 512m` and `cpus: 0.5`, \
-             and their nodes as `placement: POOL`",
-        ),
-    ),
     ("mode", Help("remove the key: without `scale`, each node of `placement` runs one container")),
     (
         "node_selector node_name constraints affinity nodes hosts",
         Help("write the pool or the nodes: `placement: POOL`"),
     ),
-    ("networks", Help("remove the key, or set `network` to `host`, `bridge` or an overlay")),
-    (
-        "links external_links",
-        Help("write `traffic-to: NAME`; add `after: NAME` if that service must start first"),
-    ),
-    ("container_name name", Help("remove the key: containers are named after their service")),
-    (
-        "build dockerfile context",
-        Help(
-            "build the image, push it to a registry, and write its name: `image: registry.example.com/web:1.0`",
-        ),
-    ),
+    ("name", Help("remove the key: containers are named after their service, or after `container-name`")),
+    ("ipv4_address ipv6_address", Key("address")),
+    ("dockerfile context", Help(BUILD)),
     ("memory memory_limit", Key("mem-limit")),
-    (
-        "resources cpu_quota cpu_period",
-        Help("write `mem-limit: 512m`, `mem-reservation: 256m` or `cpus: 0.5`"),
-    ),
+    ("resources", Help("write `mem-limit: 512m`, `mem-reservation: 256m` or `cpus: 0.5`")),
     (
         "security_context capabilities",
         Help("write `user`, `cap-add`, `cap-drop`, `read-only` or `security-opt`"),
     ),
-    ("volumes_from", Help("use the same named volume in both services: `volumes: data:/data`")),
     ("image_pull_secrets", Help("write the login under the top-level key `registries`")),
-    ("configs config_files write_files", Help("write `files: [{path: /etc/app.conf, source: app.conf}]`")),
+    ("config_files write_files", Help(CONFIGS)),
     ("log_driver log_opt log_opts", Help("write `logging: {driver: json-file, options: {max-size: 10m}}`")),
-    ("working_dir", IN_THE_IMAGE),
-    // Source: Docker documentation, "dockerd", the options of the configuration file.
-    ("dns dns_search init", FOR_THE_ENGINE),
+    ("image_pull_policy", NOT_SUPPORTED),
+];
+
+const BRIDGE: Rows = &[
+    ("external", Key("existing")),
+    ("enable_ipv6", Key("ipv6")),
+    ("subnet", Key("cidr")),
+    ("ipam", Help("write the range as `cidr: 172.22.1.0/24`")),
     (
-        "devices cpu_shares memswap_limit pids_limit tty pid ipc extends profiles pull_policy image_pull_policy \
-         annotations",
-        NOT_SUPPORTED,
+        "name driver driver_opts",
+        Help("create the network on the nodes, give this entry its name, and write `existing: true`"),
     ),
 ];
 
@@ -314,7 +310,7 @@ const HEALTH: Rows = &[
     ("success_threshold", Key("healthy")),
     ("period_seconds", Help("write `interval: 10s`")),
     ("timeout_seconds", Help("write `timeout: 5s`")),
-    ("disable", Help("remove `health` to disable the check")),
+    ("disable", Help("write `health: none`")),
 ];
 
 #[cfg(test)]

@@ -1,20 +1,74 @@
-//! Compose's forms of health commands, ulimits, extra hosts and secrets.
+//! Compose's forms of health checks, restart policies, ulimits, extra hosts and secrets.
 //!
 //! Source: Compose Specification, "Services".
 
 use super::Forms;
+use crate::document::compose::{SERVICE_KEYS, Shape};
 use crate::document::source::{Kind, NodeId};
+
+const HEALTH: &[&str] = &["health", "healthcheck"];
 
 impl Forms<'_> {
     pub(super) fn container(&mut self, service: NodeId) {
-        self.each(service, &["entrypoint"], Self::command);
-        self.each(service, &["sysctls"], |forms, value| forms.pairs(value, false));
-        self.each(service, &["ulimits"], Self::ulimits);
-        self.each(service, &["extra-hosts", "extra_hosts"], Self::hosts);
+        for key in SERVICE_KEYS {
+            let unfold: fn(&mut Self, NodeId) -> Option<Kind> = match key.shape {
+                Shape::Arguments => Self::command,
+                Shape::Pairs => |forms, value| forms.pairs(value, false),
+                Shape::Ulimits => Self::ulimits,
+                Shape::Hosts => Self::hosts,
+                _ => continue,
+            };
+            self.each(service, &[&key.name.replace('_', "-"), key.name], unfold);
+        }
         self.each(service, &["secrets"], Self::secrets);
-        let health = self.find(service, &["health", "healthcheck"]);
-        if let Some((_, probe)) = health.and_then(|(_, health)| self.find(health, &["probe"])) {
+        self.restart_limit(service);
+        self.each(service, HEALTH, Self::health_word);
+        let Some((_, health)) = self.find(service, HEALTH) else { return };
+        self.each(health, &["probe"], |forms, value| {
+            forms.is_word(value, "image").then(|| forms.probe(value, &[]))
+        });
+        if let Some((_, probe)) = self.find(health, &["probe"]) {
             self.each(probe, &["command"], Self::health_command);
+        }
+    }
+
+    fn is_word(&self, value: NodeId, word: &str) -> bool {
+        self.text(value).is_some_and(|text| text.trim().eq_ignore_ascii_case(word))
+    }
+
+    /// Returns `{command: WORDS}`.
+    fn probe(&mut self, value: NodeId, words: &[&str]) -> Kind {
+        let words = words.iter().map(|word| self.part(value, None, word)).collect();
+        let command = self.tree.add(self.span(value), Kind::Sequence(words));
+        Kind::Mapping(vec![(self.part(value, None, "command"), command)])
+    }
+
+    /// Converts `image` and `none` to the commands that have these meanings in Docker.
+    fn health_word(&mut self, value: NodeId) -> Option<Kind> {
+        let words: &[&str] = if self.is_word(value, "none") {
+            &["NONE"]
+        } else {
+            self.is_word(value, "image").then_some(&[])?
+        };
+        let probe = self.probe(value, words);
+        let probe = self.tree.add(self.span(value), probe);
+        Some(Kind::Mapping(vec![(self.part(value, None, "probe"), probe)]))
+    }
+
+    /// Converts `restart: on-failure:5` to `restart: on-failure` and `restart-limit: 5`.
+    fn restart_limit(&mut self, service: NodeId) {
+        let Some((position, value)) = self.find(service, &["restart"]) else { return };
+        let written = self.text(value).unwrap_or_default().trim().to_ascii_lowercase();
+        let Some(limit) = written.strip_prefix("on-failure:") else { return };
+        let [policy, key, limit] =
+            ["on-failure", "restart-limit", limit].map(|text| self.part(value, None, text));
+        let has_limit = self.find(service, &["restart-limit"]).is_some();
+        if has_limit {
+            self.refuse(value, "the limit of restarts is set twice", "remove `restart-limit`");
+        }
+        if let Kind::Mapping(entries) = &mut self.tree.nodes[service].kind {
+            entries[position].1 = policy;
+            entries.extend((!has_limit).then_some((key, limit)));
         }
     }
 

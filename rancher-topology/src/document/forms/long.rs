@@ -59,15 +59,22 @@ fn port(forms: &Forms<'_>, item: NodeId) -> Option<String> {
 fn volume(forms: &Forms<'_>, item: NodeId) -> Option<String> {
     let has = |key| forms.find(item, &[key]).is_some();
     let access = match (has("read_only"), forms.field(item, "read_only").and_then(truth)) {
-        (true, Some(true)) => ":ro",
+        (true, Some(true)) => Some("ro"),
         (true, None) => return None,
-        _ => "",
+        _ => None,
     };
+    let label = forms.find(item, &["bind"]).and_then(|(_, bind)| forms.field(bind, "selinux"));
+    let modes = access.into_iter().chain(label).collect::<Vec<_>>().join(",");
+    let access = if modes.is_empty() { modes } else { format!(":{modes}") };
     // Docker creates a missing folder for the short form as well.
     let is_plain = |(_, bind): (usize, NodeId)| match forms.kind(bind) {
-        Kind::Mapping(options) => options.iter().all(|(key, value)| {
-            forms.text(*key) == Some("create_host_path") && forms.text(*value).and_then(truth) == Some(true)
-        }),
+        Kind::Mapping(options) => {
+            options.iter().all(|(key, value)| match (forms.text(*key), forms.text(*value)) {
+                (Some("create_host_path"), Some(value)) => truth(value) == Some(true),
+                (Some("selinux"), Some("z" | "Z")) => label.is_some(),
+                _ => false,
+            })
+        }
         kind => kind.is_null(),
     };
     let source = forms.field(item, "source")?;

@@ -65,6 +65,8 @@ enum Own {
     Engine(Ipv4Net),
     /// The service network.
     Services(Ipv4Net),
+    /// An entry of `bridges`.
+    Bridge(Ipv4Net),
 }
 
 /// A pool, and the span where its container network is declared.
@@ -78,7 +80,11 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let engine = engine.map(|(position, net)| (Own::Engine(*net), stated(cx, id, position)));
         let place = cx.document.network.service_network.as_ref().map(|range| range.span);
         let services = cx.topology.service_network_of(id).map(|net| (Own::Services(net), place));
-        for (own, place) in engine.chain(services) {
+        let bridges = cx.topology.bridge_ranges(id).into_iter().map(|(bridge, net)| {
+            (Own::Bridge(net), cx.document.bridges[bridge.position()].cidr.as_ref().map(|range| range.span))
+        });
+        // A default range avoids all others.
+        for (own, place) in engine.chain(services).chain(bridges.filter(|(_, place)| place.is_some())) {
             let others = collisions(cx, id, own);
             if !others.is_empty() {
                 causes.entry((own, others)).or_default().push((id, place));
@@ -114,6 +120,7 @@ fn finding(cx: &Context<'_>, own: Own, others: &[Other], holders: &[Holder]) -> 
             finding.help(format!("write `service-network: {free}`")).suggest(vec![Edit::replace(*span, free)])
         }
         (Own::Services(_), None) => finding.help("set `service-network` under `network` to an unused range"),
+        (Own::Bridge(_), _) => finding.help("give the bridge an unused range as `cidr`"),
         (Own::Engine(_), _) => finding.help(
             "give Docker's bridge an unused range (`bip` in daemon.json), and list it under `container-networks`",
         ),
@@ -128,14 +135,14 @@ fn collisions(cx: &Context<'_>, id: PoolId, own: Own) -> Vec<Other> {
     let overlays = topology.overlays.iter().enumerate().filter(|(_, overlay)| overlap(range, overlay.cidr));
     others.extend(overlays.map(|(position, _)| Other::Overlay(OverlayId(position))));
     others.extend(pool.routed.iter().filter(|net| overlap(range, **net)).map(|net| Other::Routed(*net)));
-    if matches!(own, Own::Services(_)) {
+    if !matches!(own, Own::Engine(_)) {
         let bridges = pool.container_networks.iter().filter(|net| overlap(range, **net));
         others.extend(bridges.map(|net| Other::Containers(*net)));
     }
     // Addresses inside the network are already reported as `Other::Network`. A rule for the whole range of a Docker
     // bridge means the containers. A rule for the range of the service network means other hosts, which the nodes can
     // no longer answer.
-    let is_own = |net: &Ipv4Net| matches!(own, Own::Engine(_)) && *net == range;
+    let is_own = |net: &Ipv4Net| !matches!(own, Own::Services(_)) && *net == range;
     let collides =
         |net: &Ipv4Net| range.contains(net) && !is_own(net) && !topology.network.cidr.contains(net);
     let at = |id: &DatabaseId| topology[*id].observed_address.map(Ipv4Net::from);
@@ -177,7 +184,7 @@ fn stated(cx: &Context<'_>, id: PoolId, position: usize) -> Option<Span> {
 impl Own {
     const fn range(self) -> Ipv4Net {
         match self {
-            Self::Engine(range) | Self::Services(range) => range,
+            Self::Engine(range) | Self::Services(range) | Self::Bridge(range) => range,
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::diagnostic::{Edit, Severity};
 use crate::fix::word;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 use crate::product::{Kept, data_folders, named_or_recognised};
+use crate::topology::{is_read_only, made_writable};
 
 pub(super) const LINT: Lint = Lint {
     id: "data-read-only",
@@ -31,7 +32,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (id, written) in cx.topology.service_ids().zip(cx.document.services.values()) {
         let service = &cx.topology[id];
         // A backup job can have the server's variables, such as `PGDATA`.
-        if !service.volumes.iter().any(|own| own.ends_with(":ro"))
+        if !service.volumes.iter().any(|own| is_read_only(own))
             || named_or_recognised(cx.topology, id).is_none()
         {
             continue;
@@ -43,7 +44,10 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             let Some(volume) = written.volumes.get(*position).filter(|_| seen.insert(*position)) else {
                 continue;
             };
-            let Some(writable) = volume.strip_suffix(":ro") else { continue };
+            if !is_read_only(volume) {
+                continue;
+            }
+            let writable = made_writable(volume);
             let mut help = "remove `:ro`".to_owned();
             let mut edits = vec![Edit::replace(volume.span, writable)];
             let is_open = on_node.starts_with('/') && service.user.is_none() && service.product.is_none();

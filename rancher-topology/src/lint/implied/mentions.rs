@@ -65,6 +65,8 @@ pub(super) fn mentions<'t>(cx: &Context<'t>, id: ServiceId) -> Vec<Mention<'t>> 
         if let Some((_, own)) = extra_hosts.iter().find(|(name, _)| name.eq_ignore_ascii_case(&address.host))
         {
             address.host.clone_from(own);
+        } else if let Some(server) = topology.aliased(id, &address.host).next() {
+            address.host = topology[server].name.to_string();
         }
     }
     all

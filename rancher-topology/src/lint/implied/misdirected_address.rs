@@ -125,6 +125,10 @@ impl<'c> Listeners<'c> {
             return None;
         }
         let message = format!("`{}` cannot resolve `{}`", topology[client].name, address.host);
+        if let Some(help) = crate::lint::services::join_help(topology, client, server) {
+            let why = "containers resolve each other's names only in a network that they share";
+            return Some(LINT.finding(message, mention.span).why(why).help(help));
+        }
         let why = "only containers in the service network resolve each other's names";
         Some(LINT.finding(message, mention.span).why(why).help(self.help(client, server, address)))
     }

@@ -127,6 +127,7 @@ impl<'t> Servers<'t> {
         let bridges = topology.pools.iter().flat_map(|pool| pool.container_networks.iter());
         let mut inside = bridges
             .chain(topology.overlays.iter().map(|own| &own.cidr))
+            .chain(topology.bridges.iter().filter(|own| !own.existing).filter_map(|own| own.cidr.as_deref()))
             .chain([&*topology.network.service_network]);
         let is_local = ip.is_loopback() || ip.is_unspecified() || ip.is_link_local() || ip.octets()[0] >= 224;
         (!is_local && !inside.any(|range| range.contains(&ip))).then_some(Host::Address(ip))

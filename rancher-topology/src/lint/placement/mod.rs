@@ -52,7 +52,7 @@ pub(super) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
     if let Some(process) = &topology[id].process {
         return !process.data.is_empty();
     }
-    let is_written = |volume: &String| !volume.ends_with(":ro") && !volume.contains(".sock");
+    let is_written = |volume: &String| !crate::topology::is_read_only(volume) && !volume.contains(".sock");
     Server::of(topology, id)
         .map_or_else(|| topology[id].volumes.iter().any(is_written), |server| server.stores_data())
 }

@@ -81,6 +81,8 @@ fn may_have(topology: &Topology, node: NodeId, address: IpAddr) -> bool {
     let IpAddr::V4(address) = address else { return true };
     let bridges = topology.pool_of(node).container_networks.iter().copied();
     let bridges = bridges.chain(topology.service_network_of(topology[node].pool));
+    let bridges =
+        bridges.chain(topology.bridge_ranges(topology[node].pool).into_iter().map(|(_, range)| range));
     let mut inner = bridges.chain(topology.overlays.iter().map(|overlay| overlay.cidr));
     // An address of 169.254.0.0/16 is set by hand, on any interface (RFC 3927).
     topology[node].address == address || address.is_link_local() || inner.any(|net| net.contains(&address))

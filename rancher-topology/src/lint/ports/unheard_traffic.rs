@@ -278,6 +278,14 @@ fn no_route(cx: &Context, client: FlowEndpoint, traffic: &Traffic, listening: &[
     let topology = cx.topology;
     let publisher = topology.namespace_service(listening[0]);
     let message = format!("no route from `{}` to {}", client.name(topology), wanted(traffic));
+    if let FlowEndpoint::Service(id) = client
+        && let Some(help) = crate::lint::services::join_help(topology, id, publisher)
+    {
+        return LINT
+            .finding(message, traffic.span)
+            .why("Docker drops packets between different bridges")
+            .help(help);
+    }
     let is_on_loopback = |publish: &Publish| {
         publish.is_on_loopback()
             && wanted_ports(topology, traffic, listening).is_some_and(|ports| {

@@ -62,7 +62,7 @@ fn read_only(
     let is_mounted = |volume: &str| {
         let mut parts = volume.split(':').skip(1);
         parts.next().is_some_and(|target| crate::product::contains(target, path))
-            && parts.next() == Some("ro")
+            && crate::topology::is_read_only(volume)
     };
     let file = written.files.iter().find(|file| *file.path == path).map(|file| file.path.span);
     let secret = service.options.secrets.iter().zip(&written.secrets).find(|(own, _)| own.path == path);

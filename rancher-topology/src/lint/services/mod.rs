@@ -1,5 +1,7 @@
 //! The placement and networks of services, and settings that prevent containers from starting.
 
+mod ambiguous_alias;
+mod bridge_address;
 mod container_option;
 mod engine_too_old;
 mod file_contents;
@@ -7,6 +9,7 @@ mod file_mount;
 mod file_path;
 mod file_secret;
 mod instance_count;
+mod isolated_service;
 mod job;
 mod job_undeclared;
 mod literal_secret;
@@ -31,6 +34,20 @@ mod two_networks;
 mod volume;
 
 use super::Family;
+use crate::topology::{ServiceId, Topology};
+
+/// Returns the help that gives two services of one node a shared network, if `bridges` separate them.
+pub(super) fn join_help(topology: &Topology, client: ServiceId, server: ServiceId) -> Option<String> {
+    let is_near = topology[client].placement.iter().all(|node| topology.instance_on(server, *node).is_some());
+    let have_names = topology.share_names(client, client) && topology.share_names(server, server);
+    let client = &topology[topology.namespace_service(client)];
+    let wanted = topology.bridges_of(server).first().map_or("default", |id| &topology[*id].name);
+    let present = client.bridges.iter().map(|id| topology[*id].name.as_str());
+    let all: Vec<&str> =
+        client.in_service_network.then_some("default").into_iter().chain(present).chain([wanted]).collect();
+    (is_near && have_names && !all[..all.len() - 1].contains(&wanted))
+        .then(|| format!("write `network: [{}]` in `{}`", all.join(", "), client.name))
+}
 
 /// Lints about services.
 pub const FAMILY: Family = Family {
@@ -45,6 +62,9 @@ pub const FAMILY: Family = Family {
         &instance_count::LINT,
         &observed_without_scale::LINT,
         &two_networks::LINT,
+        &bridge_address::LINT,
+        &isolated_service::LINT,
+        &ambiguous_alias::LINT,
         &publish_in_host_network::LINT,
         &publish_in_shared_namespace::LINT,
         &namespace_chain::LINT,

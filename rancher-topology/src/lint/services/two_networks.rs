@@ -6,7 +6,7 @@ use crate::lint::{Found, Lint};
 pub(super) const LINT: Lint = Lint {
     id: "two-networks",
     severity: Severity::Error,
-    summary: "A service combines the host network, or another container's network, with a second network.",
+    summary: "A service combines networks that exclude each other, such as the host network and a second one.",
     reason: "A container has only one network namespace. If it shares the namespace of the node or of another \
              container, it cannot have an additional interface.",
     source: "Docker, \"container sharing network namespace or host network cannot be connected to other networks\" \

@@ -1,6 +1,6 @@
 //! An image without a version.
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use crate::diagnostic::{MOST_PLACES, Severity, Span};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -35,32 +35,34 @@ security-groups:
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    let mut places: IndexMap<(&str, Option<usize>), Vec<Span>> = IndexMap::new();
+    let mut places: IndexMap<Option<usize>, Vec<(&str, Span)>> = IndexMap::new();
     for service in cx.document.services.values().filter(|service| service.has_image()) {
         let Image { repository, tag, digest } = Image::of(&service.image);
         if digest.is_none() && tag.is_none_or(|tag| tag == "latest") {
             let span = service.image.span;
-            places.entry((repository, cx.allowed(&LINT, span))).or_default().push(span);
+            places.entry(cx.allowed(&LINT, span)).or_default().push((repository, span));
         }
     }
-    for ((image, _), spans) in places {
-        let Some((first, others)) = spans.split_first() else { continue };
+    for all in places.values() {
+        let Some(((image, first), others)) = all.split_first() else { continue };
         let shown = others.iter().take(MOST_PLACES - 1);
         let hidden = others.len() - shown.len();
         let here = match hidden {
             0 => String::new(),
             more => format!("and {more} more, not shown"),
         };
-        let message = match others.len() {
-            0 => format!("`{image}` has no version"),
-            more => format!("`{image}` has no version, in {} services", more + 1),
+        let images: IndexSet<&str> = all.iter().map(|(image, _)| *image).collect();
+        let (message, pronoun) = match (images.len(), all.len()) {
+            (1, 1) => (format!("`{image}` has no version"), "it"),
+            (1, services) => (format!("`{image}` has no version, in {services} services"), "it"),
+            (count, _) => (format!("{count} images have no version"), "them"),
         };
         let finding = LINT
             .finding(message, *first)
             .here(here)
-            .why("nodes that pull it on different days run different software")
+            .why(format!("nodes that pull {pronoun} on different days run different software"))
             .help(format!("write a tag, as in `{image}:TAG`, or a digest"));
-        findings.push(shown.fold(finding, |finding, span| finding.also(*span, "")));
+        findings.push(shown.fold(finding, |finding, (_, span)| finding.also(*span, "")));
     }
 }
 
@@ -69,6 +71,20 @@ mod tests {
     use std::fmt::Write;
 
     use crate::validate::complete;
+
+    #[test]
+    fn all_images_are_one_finding_except_those_with_their_own_allow() {
+        let report = crate::validate(&complete(
+            "services:
+  a: {image: one, placement: node, allow: {unpinned-image: built on the node}}
+  b: {image: two, placement: node}
+  c: {image: 'three:latest', placement: node}
+",
+        ));
+        let found: Vec<_> =
+            report.findings.iter().map(|own| (own.message.as_str(), own.labels.len())).collect();
+        assert_eq!(found, [("2 images have no version", 2)]);
+    }
 
     #[test]
     fn one_image_is_one_finding_however_many_services_run_it() {

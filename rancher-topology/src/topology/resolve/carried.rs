@@ -107,21 +107,25 @@ impl Resolver<'_> {
 
     /// Rejects collisions between the container names of two services, including generated names: `web_1`, `tunnel-2`.
     fn container_names(&mut self, topology: &Topology) {
-        let mut plain: HashMap<&str, ServiceId> = HashMap::new();
+        let mut plain: HashMap<&str, Vec<ServiceId>> = HashMap::new();
         let mut twins: Vec<(ServiceId, ServiceId)> = Vec::new();
         let (named, numbered): (Vec<_>, Vec<_>) =
             topology.service_ids().partition(|id| topology[*id].naming == Naming::Plain);
         for id in named {
-            if let Some(other) = plain.insert(&topology[id].name, id)
-                && topology[id].placement.iter().any(|node| topology.instance_on(other, *node).is_some())
-            {
-                twins.push((id, other));
-            }
+            let service = &topology[id];
+            let same =
+                plain.entry(service.options.container_name.as_ref().unwrap_or(&service.name)).or_default();
+            let meets = |other: &&ServiceId| {
+                service.placement.iter().any(|node| topology.instance_on(**other, *node).is_some())
+            };
+            twins.extend(same.iter().find(meets).map(|other| (id, *other)));
+            same.push(id);
         }
         for id in numbered {
             twins.extend(topology.instances_of(id).find_map(|instance| {
-                let other = *plain.get(topology.container_name(instance).as_str())?;
-                topology.instance_on(other, topology[instance].node).map(|_| (id, other))
+                let mut same = plain.get(topology.container_name(instance).as_str())?.iter();
+                same.find(|other| topology.instance_on(**other, topology[instance].node).is_some())
+                    .map(|other| (id, *other))
             }));
         }
         for (id, other) in twins {

@@ -106,17 +106,15 @@ impl Resolver<'_> {
             return self.error(mounted_twice(message, path.span, other.span, help));
         }
         for volume in &spec.volumes {
-            let mut parts = volume.split(':').skip(1);
-            let (target, mode) = (parts.next().unwrap_or_default(), parts.next());
-            let target = target.trim_end_matches('/');
+            let target = volume.split(':').nth(1).unwrap_or_default().trim_end_matches('/');
             if contains(path, target) {
                 let message = format!("a volume is mounted at the path of the file `{}`", path.value);
                 let help = "remove the volume or the file";
                 return self.error(mounted_twice(message, path.span, volume.span, help));
             }
-            if mode == Some("ro") && contains(target, path) {
+            if crate::topology::is_read_only(volume) && contains(target, path) {
                 let message = format!("`{}` is inside a read-only volume", path.value);
-                let writable = volume.trim_end_matches(":ro").to_owned();
+                let writable = crate::topology::made_writable(volume);
                 let help = format!("mount the folder without `:ro`: `{writable}`");
                 let error = mounted_twice(message, path.span, volume.span, help);
                 return self.error(error.suggest(vec![Edit::replace(volume.span, writable)]));

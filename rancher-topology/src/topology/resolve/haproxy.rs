@@ -269,6 +269,7 @@ fn process(
         started_by: StartedBy::Person,
         network: ServiceNetwork::Host,
         in_service_network: false,
+        bridges: Vec::new(),
         publish: Vec::new(),
         expose: Vec::new(),
         // The listeners belong to the virtual address, not to the addresses of the nodes.

@@ -119,8 +119,14 @@ impl document::Service {
             ("listen", self.listen.as_ref().and_then(first), no_server),
             (
                 "health",
-                first(&self.health),
+                first(self.health.iter().filter(|health| !health.is_off())),
                 "remove the key: the exit code tells whether a job has succeeded",
+            ),
+            ("aliases", first(&self.aliases), no_server),
+            (
+                "container-name",
+                first(&self.container_name),
+                "remove the key: a job has a container only while it runs",
             ),
             ("on-change", first(&self.on_change), "remove the key: each run reads the current files"),
             ("started-by", first(&self.started_by), "remove the key: systemd starts a job"),

@@ -5,6 +5,7 @@
 mod access;
 mod assertions;
 mod aws;
+mod bridges;
 mod carried;
 mod certificate;
 mod database_users;
@@ -109,6 +110,7 @@ impl<'d> Resolver<'d> {
         self.collect_targets();
         let externals = self.externals(&nodes);
         let groups = self.groups(&pools);
+        let bridges = self.bridges(&network);
         let mut services = self.services(&pools, &nodes);
         let products = self.products(&mut services);
         let meshes = self.meshes(&pools, &nodes, &mut services);
@@ -125,6 +127,7 @@ impl<'d> Resolver<'d> {
             network,
             subnets,
             overlays,
+            bridges,
             pools,
             nodes,
             externals,
@@ -141,6 +144,7 @@ impl<'d> Resolver<'d> {
             instances_of_nodes: Vec::new(),
             first_instances: Vec::new(),
             services_by_name: std::collections::BTreeMap::new(),
+            services_by_alias: std::collections::BTreeMap::new(),
         };
         self.renamed(&mut topology);
         self.traffic(&mut topology);
@@ -155,6 +159,7 @@ impl<'d> Resolver<'d> {
         self.vpc(&topology);
         self.access(&mut topology);
         self.namespaces(&topology);
+        self.check_bridges(&topology);
         self.check_options(&topology);
         self.units(&topology);
         self.engine_services(&topology);
@@ -290,6 +295,10 @@ impl<'d> Resolver<'d> {
             topology.first_instances.push(topology.instances.len());
             for name in BTreeSet::from([&service.name, &service.role]) {
                 topology.services_by_name.entry(name.to_string()).or_default().push(ServiceId(position));
+            }
+            let aliases = service.options.aliases.iter().chain(&service.options.container_name);
+            for name in aliases.map(|name| name.to_ascii_lowercase()).collect::<BTreeSet<_>>() {
+                topology.services_by_alias.entry(name).or_default().push(ServiceId(position));
             }
             for (number, node) in service.placement.iter().enumerate() {
                 topology.instances_of_nodes[node.0].push(InstanceId(topology.instances.len()));

@@ -14,7 +14,7 @@ const PREFIX: u8 = 22;
 ///
 /// Docker's default address pools do not include the first block, and use the second block from its start. Source:
 /// moby, `daemon/libnetwork/ipamutils/utils.go`.
-const PRIVATE: [&str; 3] = ["172.16.0.0/16", "10.0.0.0/8", "100.64.0.0/10"];
+pub(super) const PRIVATE: [&str; 3] = ["172.16.0.0/16", "10.0.0.0/8", "100.64.0.0/10"];
 
 /// A peer with a shorter prefix, such as `10.0.0.0/8`, means "any private address" rather than a real network.
 const SHORTEST_PEER: u8 = 13;
@@ -50,10 +50,11 @@ impl Document {
     }
 
     /// Returns all ranges and addresses in use, except the service network.
-    fn ranges(&self) -> Vec<Ipv4Net> {
+    pub(super) fn ranges(&self) -> Vec<Ipv4Net> {
         let mut taken = vec![self.network.cidr.value];
         taken.extend(self.network.subnets.values().map(|subnet| subnet.cidr.value));
         taken.extend(self.overlays.values().map(|overlay| overlay.cidr.value));
+        taken.extend(self.bridges.values().filter_map(|bridge| bridge.cidr.as_deref()));
         for pool in self.nodes.values() {
             let own = pool.container_networks.iter().flat_map(|networks| networks.iter());
             taken.extend(own.chain(pool.routed.iter()).map(|range| range.value));

@@ -1,6 +1,6 @@
 //! Resolves and checks services: placement, network, health check, environment and volumes.
 
-use super::options::is_volume_name;
+use super::options::{are_volume_modes, is_volume_name};
 use super::{Resolver, secret};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Naming, Quorum, Restart, Spanned};
@@ -126,6 +126,7 @@ impl Resolver<'_> {
                 started_by: self.started_by(spec.started_by.as_ref()),
                 network: self.network_of_service(name, spec),
                 in_service_network: self.joins_service_network(spec),
+                bridges: self.bridges_named(spec),
                 publish: spec.publish.iter().map(|publish| publish.value).collect(),
                 expose: spec.expose.iter().map(|ports| ports.value).collect(),
                 listen: listens(spec),
@@ -138,7 +139,11 @@ impl Resolver<'_> {
                 active_passive: active_passive(spec.active_passive),
                 update_delay: spec.update_delay,
                 requires: Vec::new(),
-                health: spec.health.as_ref().map(|health| self.health(name, health)),
+                health: spec
+                    .health
+                    .as_ref()
+                    .filter(|health| !health.is_off())
+                    .map(|health| self.health(name, health)),
                 environment: self.environment(&spec.environment, pools),
                 volumes: self.volumes(name, &spec.volumes),
                 files: self.files(spec),
@@ -269,9 +274,36 @@ impl Resolver<'_> {
     ///
     /// Containers that only another service can start use Docker's default bridge, as with a plain `docker run`.
     fn joins_service_network(&self, spec: &document::Service) -> bool {
-        self.can_be_started(spec)
-            && spec.network_of.is_none()
-            && spec.network.as_ref().is_none_or(|names| names.is_empty())
+        let names = spec.network.as_ref().map_or(&[][..], |names| &names.0);
+        let is_named = names.iter().any(|name| self.is_network_word(name, "default"));
+        spec.network_of.is_none() && (is_named || names.is_empty() && self.can_be_started(spec))
+    }
+
+    /// Returns whether an entry of `network` is `word`, and no overlay has that name.
+    fn is_network_word(&self, name: &Spanned<Name>, word: &str) -> bool {
+        name.as_str() == word && !self.document.overlays.contains_key(name)
+    }
+
+    /// Rejects `none` with any other network, and a bridge with name resolution beside another kind of network.
+    fn check_network_kinds(&mut self, service: &Name, names: &[Spanned<Name>]) {
+        let kind = |name: &Spanned<Name>| {
+            let has_names = self.is_network_word(name, "default") || self.document.bridges.contains_key(name);
+            (self.is_network_word(name, "none"), has_names)
+        };
+        let is_known = |name: &&Spanned<Name>| {
+            kind(name) != (false, false)
+                || ["host", "bridge"].contains(&name.as_str())
+                || self.document.overlays.contains_key(*name)
+        };
+        let mut known = names.iter().filter(is_known);
+        let Some(first) = known.next() else { return };
+        if let Some(other) = known.find(|other| kind(other) != kind(first)) {
+            let message =
+                format!("`{service}` cannot combine the networks `{}` and `{}`", first.value, other.value);
+            let help =
+                "remove one of them: `default` and the entries of `bridges` combine only with each other";
+            self.error(Diagnostic::error("two-networks", message, other.span).help(help));
+        }
     }
 
     fn network_of_service(&mut self, name: &Spanned<Name>, spec: &document::Service) -> ServiceNetwork {
@@ -294,18 +326,26 @@ impl Resolver<'_> {
             };
         }
         let names = spec.network.as_ref().map_or(&[][..], |names| &names.0);
-        let (mut bridge, mut host, mut overlays) = (false, false, Vec::new());
+        let (mut bridge, mut host, mut none, mut overlays) = (false, false, false, Vec::new());
+        let document = self.document;
         for network in names {
             match network.as_str() {
                 "bridge" => bridge = true,
                 "host" => host = true,
+                _ if self.is_network_word(network, "none") => none = true,
+                _ if self.is_network_word(network, "default") || document.bridges.contains_key(network) => {}
                 _ => {
-                    let document = self.document;
-                    overlays
-                        .extend(self.find("overlay", "overlays", &document.overlays, network).map(OverlayId));
+                    if let Some(position) = document.overlays.get_index_of(network) {
+                        overlays.push(OverlayId(position));
+                    } else {
+                        let known =
+                            document.bridges.keys().chain(document.overlays.keys()).map(|key| key.as_str());
+                        self.dangling("bridge or overlay", &["bridges", "overlays"], network, known);
+                    }
                 }
             }
         }
+        self.check_network_kinds(name, names);
         if host && (bridge || !overlays.is_empty()) {
             let span = names.first().map_or(name.span, |first| first.span);
             self.error(
@@ -323,9 +363,9 @@ impl Resolver<'_> {
         }
         match (host, overlays.is_empty()) {
             (true, _) => ServiceNetwork::Host,
-            (false, true) => ServiceNetwork::Bridge { overlays },
+            (false, true) if !none => ServiceNetwork::Bridge { overlays },
             (false, false) if bridge => ServiceNetwork::Bridge { overlays },
-            (false, false) => ServiceNetwork::Overlays(overlays),
+            (false, _) => ServiceNetwork::Overlays(overlays),
         }
     }
 
@@ -335,7 +375,9 @@ impl Resolver<'_> {
             document::Probe::Tcp(port) => Probe::Tcp { port: *port },
             document::Probe::Http(http) => Probe::Http { port: http.port, path: http.path.clone() },
             document::Probe::Command(arguments) => {
-                self.check_health_command(&Spanned::new(name.clone(), spec.span), arguments);
+                if !arguments.is_empty() {
+                    self.check_health_command(&Spanned::new(name.clone(), spec.span), arguments);
+                }
                 Probe::Command { arguments: arguments.clone() }
             }
         };
@@ -367,7 +409,7 @@ impl Resolver<'_> {
             }
         }
         let stated = |count: &Option<Spanned<u16>>| count.as_ref().map(|count| count.value);
-        Health {
+        let mut health = Health {
             probe,
             tls: matches!(&spec.probe, document::Probe::Http(http) if http.tls),
             interval: Known::or(spec.interval, || seconds(30), "frequent enough to alert an operator"),
@@ -375,7 +417,14 @@ impl Resolver<'_> {
             unhealthy: Known::or(stated(&spec.unhealthy), || 3, "one failed check is not an outage"),
             healthy: Known::or(stated(&spec.healthy), || 1, "one successful check is enough"),
             start_period: spec.start_period,
+        };
+        if health.is_of_image() {
+            let because = "Docker's default, unless the image sets another value";
+            health.interval = Known::or(spec.interval, || seconds(30), because);
+            health.timeout = Known::or(spec.timeout, || seconds(30), because);
+            health.unhealthy = Known::or(stated(&spec.unhealthy), || 3, because);
         }
+        health
     }
 
     pub(super) fn environment(
@@ -527,7 +576,7 @@ impl Resolver<'_> {
             if !plain
                 || !(source.starts_with('/') || (is_volume_name(source) && !is_beside(source)))
                 || !target.starts_with('/')
-                || !matches!(mode, None | Some("ro" | "rw"))
+                || !mode.is_none_or(|modes| are_volume_modes(modes, source))
                 || parts.next().is_some()
             {
                 let error = Diagnostic::error(
@@ -559,7 +608,7 @@ impl Resolver<'_> {
                 } else {
                     error.help(
                         "write `/on/the/node:/in/the/container` or `VOLUME:/in/the/container`; \
-                         append `:ro` for a read-only mount",
+                         append `:ro` for a read-only mount, `:z` or `:Z` for an SELinux label, or both: `:ro,z`",
                     )
                 });
             }

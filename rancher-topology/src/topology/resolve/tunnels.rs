@@ -139,6 +139,7 @@ impl Resolver<'_> {
                 } else {
                     carried.network.clone()
                 },
+                bridges: Vec::new(),
                 publish: Vec::new(),
                 expose: Vec::new(),
                 listen: Known::stated(Vec::new()),

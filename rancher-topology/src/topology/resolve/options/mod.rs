@@ -1,11 +1,12 @@
 //! Resolves and checks the values of container options.
 
 mod places;
+mod plain;
 mod secrets;
 mod sysctls;
 mod words;
 
-pub(super) use words::is_volume_name;
+pub(super) use words::{are_volume_modes, is_volume_name};
 
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
@@ -69,6 +70,21 @@ impl Resolver<'_> {
                 .pop(),
             secrets: self.secret_files(spec),
             volume_owner: self.volume_owner(spec),
+            container_name: spec.container_name.as_deref().filter(|own| **own != name.value).cloned(),
+            aliases: spec.aliases.iter().map(|alias| alias.value.clone()).collect(),
+            addresses: self
+                .checked(
+                    "address",
+                    &spec.address,
+                    plain::is_address,
+                    "write an IPv4 or IPv6 address: `172.22.1.254`",
+                )
+                .iter()
+                .flat_map(|address| address.parse())
+                .collect(),
+            restart_limit: spec.restart_limit.as_deref().copied().filter(|limit| *limit > 0),
+            without_health_check: spec.health.as_ref().is_some_and(|health| health.is_off()),
+            plain: self.plain_options(spec),
         }
     }
 
@@ -91,7 +107,7 @@ impl Resolver<'_> {
         &mut self,
         key: &str,
         values: &[Spanned<String>],
-        is_valid: fn(&str) -> bool,
+        is_valid: impl Fn(&str) -> bool,
         help: &str,
     ) -> Vec<String> {
         let mut valid = indexmap::IndexSet::new();

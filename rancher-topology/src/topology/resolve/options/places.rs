@@ -1,13 +1,24 @@
 //! Rejects container options that do not work with a service's network, starter or Docker version.
 
-use super::{Resolver, words};
+use super::{Resolver, plain, words};
 use crate::diagnostic::{Diagnostic, Span};
-use crate::document::{self, Probe, Spanned};
-use crate::topology::{Service, ServiceNetwork, Topology};
+use crate::document::compose::service_key;
+use crate::document::{self, Naming, Probe, Restart, Spanned};
+use crate::topology::{ServiceId, ServiceNetwork, Topology};
 
 /// The options that Compose file format 1 lacks, or that need the rendered units. Source: `config_schema_v1.json` of
 /// docker-compose 1.26.2.
-const NOT_FOR_STARTERS: [&str; 11] = [
+const NOT_FOR_STARTERS: [&str; 21] = [
+    "init",
+    "pids-limit",
+    "oom-score-adj",
+    "dns-opt",
+    "group-add",
+    "aliases",
+    "address",
+    "restart-limit",
+    IMAGE,
+    OFF,
     "env-file",
     "mem-reservation",
     "sysctls",
@@ -27,6 +38,8 @@ const FOR_PROCESSES: [&str; 8] =
 
 const TLS: &str = "health.probe.http.tls";
 const COMMAND: &str = "health.probe.command";
+const IMAGE: &str = "health: image";
+const OFF: &str = "health: none";
 const START: &str = "health.start-period";
 
 /// Returns the options that a service sets, with their locations.
@@ -34,6 +47,13 @@ fn written(spec: &document::Service) -> impl Iterator<Item = (&'static str, Span
     fn at<'v, T: 'v>(values: impl IntoIterator<Item = &'v Spanned<T>>) -> Option<Span> {
         values.into_iter().next().map(|value| value.span)
     }
+    let command = match spec.health.as_deref() {
+        Some(health) if health.is_off() => OFF,
+        Some(health) if health.probe == Probe::Command(Vec::new()) => IMAGE,
+        _ => COMMAND,
+    };
+    let plain =
+        plain::single(spec).into_iter().chain(plain::lists(spec)).map(|(key, values, ..)| (key, at(values)));
     let all = [
         ("entrypoint", at(&spec.entrypoint)),
         ("hostname", at(&spec.hostname)),
@@ -54,21 +74,40 @@ fn written(spec: &document::Service) -> impl Iterator<Item = (&'static str, Span
         ("platform", at(&spec.platform)),
         ("runtime", at(&spec.runtime)),
         ("secrets", at(spec.secrets.iter().map(|file| &file.source))),
-        (COMMAND, at(spec.health.iter().filter(|health| matches!(health.probe, Probe::Command(_))))),
+        (command, at(spec.health.iter().filter(|health| matches!(health.probe, Probe::Command(_))))),
+        ("init", at(&spec.init)),
+        ("tty", at(&spec.tty)),
+        ("container-name", at(&spec.container_name)),
+        ("aliases", at(&spec.aliases)),
+        ("address", at(&spec.address)),
+        ("restart-limit", at(&spec.restart_limit)),
         ("volume-owner", at(&spec.volume_owner)),
         (TLS, at(spec.health.iter().filter(|health| matches!(&health.probe, Probe::Http(http) if http.tls)))),
         (START, at(spec.health.iter().filter(|health| health.start_period.is_some()))),
     ];
-    all.into_iter().filter_map(|(key, span)| Some((key, span?)))
+    all.into_iter().chain(plain).filter_map(|(key, span)| Some((key, span?)))
 }
 
 /// Returns the circumstance that an option conflicts with, and the remedy.
-fn conflict(topology: &Topology, service: &Service, key: &str) -> Option<(String, String)> {
+fn conflict(topology: &Topology, id: ServiceId, key: &str) -> Option<(String, String)> {
+    let service = &topology[id];
     let options = &service.options;
     let sets_network = key == "sysctls" && options.sysctls.iter().any(|(name, _)| name.starts_with("net."));
     match service.network {
-        ServiceNetwork::Of(owner) if matches!(key, "hostname" | "extra-hosts") => {
+        ServiceNetwork::Of(owner)
+            if matches!(key, "hostname" | "extra-hosts" | "dns" | "dns-search" | "dns-opt") =>
+        {
             return Some(("with `network-of`".into(), format!("move the key to `{}`", topology[owner].name)));
+        }
+        _ if key == "container-name" && service.naming == Naming::Numbered => {
+            return Some(("with `naming: numbered`".into(), "remove one of the two keys".into()));
+        }
+        _ if key == "restart-limit" && *service.restart != Restart::OnFailure => {
+            return Some(("with this restart policy".into(), "write `restart: on-failure`".into()));
+        }
+        _ if key == "aliases" && !topology.share_names(id, id) => {
+            let help = "remove the key, or `network`: only the service network and `bridges` resolve names";
+            return Some(("in this network".into(), help.into()));
         }
         _ if key == "volume-owner" && service.writable_folders().next().is_none() => {
             return Some((
@@ -92,12 +131,11 @@ fn conflict(topology: &Topology, service: &Service, key: &str) -> Option<(String
                 "remove `privileged`, which grants all capabilities".into(),
             ));
         }
-        "sysctls" => (1, 12),
-        "platform" | "runtime" => (19, 3),
+        IMAGE => (1, 12),
         "extra-hosts" if options.extra_hosts.iter().any(|(_, address)| address == "host-gateway") => (20, 10),
         // docker-compose 1 compares the two limits as numbers.
         "ulimits" if options.ulimits.iter().any(|(_, limit)| limit.soft > limit.hard) => (19, 3),
-        _ => return None,
+        _ => service_key(key)?.since?,
     };
     let mut pools = service.placement.iter().map(|node| topology.pool_of(*node));
     let old = pools.find(|pool| pool.has_engine() && !pool.engine.version.at_least(major, minor))?;
@@ -108,7 +146,8 @@ fn conflict(topology: &Topology, service: &Service, key: &str) -> Option<(String
 impl Resolver<'_> {
     pub(in crate::topology::resolve) fn check_options(&mut self, topology: &Topology) {
         let document = self.document;
-        for (spec, service) in document.services.values().zip(&topology.services) {
+        for (spec, id) in document.services.values().zip(topology.service_ids()) {
+            let service = &topology[id];
             for (key, span) in written(spec) {
                 let conflict = if !service.is_container() {
                     let help = match key {
@@ -125,7 +164,7 @@ impl Resolver<'_> {
                         "remove the key, or `started-by`".into(),
                     ))
                 } else {
-                    conflict(topology, service, key)
+                    conflict(topology, id, key)
                 };
                 if let Some((place, help)) = conflict {
                     let message = format!("`{key}` does not work {place}");

@@ -28,6 +28,18 @@ pub(in crate::topology::resolve) fn is_volume_name(text: &str) -> bool {
     is_plain(text) && (2..=255).contains(&text.len()) && !is_anonymous
 }
 
+/// Returns whether Docker accepts these modes for a volume: at most one of each kind. Source: moby,
+/// `volume/mounts/linux_parser.go`.
+pub(in crate::topology::resolve) fn are_volume_modes(modes: &str, source: &str) -> bool {
+    let of_source =
+        if source.starts_with('/') { "shared slave private rshared rslave rprivate" } else { "nocopy" };
+    let mut kinds = vec!["ro rw", "z Z", "cached delegated consistent", of_source];
+    modes.split(',').all(|mode| {
+        let kind = kinds.iter().position(|kind| kind.split(' ').any(|known| known == mode));
+        kind.map(|position| kinds.swap_remove(position)).is_some()
+    })
+}
+
 /// Returns whether a container has its own copy of a kernel parameter. Source: Podman's manual, `--sysctl`; runc
 /// applies the same list for Docker.
 pub(super) fn is_namespaced(sysctl: &str) -> bool {
