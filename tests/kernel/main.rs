@@ -54,6 +54,7 @@ mod quoting;
 mod readers;
 mod secrets;
 mod systemd;
+mod take_over;
 mod tree;
 mod tunnels;
 mod volumes;

@@ -190,7 +190,7 @@ impl Read {
             running,
             published,
             network,
-            options: BTreeMap::new(),
+            options: super::docker_options::read_listed(one),
         });
         true
     }

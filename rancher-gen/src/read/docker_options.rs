@@ -15,6 +15,8 @@ static FIELDS: LazyLock<Vec<(String, &str, Shape)>> = LazyLock::new(|| {
         .collect()
 });
 
+const PROJECT: &str = "com.docker.compose.project";
+
 /// Returns the options that the input shows.
 pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     let shown = FIELDS
@@ -38,6 +40,7 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
             [of_each("/IPAMConfig/IPv4Address"), of_each("/IPAMConfig/IPv6Address")].concat(),
         );
     }
+    all.extend(container["Config"]["Labels"].get(PROJECT).map(|project| ("project", words(project))));
     if all.contains_key("cpus") {
         // The input is complete, and Docker omits these fields if they are empty.
         for key in ["sysctls", "stop-signal", "init"] {
@@ -45,6 +48,13 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
         }
     }
     all
+}
+
+/// Returns the Compose project in a line of `docker ps`, which shows no options.
+pub(super) fn read_listed(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
+    let labels = container["Labels"].as_str().unwrap_or_default().split(',');
+    let projects = labels.filter_map(|label| label.strip_prefix(PROJECT)?.strip_prefix('='));
+    projects.map(|project| ("project", vec![project.to_owned()])).collect()
 }
 
 fn values(value: &Value, shape: Shape) -> Option<Vec<String>> {

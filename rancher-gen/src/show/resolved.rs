@@ -228,6 +228,7 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
         );
     }
     own.list("routed", pool.routed.iter().map(text));
+    own.list("takes-over", pool.takes_over.iter().map(text));
     own.named("sysctls", pool.sysctls.iter().map(|(key, value)| (key.to_string(), known(value, text))));
     own.truth("bastion", pool.bastion.is_some());
     // In a plain network, the machines already exist.

@@ -25,6 +25,7 @@ pub struct LiveContainer {
     /// The network mode.
     pub network: LiveNetwork,
     /// The known options, by their keys in the topology file. An option that is not set has an empty list.
+    /// `project` holds the Compose project, if the container has one.
     pub options: BTreeMap<&'static str, Vec<String>>,
 }
 
@@ -166,7 +167,7 @@ pub fn containers_with_exits(
             found.push(ContainerDifference::Lacks(name, less));
         }
     }
-    let unknown = live.iter().filter(|one| !known.contains(&one.name));
+    let unknown = live.iter().filter(|one| !known.contains(&one.name) && !is_way_back(topology, node, one));
     found.extend(unknown.map(|one| {
         ContainerDifference::Unknown(
             one.name.clone(),
@@ -175,6 +176,13 @@ pub fn containers_with_exits(
         )
     }));
     found
+}
+
+/// Returns whether a container is stopped because of `takes-over`.
+fn is_way_back(topology: &Topology, node: NodeId, live: &LiveContainer) -> bool {
+    let project = live.options.get("project").and_then(|project| project.first());
+    let entry = project.map_or(live.name.trim_end_matches(".taken-over"), String::as_str);
+    live.running == Some(false) && topology.pool_of(node).takes_over.iter().any(|name| name.as_str() == entry)
 }
 
 fn network_of(topology: &Topology, node: NodeId, network: &ServiceNetwork) -> LiveNetwork {

@@ -59,8 +59,8 @@ pub(super) fn differences(
             "network" if service.bridges.is_empty() => {
                 !found.iter().any(|name| name.starts_with("rancher-gen_"))
             }
-            // Compose adds aliases of its own.
-            "aliases" => has_all,
+            // Compose adds aliases of its own, and the project is no option.
+            "aliases" | "project" => has_all,
             // `docker inspect` includes the daemon's defaults (moby/moby#26405).
             "ulimits" if has_all => {
                 let extra: Vec<_> = found.iter().filter(|word| !expected.contains(word)).cloned().collect();

@@ -75,6 +75,7 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
                 if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
             });
             all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));
+            all.both("projects taken over by", pair, named, |_, pool| list(&pool.takes_over));
             all.both("container networks of", pair, named, |_, pool| list(&pool.container_networks));
         }
     }

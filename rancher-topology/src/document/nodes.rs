@@ -47,6 +47,10 @@ pub struct Pool {
     #[serde(default)]
     #[schemars(with = "OneOrMany<Cidr>")]
     pub routed: OneOrMany<Spanned<Ipv4Net>>,
+    /// The Compose projects on the nodes that the services replace: `takes-over: [shop]`. The installer stops their
+    /// containers, and keeps them as the way back. A container without a project is listed by its name.
+    #[serde(default)]
+    pub takes_over: OneOrMany<Spanned<Name>>,
     /// Kernel parameters of the nodes, which `install.sh` sets now and for each boot: `sysctls: {vm.swappiness: 1}`.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::labels")]

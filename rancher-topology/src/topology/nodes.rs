@@ -35,6 +35,8 @@ pub struct Pool {
     pub container_networks: Known<Vec<Ipv4Net>>,
     /// Address ranges that may connect directly to container addresses.
     pub routed: Vec<Ipv4Net>,
+    /// The Compose projects, and the containers without a project, that the installer stops.
+    pub takes_over: Vec<Name>,
     /// The kernel parameters that the installer sets, in file order.
     pub sysctls: Vec<(Key, Known<String>)>,
     /// The EC2 instance type.

@@ -308,6 +308,13 @@ impl Proposal {
         );
         let mut notes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for machine in &survey.machines {
+            self.interruptions.extend(machine.reply.takes_over.iter().map(|[project, containers]| {
+                let reason = format!(
+                    "{} takes it over, and stops these containers for good: {containers}",
+                    machine.host.name
+                );
+                [project.clone(), reason]
+            }));
             let mut own = machine.reply.notes.clone();
             let lock = machine.reply.lock.iter().filter(|lock| !has_ended(&lock.holder));
             own.extend(lock.map(|lock| format!("a deployment is running: {}", lock.holder)));

@@ -47,6 +47,8 @@ pub(in crate::cli) struct Reply {
     pub(in crate::cli) put: Vec<String>,
     /// The name and the installed text of each compose file that differs.
     pub(in crate::cli) compose_files: Vec<[String; 2]>,
+    /// Each entry of `takes-over` whose containers the installation stops, with their names.
+    pub(in crate::cli) takes_over: Vec<[String; 2]>,
     pub(in crate::cli) firewall: bool,
     /// True if images or packages are missing.
     pub(in crate::cli) pull: bool,

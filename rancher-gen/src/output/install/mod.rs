@@ -3,6 +3,7 @@
 //! All nodes share the script. It reads the node's settings from `node.conf` in the same folder.
 
 mod certificates;
+mod claims;
 mod engine;
 mod process;
 
@@ -42,6 +43,7 @@ struct Conf {
     started: String,
     /// Stack, container and image of each container that units start.
     containers: Vec<String>,
+    claims: claims::Claims,
     /// Stack and name of each secret that these containers use.
     secrets: Vec<String>,
     /// The name and the check of each member of an active-passive service.
@@ -147,6 +149,11 @@ impl Output for Install {
                 .join(" "),
             compose: if needs_engine { compose::Dialect::of(engine).program() } else { "" },
             containers: containers.collect(),
+            claims: claims::Claims::of(
+                topology,
+                node,
+                &own().flat_map(|stack| &stack.instances).copied().collect::<Vec<_>>(),
+            ),
             secrets: secrets.collect(),
             active: active(topology, node),
             patience: patience(topology, node),

@@ -246,6 +246,13 @@ impl Resolver<'_> {
                 )
             },
             routed: spec.routed.iter().map(|net| self.without_host_bits(net)).collect(),
+            takes_over: spec
+                .takes_over
+                .iter()
+                .map(|name| name.value.clone())
+                .collect::<indexmap::IndexSet<_>>()
+                .into_iter()
+                .collect(),
             sysctls: self.node_sysctls(spec),
             instance_type: Known::or(
                 spec.instance_type.as_ref().map(|kind| kind.value.clone()),

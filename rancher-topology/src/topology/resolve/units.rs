@@ -38,7 +38,11 @@ impl Resolver<'_> {
             topology.pools.iter().zip(document.nodes.values()).filter(|(pool, _)| !pool.has_engine())
         {
             let networks = spec.container_networks.as_ref().and_then(first);
-            for (key, span) in [("container-networks", networks), ("routed", first(&spec.routed))] {
+            for (key, span) in [
+                ("container-networks", networks),
+                ("routed", first(&spec.routed)),
+                ("takes-over", first(&spec.takes_over)),
+            ] {
                 let Some(span) = span else { continue };
                 self.error(
                     Diagnostic::error("no-engine", format!("`{key}` has no effect without containers"), span)
