@@ -71,6 +71,28 @@ fn mistakes_name_their_remedy() {
 }
 
 #[test]
+fn working_stacks_get_no_false_finding() {
+    let open = "security-groups: {all: {inbound: [{port: 5432, from: internet}]}}\n";
+    let names = "s1-radarr: {image: 'a:1', placement: n}, s2-radarr: {image: 'a:1', placement: n}, s3-rasarr";
+    for (lint, text, bad, good) in [
+        ("world-open", "a: {image: 'a:1', placement: n, publish: '5432:X'}", "5432", "80"),
+        (
+            "data-without-volume",
+            "a: {image: 'X:17', placement: n, volumes: 'pg:/config'}",
+            "postgres",
+            "someone/postgres",
+        ),
+        ("near-miss-name", &format!("{names}: {{image: 'lab/X:1', placement: n}}"), "other", "rasarr"),
+    ] {
+        let found = [bad, good].map(|word| {
+            let text = with("29", &format!("{open}services: {{{}}}", text.replace('X', word)));
+            findings(&text.replace("count: 2", "count: 2, groups: all")).contains(lint)
+        });
+        assert_eq!(found, [true, false], "{lint}");
+    }
+}
+
+#[test]
 fn lints_know_the_options() {
     for (lint, image, bad, good) in [
         ("data-without-volume", "postgres:17", "", "volumes: 'pg:/var/lib/postgresql/data'"),

@@ -75,7 +75,10 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
                 if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
             });
             all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));
-            all.both("projects taken over by", pair, named, |_, pool| list(&pool.takes_over));
+            all.both("projects taken over by", pair, named, |_, pool| {
+                let names: Vec<&str> = pool.takes_over.iter().map(crate::scalar::Name::as_str).collect();
+                if names.is_empty() { "none".to_owned() } else { names.join(", ") }
+            });
             all.both("container networks of", pair, named, |_, pool| list(&pool.container_networks));
         }
     }

@@ -63,6 +63,31 @@ pub(crate) fn reached_on(topology: &Topology, member: Member, ports: Ports) -> O
     among(ports).next().or_else(|| behind(topology, member, ports))
 }
 
+/// Like [`among`], without the products that are only guessed from a number which another server has on all members.
+pub(crate) fn among_on(
+    topology: &Topology,
+    members: &[Member],
+    ports: Ports,
+) -> impl Iterator<Item = Private<'static>> + use<> {
+    let is_other = |binding: &PortBinding| {
+        let PortOwner::Published { service, container, .. } = binding.by else { return false };
+        let inside = Ports { range: container, ..ports };
+        let is_web = container.len() == 1 && [80, 443, 8080].contains(&container.first());
+        (is_web || named_or_recognised(topology, service).is_some())
+            && of_product(topology, service, inside).is_none()
+    };
+    let has_other = |member: &Member| {
+        let Member::Pool(pool) = member else { return false };
+        let all = services_at(topology, |node| topology[node].pool == *pool, ports);
+        !all.is_empty() && all.iter().all(is_other)
+    };
+    let is_known = ports.range.len() == 1
+        && of_products(ports).next().is_some()
+        && !members.is_empty()
+        && members.iter().all(has_other);
+    among(ports).filter(move |_| !is_known)
+}
+
 /// Finds a private server by following published ports and load balancer listeners.
 pub(crate) fn behind(topology: &Topology, member: Member, ports: Ports) -> Option<Private<'_>> {
     match member {
@@ -92,10 +117,12 @@ fn answering(topology: &Topology, on: impl Fn(NodeId) -> bool, ports: Ports) -> 
 
 /// The private server that a service runs on some of its container's ports.
 pub(crate) fn of_service(topology: &Topology, service: ServiceId, ports: Ports) -> Option<Private<'_>> {
-    let own = named_or_recognised(topology, service).and_then(|product| {
-        product.ports.iter().filter(|port| port.is_among(ports)).find_map(|port| of_port(product, port))
-    });
-    own.or_else(|| of_products(ports).map(|(_, private)| private).next())
+    of_product(topology, service, ports).or_else(|| of_products(ports).map(|(_, private)| private).next())
+}
+
+fn of_product(topology: &Topology, service: ServiceId, ports: Ports) -> Option<Private<'_>> {
+    let product = named_or_recognised(topology, service)?;
+    product.ports.iter().filter(|port| port.is_among(ports)).find_map(|port| of_port(product, port))
 }
 
 const fn danger(kind: PortRisk) -> &'static str {

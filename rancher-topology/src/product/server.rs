@@ -51,6 +51,14 @@ impl<'t> Server<'t> {
         Some(Self { product, known, image, topology, id, settings })
     }
 
+    /// Returns whether the image has a known name under an unknown publisher, who can have chosen other folders.
+    pub(crate) fn is_repackaged(&self) -> bool {
+        let reference = scalar::Image::of(&self.topology[self.id].image);
+        let path = reference.path();
+        let publisher = &path[..path.len() - self.image.length_of_name(path).unwrap_or(path.len())];
+        !publisher.is_empty() && !publisher.ends_with("library/")
+    }
+
     /// Returns whether the server stores data. If so, two containers are separate databases unless they replicate.
     pub(crate) fn stores_data(&self) -> bool {
         self.data().next().is_some()

@@ -3,7 +3,7 @@
 use super::missing_volumes;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::product::{DataFolder, Kept, data_folders};
+use crate::product::{DataFolder, Kept, Server, data_folders, written_volumes};
 use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
@@ -37,11 +37,26 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if folders.iter().any(|folder| folder.refused.is_some()) {
             continue;
         }
+        if has_own_layout(cx, id, &folders) {
+            continue;
+        }
         let lost: Vec<&DataFolder> = folders.iter().filter(|folder| !folder.kept.is_lasting()).collect();
         if let Some(first) = lost.iter().find(|folder| folder.holds.is_none()) {
             findings.found.extend(finding(cx, id, first, &lost));
         }
     }
+}
+
+/// Returns whether a third party's image has volumes, and none of them is near the folders of the original image.
+fn has_own_layout(cx: &Context<'_>, id: ServiceId, folders: &[DataFolder]) -> bool {
+    let is_near = |target: &str| {
+        folders.iter().any(|own| own.path.starts_with(target) || target.starts_with(&own.path))
+    };
+    let targets: Vec<&str> = written_volumes(&cx.topology[id]).map(|(_, target)| target).collect();
+    !targets.is_empty()
+        && !targets.iter().any(|target| is_near(target))
+        && folders.iter().all(|own| matches!(own.kept, Kept::Anonymous | Kept::Container))
+        && Server::of(cx.topology, id).is_some_and(|server| server.is_repackaged())
 }
 
 fn finding(cx: &Context<'_>, id: ServiceId, first: &DataFolder, lost: &[&DataFolder]) -> Option<Diagnostic> {

@@ -1,6 +1,6 @@
 //! A likely typo in a name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
@@ -14,7 +14,7 @@ pub(super) const LINT: Lint = Lint {
     reason: "A search for `load-balancer` does not find `load-blancer`, and neither does a script that builds names \
              from words. This lint compares each word with words that occur in at least two names, or in an otherwise \
              identical name. It also compares a service's name with its name in the source document (`stated`). It \
-             ignores plurals, other endings and words of fewer than six letters.",
+             ignores plurals, other endings, words of fewer than six letters, and words in the name of an image.",
     source: "The topology file itself.",
     bad: "\
 services:
@@ -72,7 +72,12 @@ fn names(cx: &Context<'_>, findings: &mut Findings) {
             near.entry(shorter).or_default().push(at);
         }
     }
-    for (at, (word, used)) in words.iter().enumerate().filter(|(_, (_, used))| used.names == 1) {
+    // Products have similar names on purpose, and a typo in an image would fail at the first pull.
+    let images = cx.document.services.values().flat_map(|service| service.image.split(['/', ':']));
+    let products: BTreeSet<String> = images.flat_map(words_of).collect();
+    for (at, (word, used)) in
+        words.iter().enumerate().filter(|(_, (word, used))| used.names == 1 && !products.contains(*word))
+    {
         let meant = shortened(word)
             .flat_map(|shorter| near.get(&shorter).map_or(&[][..], Vec::as_slice))
             .filter_map(|other| Some((*other, words.get_index(*other)?)))

@@ -9,6 +9,9 @@ use crate::topology::{ServiceId, ServiceNetwork};
 /// The default of `net.ipv4.ip_local_port_range`. Before Linux 4.2 it ended at 61000.
 const EPHEMERAL: (u16, u16) = (32768, 60999);
 
+/// The usual port of WireGuard, which clients expect. Outgoing UDP sockets are short-lived, so a collision is unlikely.
+const WIREGUARD: &str = "51820/udp";
+
 pub(super) const LINT: Lint = Lint {
     id: "ephemeral-port",
     severity: Severity::Warning,
@@ -37,7 +40,7 @@ fn check(cx: &Context, findings: &mut Findings) {
     let Ok(range) = PortRange::new(EPHEMERAL.0, EPHEMERAL.1) else { return };
     for id in cx.topology.service_ids() {
         let mut inside = node_sockets(cx, id);
-        inside.retain(|socket| socket.ports.range.overlaps(range));
+        inside.retain(|socket| socket.ports.range.overlaps(range) && socket.ports.to_string() != WIREGUARD);
         let Some((first, more)) = inside.split_first() else { continue };
         let name = &cx.topology[id].name;
         let ports = first.ports;
@@ -87,6 +90,7 @@ mod tests {
         for (port, count) in [("32767", 0), ("32768", 1), ("60999", 1), ("61000", 0)] {
             assert_eq!(found(&format!("publish: ['{port}:80']")), count, "{port}");
         }
+        assert_eq!([found("publish: ['51820:51820/udp']"), found("publish: ['51820:80']")], [0, 1]);
         assert_eq!(found("publish: ['32000-33000:2000-3000']"), 1);
         assert_eq!(found("publish: ['40000:80', '40001:81/udp']"), 1, "one finding for a service");
     }

@@ -144,7 +144,7 @@ fn open_by<'a>(cx: &Context<'_>, exposures: &'a [Exposure]) -> Vec<Open<'a>> {
         let inside = only_inside(cx, exposure);
         for range in exposure.services.ranges() {
             let ServiceRange::Ports(ports) = range else { continue };
-            let mut dangers = private::among(ports);
+            let mut dangers = private::among_on(cx.topology, &exposure.members, ports);
             let behind = || exposure.members.iter().find_map(|one| private::behind(cx.topology, *one, ports));
             let first = dangers.next().or_else(behind);
             let what = match (first, dangers.next()) {

@@ -35,12 +35,14 @@ security-groups:
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    let mut places: IndexMap<Option<usize>, Vec<(&str, Span)>> = IndexMap::new();
+    let mut places: IndexMap<(Option<usize>, bool), Vec<(&str, Span)>> = IndexMap::new();
     for service in cx.document.services.values().filter(|service| service.has_image()) {
         let Image { repository, tag, digest } = Image::of(&service.image);
         if digest.is_none() && tag.is_none_or(|tag| tag == "latest") {
             let span = service.image.span;
-            places.entry(cx.allowed(&LINT, span)).or_default().push((repository, span));
+            // A lint of `rancher-1` supersedes the finding about its server, and must not hide the other images.
+            let is_apart = cx.document.rancher_1.is_some() && Image::of(&service.image).is("rancher/server");
+            places.entry((cx.allowed(&LINT, span), is_apart)).or_default().push((repository, span));
         }
     }
     for all in places.values() {
