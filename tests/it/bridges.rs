@@ -55,7 +55,7 @@ fn reach_explains_what_separates_two_services() {
         ("internet", "shop-db", "Docker publishes none of its ports"),
         ("alone", "internet", "`alone` has no network"),
     ] {
-        let ran = rancher_gen(folder.path(), &["reach", "t.yaml", client, server, "80"]);
+        let ran = rancher_gen(folder.path(), &["reach", "t.yaml", client, server, "--port", "80"]);
         assert_says(&ran.out, words);
         assert_eq!(ran.code, Some(1), "{}", ran.out);
     }

@@ -73,7 +73,7 @@ fn mistakes_name_their_remedy() {
 #[test]
 fn working_stacks_get_no_false_finding() {
     let open = "security-groups: {all: {inbound: [{port: 5432, from: internet}]}}\n";
-    let names = "s1-radarr: {image: 'a:1', placement: n}, s2-radarr: {image: 'a:1', placement: n}, s3-rasarr";
+    let names = "s1-radarr: {image: 'a:1', placement: n}, s2-radarr: {image: 'a:1', placement: n}, s3-radrar";
     for (lint, text, bad, good) in [
         ("world-open", "a: {image: 'a:1', placement: n, publish: '5432:X'}", "5432", "80"),
         (
@@ -82,7 +82,7 @@ fn working_stacks_get_no_false_finding() {
             "postgres",
             "someone/postgres",
         ),
-        ("near-miss-name", &format!("{names}: {{image: 'lab/X:1', placement: n}}"), "other", "rasarr"),
+        ("near-miss-name", &format!("{names}: {{image: 'lab/X:1', placement: n}}"), "other", "radrar"),
     ] {
         let found = [bad, good].map(|word| {
             let text = with("29", &format!("{open}services: {{{}}}", text.replace('X', word)));

@@ -43,7 +43,7 @@ fn two_projects_share_a_node_and_each_finds_its_own_db() {
             container(client)
         ));
         for server in all.into_iter().filter(|server| *server != client) {
-            let says = rancher_gen(&etc, &["reach", "t.yaml", client, server, "80"]);
+            let says = rancher_gen(&etc, &["reach", "t.yaml", client, server, "--port", "80"]);
             let connects = reached.lines().any(|line| line[1..] == container(server));
             assert_eq!(says.code == Some(0), connects, "{client} to {server}: {}{reached}", says.out);
         }

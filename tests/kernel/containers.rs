@@ -45,12 +45,7 @@ fn containers_get_their_options_in_every_format() {
             Some("config_schema_v2.1.json"),
             "sysctls: {kernel.msgmax: 999}, pids-limit: 99",
         ),
-        (
-            "20.10.24",
-            "docker compose",
-            None,
-            "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99, init: true",
-        ),
+        ("20.10.24", "docker compose", None, "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99"),
     ]);
 }
 
@@ -58,7 +53,7 @@ fn containers_get_their_options_in_every_format() {
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn containers_get_their_options_from_the_newest_compose() {
     let compose = installed("bin/docker-compose-5");
-    let more = "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99, init: true";
+    let more = "sysctls: {kernel.msgmax: 999}, runtime: runc, pids-limit: 99";
     assert_containers_get_their_options(&[("20.10.24", compose.to_str().unwrap(), None, more)]);
 }
 

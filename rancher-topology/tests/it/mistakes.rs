@@ -139,9 +139,9 @@ fn keys_of_other_tools_get_a_replacement() {
     );
 
     for (key, help) in [
-        ("working_dir: /x", "set it in the image"),
-        ("dns: 10.0.1.1", "in its `daemon.json`"),
-        ("devices: [/dev/fuse]", "this key is not supported and has no equivalent: remove it"),
+        ("working_dir: /x", "did you mean `working-dir`?"),
+        ("pull_policy: always", "when it does not have it"),
+        ("userns_mode: host", "this key is not supported and has no equivalent: remove it"),
         ("stop_grace_period: 1m", "did you mean `stop-grace-period`?"),
     ] {
         let errors = errors(&web(key));

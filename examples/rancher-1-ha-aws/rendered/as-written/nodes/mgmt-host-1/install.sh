@@ -13,6 +13,7 @@
 #   install.sh --job JOB         only run a job of this folder, unless its version has succeeded; install.sh does that first anyway
 #   install.sh --run JOB         run an installed job now, and wait for its end
 #   install.sh --uninstall       stop the services of this node and remove the installed files; data stays
+#   install.sh --hand-back       uninstall, and start the containers again that `takes-over` has stopped
 #
 #   --dry-run                    print what would be done, and do nothing
 #   --diff                       also print the lines that change in the installed files, except in files with secrets
@@ -23,7 +24,7 @@
 #   --succeeded JOB              this folder's version of a job has succeeded on its other nodes; can be repeated
 #   --hold                       run no job, and leave the services that wait for one as they are, except for jobs of --succeeded
 #   --skip-jobs                  run no job, and wait for none: to go back to an earlier version
-#   --force                      also replace and remove files that somebody edited
+#   --force                      also replace and remove files that somebody edited; start services with missing or shared data
 #   --any-host                   do not check that this is the right host
 #   --root DIR                   install the files below DIR, enable the units there and start nothing: for images
 #
@@ -50,6 +51,7 @@ umask 022
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STARTED='' CONTAINERS=() ACTIVE=() SECRETS=() PATIENCE=60 ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=()
+TAKES_OVER='' NAMES=() PORTS=() MOUNTS=() NETWORKS=()
 # shellcheck source=/dev/null
 if [ -r "$HERE/iptables/firewall.conf" ]; then . "$HERE/iptables/firewall.conf"; fi
 # shellcheck source=/dev/null
@@ -136,6 +138,7 @@ while [ "$#" -gt 0 ]; do
     --data) ACTION=data DRY=yes ;;
     --pull) ACTION=pull ;;
     --uninstall) ACTION=uninstall ;;
+    --hand-back) ACTION=hand-back ;;
     --status | --inspect | --lock | --unlock) ACTION=${1#--} DRY=yes ;;
     --resume | --record | --revert) ACTION=${1#--} ;;
     --send | --receive) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
@@ -619,7 +622,12 @@ anonymous_volumes() { # CONTAINER
     docker inspect -f '{{range .Mounts}} {{.Name}} {{end}}' "$1" 2>/dev/null | tr ' ' '\n' | grep -x '[0-9a-f]\{64\}'
 }
 
-service_of() { # CONTAINER: its name without a number, as in web_2
+service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
+    local row name service
+    for row in ${NAMES[@]+"${NAMES[@]}"}; do
+        read -r name service _ <<<"$row"
+        if [ "$name" = "$1" ]; then echo "$service" && return; fi
+    done
     if [[ $1 =~ _[0-9]+$ ]]; then echo "${1%_*}"; else echo "$1"; fi
 }
 
@@ -2097,6 +2105,7 @@ change_containers() {
     for stack in $(started_stacks); do
         remove_others "$stack"
     done
+    remove_old_networks
     change_processes early
     for unit in $(here); do
         case $unit in
@@ -2316,7 +2325,469 @@ advise() {
     if [ -e "$STATE/folder/healthy" ] && [ "$HERE" != "$STATE/folder" ]; then
         echo "  or go back to the version that was healthy last: $STATE/folder/install.sh" >&2
     fi
+    if is_recorded container; then echo "  or remove this installation, and start the containers that it took over: $WAY_BACK_COMMAND" >&2; fi
     exit 1
+}
+
+# --- containers and networks of this host that are not ours -----------------------------------------------------------
+
+# The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
+US=$'\037'
+declare -A NAME_OF=() RUNS=() POLICY_OF=() PROJECT_OF=() SERVICE_OF=()
+# Ids, in the order in which the containers started.
+OWN=() OTHERS=()
+# ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
+THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
+# Networks whose addresses a new network needs: those of a project that is taken over, and earlier ones of ours.
+THEIR_NETWORKS=() OLD_NETWORKS=()
+PROBLEMS=() WANTED=''
+
+read_containers() {
+    local ids format kind id a b c d e
+    NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
+    ids=$(docker ps -aq 2>/dev/null)
+    if [ -z "$ids" ]; then return; fi
+    # shellcheck disable=SC2016 # Docker expands it
+    format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
+{{range .Mounts}}{{if .RW}}mount|{{$id}}|{{or (index . "Name") ""}}|{{.Source}}|{{.Destination}}
+{{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
+{{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
+{{end}}'
+    # shellcheck disable=SC2086
+    while IFS=$US read -r kind id a b c d e; do
+        case $kind in
+        mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
+        port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;
+        network) MEMBERS+=("$id $a") ;;
+        [0-9]*)
+            NAME_OF[$id]=${a#/} RUNS[$id]=$b POLICY_OF[$id]=${c%:0} PROJECT_OF[$id]=$d SERVICE_OF[$id]=$e
+            # docker-compose before 1.21 leaves out the dashes.
+            if [[ $d == rancher-gen-* || $d == ranchergen* ]]; then
+                OWN+=("$id")
+            elif [[ " $STARTED " != *" ${a#/} "* ]]; then
+                OTHERS+=("$id")
+            fi
+            ;;
+        esac
+    done < <(docker inspect -f "${format//|/$US}" $ids 2>/dev/null | sort)
+}
+
+members_of() { # NETWORK: the ids of its containers, also of stopped ones
+    printf '%s\n' ${MEMBERS[@]+"${MEMBERS[@]}"} | awk -v name="$1" '$2 == name { printf "%s ", $1 }'
+}
+
+described() { echo "the container ${NAME_OF[$1]}${PROJECT_OF[$1]:+ of the Compose project ${PROJECT_OF[$1]}}"; } # ID
+
+place_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
+}
+
+is_own() { [[ " ${OWN[*]-} " == *" $1 "* ]]; } # ID
+
+is_wanted() { [[ $WANTED == *" $1 "* ]]; } # NAME
+
+is_new() { # CONTAINER or JOB
+    local id
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        if [ "${NAME_OF[$id]}" = "$1" ]; then return 1; fi
+    done
+    [ ! -e "$UNITS/$(job_unit "$1")" ]
+}
+
+is_same_data() { # OUR_SOURCE THEIR_VOLUME THEIR_FOLDER
+    if [[ $1 == /* ]]; then [[ $1 == "$3" || $1 -ef $3 ]]; else [ "$1" = "$2" ]; fi
+}
+
+# Reports a problem that can be intended. TEXT ends in the words for that case.
+doubt() { # TEXT
+    if [ -z "$FORCE" ]; then PROBLEMS+=("$1, add --force"); else say "  note: ${1%%. *}"; fi
+}
+
+# A conflict stops a new service. An installed service has lived with it, and its update must stay possible.
+conflict() { # CONTAINER ID WHAT [FORCIBLE]
+    local text state='' remedy
+    if [ "${RUNS[$2]}" != true ] && [ "${POLICY_OF[$2]}" = always ]; then state=', and starts again with Docker'; fi
+    text="$1 needs $3, but $(described "$2") has it$state"
+    remedy="To replace it, write \`takes-over: [$(entry_of "$2")]\` in the pool of $NODE"
+    if ! is_new "$1"; then
+        say "  note: $text. $remedy"
+    elif [ -n "${4-}" ]; then
+        doubt "$text. $remedy. To let both write there"
+    else
+        PROBLEMS+=("$text. $remedy")
+    fi
+}
+
+# Docker starts a stopped container again only if its policy is `always`.
+is_rival() { # ID
+    [[ " ${OTHERS[*]-} " == *" $1 "* && (${RUNS[$1]} == true || ${POLICY_OF[$1]} == always) ]] && ! is_taken "$1"
+}
+
+find_conflicts() {
+    local row own id name protocol first last address their_protocol their_address ports volume folder kind source
+    for id in ${OTHERS[@]+"${OTHERS[@]}"}; do
+        name=${NAME_OF[$id]}
+        if is_wanted "$name" && [ -z "$(job_field "$name" 1)" ] && ! is_taken "$id"; then conflict "$name" "$id" 'its name'; fi
+    done
+    for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do
+        IFS=$US read -r id their_protocol their_address ports <<<"$row"
+        if [ -z "$ports" ] || ! is_rival "$id"; then continue; fi
+        for own in ${PORTS[@]+"${PORTS[@]}"}; do
+            read -r name protocol first last address <<<"$own"
+            if [[ $protocol != "$their_protocol" || ${ports%-*} -gt $last || ${ports#*-} -lt $first ]] || ! is_wanted "$name"; then continue; fi
+            case $their_address in '' | 0.0.0.0 | :: | "${address:-$their_address}") conflict "$name" "$id" "the port $ports/$protocol" ;; esac
+        done
+    done
+    for row in ${THEIR_DATA[@]+"${THEIR_DATA[@]}"}; do
+        IFS=$US read -r id volume folder _ <<<"$row"
+        is_rival "$id" || continue
+        for own in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
+            IFS=: read -r name _ kind source <<<"$own"
+            if [ "$kind" = data ] && is_wanted "$name" && is_same_data "$source" "$volume" "$folder"; then
+                conflict "$name" "$id" "$(place_of "$source")" forcible
+            fi
+        done
+    done
+}
+
+# IPv6 ranges are compared as text.
+ranges_overlap() { # RANGE RANGE
+    local range a b c d length shortest=32 starts=()
+    if [[ $1$2 == *:* ]]; then
+        [ "$1" = "$2" ]
+        return
+    fi
+    for range; do
+        IFS=./ read -r a b c d length <<<"$range"
+        starts+=($((a << 24 | b << 16 | c << 8 | d)))
+        shortest=$((length < shortest ? length : shortest))
+    done
+    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
+}
+
+plan_removal() { # NETWORK PROJECT RANGE WANTED_RANGE
+    local id user=''
+    if [[ " ${OLD_NETWORKS[*]-} ${THEIR_NETWORKS[*]-} " == *" $1 "* ]]; then return; fi
+    for id in $(members_of "$1"); do
+        if is_rival "$id"; then user=$id; fi
+    done
+    if [ -n "$user" ]; then
+        PROBLEMS+=("the range $4 overlaps $3 of the network $1, which $(described "$user") uses. Write another \`cidr\` or \`service-network\`, or \`takes-over: [$(entry_of "$user")]\`")
+    elif [[ $1 == rancher-gen[-_]* ]]; then
+        OLD_NETWORKS+=("$1")
+    elif [[ -n $2 && " $TAKES_OVER " == *" $2 "* ]]; then
+        THEIR_NETWORKS+=("$1")
+    else
+        PROBLEMS+=("the range $4 overlaps $3 of the network $1. Write another \`cidr\` or \`service-network\`, or remove the network: docker network rm $1")
+    fi
+}
+
+check_networks() {
+    local row name ranges range other project theirs their
+    THEIR_NETWORKS=() OLD_NETWORKS=()
+    for row in ${NETWORKS[@]+"${NETWORKS[@]}"}; do
+        read -r name ranges <<<"$row"
+        if docker network inspect "$name" >/dev/null 2>&1; then continue; fi
+        [ -n "$ranges" ] || PROBLEMS+=("the network $name does not exist. Create it with \`docker network create $name\`, or remove \`existing\` from its bridge")
+        # shellcheck disable=SC2046
+        while IFS=$US read -r other project theirs; do
+            for their in $theirs; do
+                for range in $ranges; do
+                    if ranges_overlap "$range" "$their"; then plan_removal "$other" "$project" "$their" "$range"; fi
+                done
+            done
+        done < <(docker network inspect -f "{{.Name}}$US{{index .Labels \"com.docker.compose.project\"}}$US{{range .IPAM.Config}}{{.Subnet}} {{end}}" $(docker network ls -q 2>/dev/null) 2>/dev/null)
+    done
+}
+
+# Fails if Docker cannot be asked yet. It changes nothing.
+check_neighbours() {
+    local stack
+    if ! live || [ -z "$COMPOSE" ]; then return 0; fi
+    if docker_is_stopped || ! engine_answers; then return 1; fi
+    PROBLEMS=()
+    WANTED=" $(for stack in $(needed_stacks); do containers_of "$stack"; done | paste -sd' ') "
+    read_containers
+    find_conflicts
+    plan_take_over
+    check_networks
+    if [ -z "${PROBLEMS[*]-}" ]; then return 0; fi
+    die "no service was changed, because of the containers and the data on $NODE:"$'\n'"$(printf '  %s\n' "${PROBLEMS[@]}" | awk '!seen[$0]++')" # never empty
+}
+
+# Docker cannot change a network, and refuses a second one with the same addresses. Its containers are recreated anyway.
+remove_old_networks() {
+    local name id
+    for name in ${OLD_NETWORKS[@]+"${OLD_NETWORKS[@]}"}; do
+        for id in $(members_of "$name"); do
+            if is_own "$id"; then attempt docker stop "${NAME_OF[$id]}"; fi
+        done
+        attempt docker network rm "$name"
+    done
+}
+
+# --- the take-over of containers that ran here before ---------------------------------------------------------------
+
+# The way back, with $US between the fields of a line. Each line is written before its change, except `project` and `copied`.
+#   container ID NAME POLICY RUNNING     network NAME OPTIONS     member NETWORK ID OPTIONS
+#   copying TARGET     copied TARGET VOLUME CONTAINER     project NAME
+TAKEN=$STATE/taken-over
+WAY_BACK_COMMAND="$STATE/folder/install.sh --hand-back"
+# That folder is the last healthy one, which can be of a release without this option.
+if [ -e "$STATE/folder" ] && ! grep -qse --hand-back "$STATE/folder/install.sh"; then WAY_BACK_COMMAND="$HERE/install.sh --hand-back"; fi
+# The ids of the containers to stop, oldest first; and ID, TARGET, SOURCE FOLDER and VOLUME for each copy.
+TO_STOP=() TO_COPY=()
+
+is_recorded() { # FIELDS: the first fields of a line
+    local IFS=$US
+    [ -e "$TAKEN" ] && start="$*$US" awk 'index($0 FS, ENVIRON["start"]) == 1 { found = 1 } END { exit !found }' FS="$US" "$TAKEN"
+}
+
+add_record() { # FIELDS
+    local IFS=$US
+    { mkdir -p "$STATE" && echo "$*" >>"$TAKEN"; } || cannot_write "$TAKEN"
+    sync "$TAKEN" 2>/dev/null || true
+}
+
+entry_of() { # ID: the word that names a container in `takes-over`
+    echo "${PROJECT_OF[$1]:-${NAME_OF[$1]%.taken-over}}"
+}
+
+is_taken() { [[ " $TAKES_OVER " == *" $(entry_of "$1") "* ]]; } # ID
+
+has_files() { [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2>/dev/null)" ]; } # FOLDER
+
+data_exists() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then [ -e "$1" ]; else docker volume inspect "$1" >/dev/null 2>&1; fi
+}
+
+# Prints the container of this folder that replaces an old one. Several projects can have a `db`, so the best match wins.
+successor_of() { # ID
+    local row word service=${SERVICE_OF[$1]} project=${PROJECT_OF[$1]} found
+    for word in "${NAME_OF[$1]%.taken-over}" "$project-$service" "${project}_$service" "$service"; do
+        for row in ${NAMES[@]+"${NAMES[@]}"}; do
+            read -r found service _ <<<"$row"
+            if [[ $word == "$found" || $word == "$service" ]]; then echo "$found" && return; fi
+        done
+    done
+    found=$(printf '%s \n' ${NAMES[@]+"${NAMES[@]}"} | grep -F " ${SERVICE_OF[$1]} " | cut -d' ' -f1)
+    if [[ $found != *$'\n'* ]]; then echo "$found"; fi
+}
+
+plan_copy() { # ID TARGET FOLDER VOLUME
+    local size free place=$3
+    if is_recorded copied "$2"; then return; fi
+    if [[ "${TO_COPY[*]-}" == *"$US$2$US"* ]]; then
+        say "  note: $2 gets the data of another container, so that of ${NAME_OF[$1]} stays in the volume $4"
+        return
+    fi
+    if data_exists "$2" && ! is_recorded copying "$2" && has_files "$(path_of "$2")"; then
+        doubt "${NAME_OF[$1]} has its data in an anonymous volume, but $(place_of "$2") has data too. To copy it there, empty or remove $2. To start with the data of $2"
+        return
+    fi
+    if [[ $2 == /* ]]; then place=$2; fi
+    while [ ! -e "$place/" ]; do place=${place%/*}; done
+    size=$(du -sk "$3" | cut -f1) free=$(df -Pk "$place/" | awk 'NR == 2 { print $4 }')
+    if [ "${size:-0}" -gt "${free:-0}" ]; then
+        PROBLEMS+=("the copy of the data of ${NAME_OF[$1]} needs $((size / 1024)) MiB, and $((free / 1024)) MiB are free: make room on the disk")
+    fi
+    TO_COPY+=("$1$US$2$US$3$US$4")
+}
+
+# Compares the data of an old container with the mounts of its successor.
+plan_data_of() { # ID
+    local name row id volume folder target own source kind
+    name=$(successor_of "$1")
+    if [ -z "$name" ]; then
+        [ "${RUNS[$1]}" != true ] || say "  note: no service replaces $(described "$1")"
+        return
+    fi
+    for row in ${THEIR_DATA[@]+"${THEIR_DATA[@]}"}; do
+        IFS=$US read -r id volume folder target <<<"$row"
+        if [[ $id != "$1" || -z $folder ]]; then continue; fi
+        source='' kind=''
+        for own in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
+            if [[ $own == "$name:$target:"* ]]; then IFS=: read -r _ _ kind source <<<"$own"; fi
+        done
+        if [[ ! $volume =~ ^[0-9a-f]{64}$ ]]; then
+            if [ "$kind" != data ] || is_same_data "$source" "$volume" "$folder"; then continue; fi
+            doubt "$name would use $(place_of "$source"), but ${NAME_OF[$1]} has its data in $(place_of "${volume:-$folder}"). Write ${volume:-$folder}:$target under \`volumes\`. To start without that data"
+            EXPLAINED+="$US$source$US"
+        elif [ "$kind" = data ]; then
+            plan_copy "$1" "$source" "$folder" "$volume"
+            EXPLAINED+="$US$source$US"
+        elif [ -z "$kind" ] && has_files "$folder"; then
+            doubt "${NAME_OF[$1]} has data in an anonymous volume at $target, and $name has no volume there. To carry it over, add ${name}_${target##*/}:$target to \`volumes\`. To leave it behind"
+        fi
+    done
+}
+
+report_missing_data() {
+    local row name kind source similar
+    for row in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
+        IFS=: read -r name _ kind source <<<"$row"
+        if [[ $kind != data || $EXPLAINED == *"$US$source$US"* ]] || ! is_new "$name" || data_exists "$source"; then continue; fi
+        EXPLAINED+="$US$source$US"
+        if [[ $source == /* ]]; then
+            doubt "$source does not exist, so $name would start without data. Correct the path, or create the folder. To start empty"
+        else
+            similar=$(docker volume ls -q 2>/dev/null | grep -F -- "_$source" | head -n3 | paste -sd' ')
+            doubt "the volume $source does not exist, so $name would start without data. Write the name that \`docker volume ls\` shows${similar:+ ($similar)}, or create the volume. To start empty"
+        fi
+    done
+}
+
+# Decides what to stop and to copy. An entry's data is checked until its take-over has succeeded once.
+plan_take_over() {
+    local entry id found names is_first='' EXPLAINED=''
+    TO_STOP=() TO_COPY=()
+    for entry in $TAKES_OVER; do
+        found='' names=''
+        for id in ${OTHERS[@]+"${OTHERS[@]}"}; do
+            if [ "$(entry_of "$id")" != "$entry" ]; then continue; fi
+            found=yes
+            if ! is_recorded project "$entry"; then plan_data_of "$id"; fi
+            if [[ ${RUNS[$id]} != true && ${POLICY_OF[$id]} == no ]] && ! is_wanted "${NAME_OF[$id]}"; then continue; fi
+            if [ "$(docker inspect -f '{{.HostConfig.AutoRemove}}' "$id" 2>/dev/null)" = true ]; then
+                PROBLEMS+=("$(described "$id") was started with --rm, so Docker deletes it and its anonymous volumes when it stops. Save its data, and stop it yourself")
+            fi
+            TO_STOP+=("$id")
+            names+="${names:+, }${NAME_OF[$id]}"
+        done
+        if [ -n "$names" ]; then report_item takes-over "$(json_list "$entry" "$names")"; fi
+        if is_recorded project "$entry"; then continue; fi
+        is_first=yes
+        [ -n "$found" ] || say "  note: \`takes-over\` names $entry, but no Compose project or container has this name here"
+    done
+    if [ -n "$is_first" ]; then report_missing_data; fi
+}
+
+stop_for_good() { # ID
+    local name=${NAME_OF[$1]}
+    say "  stop the container $name, and keep it from starting again"
+    if is_wanted "$name"; then say "  rename it to $name.taken-over"; fi
+    if [ -n "$DRY" ]; then return; fi
+    docker update --restart=no "$1" >/dev/null || die "the restart policy of $name cannot be changed, which needs Docker 1.11. To go back: $WAY_BACK_COMMAND"
+    docker stop "$1" >/dev/null 8>&- || die "the container $name cannot be stopped. To go back: $WAY_BACK_COMMAND"
+    ! is_wanted "$name" || docker rename "$1" "$name.taken-over" || die "the container $name cannot be renamed. To go back: $WAY_BACK_COMMAND"
+}
+
+copy_anonymous() { # ID TARGET FOLDER VOLUME
+    local path
+    say "  ${DRY:+note: the take-over will }copy the anonymous volume of ${NAME_OF[$1]} into $(place_of "$2")"
+    if [ -n "$DRY" ]; then return; fi
+    if [[ $2 == /* ]]; then mkdir -p "$2"; else docker volume create --name "$2" >/dev/null; fi || die "$2 cannot be created"
+    path=$(path_of "$2") || exit 1
+    # An interrupted copy has left files that the source may not have any more.
+    if is_recorded copying "$2"; then find "$path/" -mindepth 1 -delete; fi
+    add_record copying "$2"
+    { cp -a "$3/." "$path/" && sync; } || die "the data of ${NAME_OF[$1]} could not be copied. Run this again, or go back: $WAY_BACK_COMMAND"
+    add_record copied "$2" "$4" "${NAME_OF[$1]%.taken-over}"
+}
+
+# A stopped container remembers the id of its network. So it leaves the network now, and joins the new one on the way back.
+remove_their_network() { # NAME
+    local id options
+    say "  ${DRY:+note: the take-over will }remove the network $1, because a network of the topology has its addresses"
+    if [ -n "$DRY" ]; then return; fi
+    options="--driver={{.Driver}}{{if .Internal}}$US--internal{{end}}{{if .EnableIPv6}}$US--ipv6{{end}}{{if .Attachable}}$US--attachable{{end}}"
+    options+="{{range .IPAM.Config}}$US--subnet={{.Subnet}}{{with .Gateway}}$US--gateway={{.}}{{end}}{{with .IPRange}}$US--ip-range={{.}}{{end}}{{end}}"
+    options+="{{range \$k, \$v := .Options}}$US--opt={{\$k}}={{\$v}}{{end}}{{range \$k, \$v := .Labels}}$US--label={{\$k}}={{\$v}}{{end}}"
+    options=$(docker network inspect -f "$options" "$1") || die "the network $1 cannot be read. To go back: $WAY_BACK_COMMAND"
+    add_record network "$1" "$options"
+    for id in $(members_of "$1"); do
+        options="{{range .Aliases}}$US--alias={{.}}{{end}}{{with .IPAMConfig}}{{with .IPv4Address}}$US--ip={{.}}{{end}}{{with .IPv6Address}}$US--ip6={{.}}{{end}}{{end}}"
+        add_record member "$1" "$id$(docker inspect -f "{{with index .NetworkSettings.Networks \"$1\"}}$options{{end}}" "$id")"
+        docker network disconnect "$1" "$id" >/dev/null 2>&1
+    done
+    docker network rm "$1" >/dev/null || die "the network $1 cannot be removed. To go back: $WAY_BACK_COMMAND"
+}
+
+takes_over_now() { [ -n "${TO_STOP[*]-}${TO_COPY[*]-}${THEIR_NETWORKS[*]-}" ]; }
+
+take_over() {
+    local id row entry fields=() newest_first=()
+    if ! live || [ -z "$TAKES_OVER" ]; then return; fi
+    if takes_over_now; then
+        say "$NODE: take-over"
+        report changed true
+        [ -n "$DRY" ] || mkdir -p "$STATE" || cannot_write "$STATE"
+        keep_folder first
+    fi
+    for id in ${TO_STOP[@]+"${TO_STOP[@]}"}; do
+        [ -n "$DRY" ] || is_recorded container "$id" || add_record container "$id" "${NAME_OF[$id]}" "${POLICY_OF[$id]}" "${RUNS[$id]}"
+        newest_first=("$id" ${newest_first[@]+"${newest_first[@]}"})
+    done
+    # Clients have started after their servers, so they stop first.
+    for id in ${newest_first[@]+"${newest_first[@]}"}; do stop_for_good "$id"; done
+    for row in ${TO_COPY[@]+"${TO_COPY[@]}"}; do
+        IFS=$US read -ra fields <<<"$row"
+        copy_anonymous "${fields[@]}" # never empty
+    done
+    for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
+    if takes_over_now; then
+        say "  note: the old containers stay as the way back: $STATE/folder/install.sh --hand-back. Never run \`docker compose up\` or \`down -v\` in their folder"
+    fi
+    if [ -n "$DRY" ]; then return; fi
+    for entry in $TAKES_OVER; do is_recorded project "$entry" || add_record project "$entry"; done
+}
+
+# --- the way back ---------------------------------------------------------------------------------------------------
+
+# --uninstall keeps a container with an anonymous volume. Here its name and its networks have to become free.
+remove_own_containers() {
+    local id volume
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        for volume in $(anonymous_volumes "$id"); do say "  note: the anonymous volume of ${NAME_OF[$id]} stays as $volume"; done
+        run docker rm -f "${NAME_OF[$id]}"
+    done
+    remove_network
+}
+
+# Each step can be repeated. A failure does not keep the other containers from starting.
+hand_back() {
+    local fields=() failed=''
+    if ! live; then die "--hand-back is for the running host, without --root"; fi
+    grep -qsv ^project "$TAKEN" || die "nothing was taken over on this host, so there is nothing to hand back"
+    if [ -e "$LIST" ]; then
+        installed_here
+        (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
+    fi
+    engine_answers || die "Docker does not answer"
+    say "$NODE: hand-back"
+    read_containers
+    [ -n "$DRY" ] || remove_own_containers
+    while IFS=$US read -ra fields; do
+        case ${fields[0]} in
+        network)
+            docker network inspect "${fields[1]}" >/dev/null 2>&1 || (run docker network create "${fields[@]:2}" "${fields[1]}") || failed=yes
+            ;;
+        member)
+            if [[ -z ${NAME_OF[${fields[2]}]-} || " $(members_of "${fields[1]}") " == *" ${fields[2]} "* ]]; then continue; fi
+            (run docker network connect "${fields[@]:3}" "${fields[1]}" "${NAME_OF[${fields[2]}]}") || failed=yes
+            ;;
+        copied) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
+        esac
+    done <"$TAKEN"
+    while IFS=$US read -ra fields; do
+        if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
+    done <"$TAKEN"
+    [ -z "$failed" ] || die "the hand-back is not complete. Correct the cause, then run --hand-back again from a rendered folder of $NODE"
+    if [ -n "$DRY" ]; then return; fi
+    rm -f "$TAKEN"
+    rmdir --ignore-fail-on-non-empty "$STATE"
+    report changed true
+    say "$NODE: done. The services and the firewall of the topology are removed"
+}
+
+restore_container() { # ID NAME POLICY RUNNING
+    if [ -z "${NAME_OF[$1]-}" ]; then
+        say "  still to do: the container $2 was removed, so create it again: \`docker compose up -d\` in the folder of its project"
+        return
+    fi
+    if [ "${NAME_OF[$1]}" != "$2" ]; then run docker rename "${NAME_OF[$1]}" "$2"; fi
+    run docker update --restart="$3" "$2"
+    if [ "$4" = true ]; then run docker start "$2"; fi
 }
 
 # --- the targets of HAProxy, and active members ---------------------------------------------------------------------
@@ -2820,6 +3291,7 @@ job_all() { # JOB
     is_installed || die "the job $1 needs an installed node. Run $HERE/install.sh --hold first"
     read -r _ job node < <(open_waits | awk -v name="$1" '$1 == name') && die "$(awaits "$1" "$job" "$node")"
     prepare
+    take_over
     say "$NODE: job $1"
     install_job "$1"
     start_job "$1"
@@ -2907,7 +3379,16 @@ prepare() {
     plan
     report_differences
     units_are_whole
+    if check_neighbours; then
+        needed
+        return
+    fi
+    # This installs or starts Docker.
     needed
+    if ! check_neighbours && [ -n "$TAKES_OVER" ]; then
+        [ -n "$DRY" ] || die "Docker does not answer, so the containers of $TAKES_OVER cannot be taken over. To start it: systemctl start docker"
+        say "  note: Docker does not answer, so it is unknown which containers of $TAKES_OVER the take-over stops"
+    fi
 }
 
 install_all() {
@@ -2940,8 +3421,10 @@ install_all() {
         remind
         return
     fi
+    # Before the units are enabled, so that old and new containers never start together after a reboot.
+    take_over
     before_files_change
-    if changed || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
+    if changed || takes_over_now || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
         install_the_rest
     else
         STILL=yes
@@ -2972,6 +3455,7 @@ install_all() {
     restart_broken
     # shellcheck disable=SC2046,SC2086
     wait_until_healthy $PROCESSES $(for target in $(started_stacks); do containers_of "$target"; done)
+    if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
     after=$(snapshot)
     # With earlier configuration files, containers say nothing about this version.
     if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
@@ -3137,12 +3621,14 @@ remove_started() {
     done
 }
 
-# Removes the network that the services share. A stopped container that is still there needs it to start again.
-remove_network() {
-    local name used
+# Removes our networks that no container is in. A stopped container needs its network to start again.
+remove_network() { # [NAMES of those that stay]
+    local name names used
+    names=$(docker network ls 2>/dev/null | grep -Eo ' rancher-gen(-[0-9.]*-[0-9]*|_[^ ]*) ' | tr -d ' ' | grep -vxF -- "$(printf '%s\n' "$@")")
+    if [ -z "$names" ]; then return; fi
     # shellcheck disable=SC2046
     used=$(docker inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{println $name}}{{end}}' $(docker ps -aq) 2>/dev/null)
-    for name in $(docker network ls 2>/dev/null | grep -o ' rancher-gen-[0-9.]*-[0-9]* '); do
+    for name in $names; do
         if ! printf '%s\n' "$used" | grep -qxF "$name"; then attempt docker network rm "$name"; fi
     done
 }
@@ -3206,6 +3692,9 @@ uninstall_all() {
     if live; then rm -rf "$STATE/folder" "$STATE/update"; fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
+    if [ "$ACTION" = uninstall ] && is_recorded container; then
+        say "  note: the containers that were taken over stay stopped. To start them, run install.sh --hand-back from a rendered folder of $NODE"
+    fi
 }
 
 BEGAN=$(date '+%F %T') STILL='' WHY='' AWAITING=''
@@ -3218,6 +3707,7 @@ pull) prepare ;;
 data) list_data ;;
 health) health_all ;;
 uninstall) uninstall_all ;;
+hand-back) hand_back ;;
 job) job_all "${OPERANDS[0]}" ;;
 run) run_now "${OPERANDS[0]}" ;;
 status)
