@@ -90,7 +90,9 @@ fn deploy_names_what_it_needs_on_aws() {
             1,
             "output -json deployment >site.json",
         ),
-        ("deploy --deployment site.json --image web=web:2", 1, "has the new image now"),
+        ("deploy --deployment site.json --image web=web:2", 2, "add --yes"),
+        ("logs --since yesterday", 2, "expected a duration such as 10m"),
+        ("deploy --deployment site.json --image web=web:2 --yes", 1, "has the new image now"),
     ] {
         assert_eq!(fs::read_to_string(folder.path().join("site.yaml")).unwrap(), SITE);
         let ran = rancher_gen(folder.path(), &command.split(' ').chain(["site.yaml"]).collect::<Vec<_>>());

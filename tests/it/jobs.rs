@@ -20,6 +20,7 @@ fn each_mistake_has_one_finding() {
         (&["j: {image: 'j:1', placement: n-1, schedule: '@daily', job: false}"], "job"),
         (&["j: {image: 'j:1', placement: n-1, job: true, publish: '80:80'}"], "job"),
         (&["j: {image: 'j:1', placement: n-1, job: true, restart: on-failure}"], "job"),
+        (&["s: {run: s, placement: n-1, time-limit: 1h}"], "job"),
         (&["j: {unit: j, placement: n-1, job: true}"], "job"),
         (&[timer, "s: {run: s, placement: n-1, after: j}"], "job"),
         (&[job, "s: {run: s, placement: n-1, requires: j}"], "job"),
@@ -101,6 +102,35 @@ fn a_job_runs_after_its_servers_and_before_the_services_that_wait() {
             ["1", "2"].map(|tag| services.iter().map(|line| line.replace('V', tag)).collect::<Vec<_>>());
         let [old, new] = [&old, &new].map(|lines| lines.iter().map(String::as_str).collect::<Vec<_>>());
         assert_eq!(steps(&old, &new), expected, "{services:?}");
+    }
+}
+
+#[test]
+fn a_renamed_replica_stays_until_the_job_has_run() {
+    let with = |tag: u8, name: &str, more: &str| {
+        site(&[
+            &format!("{name}: {{image: 'web:1', placement: [n-1, n-2], after: j}}"),
+            &format!("j: {{image: 'j:{tag}', placement: n-2, job: true, after: db}}"),
+            &format!("db: {{image: 'db:{tag}', placement: n-1}}"),
+            more,
+        ])
+    };
+    let plan = |more| with_files(&with(1, "web", ""), &with(2, "shop", more), "plan one two").out;
+    assert_says(&plan(""), "holds back shop, web");
+    // Another new service can need the ports of the removed one.
+    assert!(!plan("mail: {image: 'mail:1', placement: n-1}").contains("shop, web"));
+}
+
+#[test]
+fn a_job_has_a_time_limit() {
+    for (keys, seconds) in
+        [("job: true", 3_600), ("schedule: '@daily'", 86_400), ("job: true, time-limit: 1m30s", 90)]
+    {
+        let tree = rendered(&site(&[&format!("j: {{run: j, placement: n-1, {keys}}}")])).tree;
+        assert_says(
+            file(&tree, "nodes/n-1/systemd/rancher-gen-job@j.service"),
+            &format!("TimeoutStartSec={seconds}"),
+        );
     }
 }
 

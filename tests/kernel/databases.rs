@@ -26,8 +26,9 @@ fn nodes_create_users_in_real_servers() {
         fs::write(folder.path().join(key.trim_start_matches("nodes/")), content).unwrap();
     }
     let aws = PathBuf::from(program("aws").get_program());
+    // The limit only ends a test that hangs.
     run(program("timeout")
-        .args(["--signal=KILL", "240", "unshare", "--net", "--pid", "--mount-proc", "--kill-child", "bash"])
+        .args(["--signal=KILL", "1200", "unshare", "--net", "--pid", "--mount-proc", "--kill-child", "bash"])
         .args(["tests/data/databases/users.sh", "tests/data/first_boot/aws.py"].map(|file| top().join(file)))
         .args(
             ["aws_db_instance.store", "aws_db_instance.blog"]

@@ -218,6 +218,11 @@ fn a_target_leaves_and_returns() {
         );
         run(command.current_dir(&node.folder).args(["--mount", "sh", "-c", &script]))
     };
+    let ask = |node: &Node, command: &str| {
+        let client = "$s = IO::Socket::UNIX->new(shift) or exit; print $s qq(@ARGV\\n); print <$s>";
+        run(&mut node
+            .shell(&format!("perl -MIO::Socket::UNIX -e '{client}' /run/haproxy.sock {command} || true")))
+    };
     let answers = || -> BTreeSet<String> {
         let ask = |_| client.net.ask_tcp("10.99.0.100:5432", Duration::from_secs(5)).unwrap_or_default();
         (0..6).map(ask).map(|answer| answer.chars().take(4).collect()).collect()
@@ -250,8 +255,7 @@ fn a_target_leaves_and_returns() {
         has(&install(&db_2, "--inspect --any-host"), r#""active":["store"]"#);
         assert!(!install(&db_1, "--inspect --any-host").contains("\"active\""));
         eventually("the drained target fails its check", || {
-            let command = "perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new(shift); print $s qq(show stat\\n); print <$s>' /run/haproxy.sock";
-            run(&mut node.shell(command))
+            ask(node, "show stat")
                 .lines()
                 .any(|line| line.starts_with("sql:5432,db-1,") && line.contains(",DOWN,"))
         });
@@ -266,7 +270,16 @@ fn a_target_leaves_and_returns() {
 
         install(node, "--status --holder me");
         install(node, "--drain 10.99.0.11 5 --holder me");
-        sleep(Duration::from_millis(1500));
+        let process =
+            || ask(node, "show info").lines().find(|line| line.starts_with("Pid:")).map(str::to_owned);
+        let before = process();
+        haproxy.signal("-USR2");
+        eventually("a new process", || process().is_some_and(|now| Some(now) != before));
+        eventually("a deployment's drain outlasts the reload", || {
+            ask(node, "show stat")
+                .lines()
+                .any(|line| line.starts_with("sql:5432,db-1,") && line.contains(",DRAIN,"))
+        });
         assert_eq!(answers(), second);
         install(node, "--lock --holder me --lease 1");
         eventually("the target returns when the lock expires", || answers() == both);

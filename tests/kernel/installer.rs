@@ -157,8 +157,8 @@ fn containers_with_data_in_anonymous_volumes_stay() {
     machine.done(&node, &["--no-way-back"]);
     let volume = "0123456789abcdef".repeat(4);
     machine.docker(&format!(
-        "ps*=rancher-gen-person) echo c1 ;;\ninspect*Mounts*) echo ' {volume} ' ;;\n*Running*/*) echo true/always ;;\n\
-         *.Name}}}}\\ c1) echo /shop ;;\n"
+        "ps*=rancher-gen-person) echo c1 ;;\n*Running*/*) echo true/always ;;\n\
+         inspect*Mounts*) state true ' {volume}' ;;\n*.Name}}}}\\ c1) echo /shop ;;\n"
     ));
     machine.log();
     let told = machine.done(&node, &["--uninstall"]);
@@ -648,7 +648,7 @@ fn an_unhealthy_container_is_reported_with_its_reason_and_the_next_step() {
         ),
     ] {
         machine
-            .docker(&format!("*State.Running*Policy*) echo '{state}' ;;\nlogs*) echo 'no such table' ;;\n"));
+            .docker(&format!("*State.Running*Policy*) state '{state}' ;;\nlogs*) echo 'no such table' ;;\n"));
         let told = machine.refused(&node, &[]);
         for words in ["not healthy: web: ", reason, "\n    no such table\n", "run this again: "] {
             assert!(told.contains(words), "{words}\n{told}");
@@ -658,7 +658,7 @@ fn an_unhealthy_container_is_reported_with_its_reason_and_the_next_step() {
     machine.done(&node, &[]);
     // A task that is done, and the version before this one.
     machine
-        .docker("*State.Running*Policy*) echo 'false|false|0|on-failure|2020-01-01T00:00:00Z|false|' ;;\n");
+        .docker("*State.Running*Policy*) state 'false|false|0|on-failure|2020-01-01T00:00:00Z|false|' ;;\n");
     machine.done(&node, &[]);
     machine.docker("*State.Running*Policy*) exit 1 ;;\n");
     let told = machine.refused(&node, &[]);
@@ -860,7 +860,7 @@ fn health_is_about_the_installed_containers_and_changes_nothing() {
     machine.log();
     let before = machine.state();
     assert_eq!(health().0, 0);
-    machine.docker("*State.Running*Policy*) echo 'false|false|7|always|2020-01-01T00:00:00Z|false|' ;;\n");
+    machine.docker("*State.Running*Policy*) state 'false|false|7|always|2020-01-01T00:00:00Z|false|' ;;\n");
     assert_eq!(health(), (1, "not healthy: web: it ended with exit code 7\n".to_owned()));
     machine.docker("*) exit 1 ;;\n");
     assert_eq!(health(), (1, "not healthy: web: Docker does not answer\n".to_owned()));
@@ -926,7 +926,7 @@ fn a_change_of_mode_first_names_the_anonymous_volumes_that_it_leaves() {
     let node = rendered(HARDENED, &[], None, &machine.out());
     machine.done(&node, &["--no-way-back"]);
     let volume = "0123456789abcdef".repeat(4);
-    machine.docker(&format!("inspect*Mounts*rancher-ha-zk) echo ' {volume} ' ;;\n"));
+    machine.docker(&format!("inspect*Mounts*rancher-ha-zk) state true ' {volume}' ;;\n"));
     assert!(!machine.done(&node, &["--dry-run"]).contains(&volume));
     let printed = machine.done(&node, &["--mode", "static", "--dry-run"]);
     let first = printed.lines().next().unwrap();

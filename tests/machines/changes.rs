@@ -1,12 +1,16 @@
 //! Planned changes of the shop.
 
-use crate::shop::{PASSWORD, PROXY, Shop};
+use std::fs;
+
+use serde_json::Value;
+
+use crate::shop::{MACHINES, PASSWORD, PROXY, Shop};
 use crate::support::cli::assert_says;
-use crate::support::tools::feed;
+use crate::support::tools::{feed, run};
 use crate::support::visitor::get;
 
 #[test]
-fn services_change() {
+fn services_and_nodes_change() {
     let mut shop = Shop::new();
     comes_up_from_nothing(&shop);
     shop.unnoticed("deployment without a change", |shop| {
@@ -20,17 +24,22 @@ fn services_change() {
     answers_questions(&shop);
     shop.event("environment of the database", |shop| {
         shop.edit("      POSTGRES_PASSWORD", "      TZ: UTC\n      POSTGRES_PASSWORD");
-        assert_says(&shop.deploy(""), "db its only container stops and starts again");
+        shop.cluster.write(&shop.topology);
+        let printed = run(&mut shop.cluster.rancher_gen("deploy --yes --format json"));
+        let report: Value = serde_json::from_str(&printed).unwrap();
+        assert_eq!([&report["result"], &report["tasks"][0]["services"][0]["name"]], ["done", "db"]);
+        assert_says(&report["interruptions"].to_string(), "its only container stops and starts again");
         assert_eq!(shop.cluster.run("n-1", "docker exec db printenv TZ"), "UTC");
     });
-    shop.event("secret rotated", |shop| {
-        let before = shop.started("n-1", "db proxy");
-        let printed =
-            feed(&mut shop.cluster.rancher_gen("deploy --yes --secrets -"), "CACHE_PASSWORD=rotated\n");
-        assert_says(&printed, "these secrets get a new value: CACHE_PASSWORD");
-        assert_says(&printed, "n-1 replaces cache 2 to 3 n-2, n-3 replaces app, cache");
-        assert_eq!(shop.cluster.run("n-3", "docker exec cache printenv PASSWORD"), "rotated");
-        assert_eq!(shop.started("n-1", "db proxy"), before);
+    nodes_change(&mut shop);
+    shop.event("secret rotated", rotates_a_secret);
+    shop.unnoticed("rule narrowed and service removed", loses_a_rule_and_a_service);
+    shop.event("database moved", |shop| {
+        shop.edit("PGHOST: 10.50.1.11", "PGHOST: 10.50.1.12");
+        shop.edit("placement: n-1\n    publish: [\"5432", "placement: n-2\n    publish: [\"5432");
+        shop.fails("", "add: --move db");
+        shop.deploy("--move db");
+        assert_eq!(shop.cluster.run("n-1", "docker ps -aq --filter name=^db$; cat /srv/db/PG_VERSION"), "15");
     });
     shop.event("port changed", |shop| {
         shop.edit("8080", "8081");
@@ -45,6 +54,12 @@ fn services_change() {
 }
 
 fn comes_up_from_nothing(shop: &Shop) {
+    let path = shop.cluster.desk().join("ssh_config");
+    let config = fs::read_to_string(&path).unwrap();
+    fs::write(&path, config.replace("StrictHostKeyChecking no", "")).unwrap();
+    shop.fails("", "Log in once with `ssh 10.50.1.11`, and check its key");
+    fs::write(&path, config).unwrap();
+
     let printed = shop.deploy(&format!("--dry-run {}", shop.secrets(PASSWORD)));
     assert_says(&printed, "n-1 new node: starts proxy, db, cache (1)");
     assert_eq!(shop.cluster.run("n-1", "find /etc /var/lib /run -maxdepth 1 -name 'rancher-gen*'"), "");
@@ -61,9 +76,10 @@ fn comes_up_from_nothing(shop: &Shop) {
     shop.sold();
     assert_eq!(shop.cluster.stranger.inside(|| get(PROXY.parse().unwrap())), None);
     assert_eq!(shop.cluster.run("n-3", "stat -c %a /etc/rancher-gen/secrets.env"), "600");
-    for reader in
-        ["docker exec cache printenv PASSWORD", ". /etc/rancher-gen/secrets.env; echo \"$CACHE_PASSWORD\""]
-    {
+    for reader in [
+        "docker exec cache printenv REDIS_PASSWORD",
+        ". /etc/rancher-gen/secrets.env; echo \"$CACHE_PASSWORD\"",
+    ] {
         assert_eq!(shop.cluster.run("n-3", reader), PASSWORD);
     }
 }
@@ -73,10 +89,16 @@ fn takes_a_new_image(shop: &mut Shop) {
         shop.cluster.run(node, "docker tag lab/servers:1 lab/servers:2");
     }
     let before = shop.started("n-2", "cache");
-    let printed = shop.deploy("--image app=lab/servers:2");
+    let mut terminal = shop.cluster.operator.command("script");
+    let deploy = r#""$PROGRAM" deploy topology.yaml --ssh-config ssh_config --image app=lab/servers:2"#;
+    terminal.args(["-qec", deploy, "/dev/null"]).current_dir(shop.cluster.desk());
+    terminal.envs([("PROGRAM", env!("CARGO_BIN_EXE_rancher-gen")), ("TERM", "xterm"), ("SHELL", "/bin/sh")]);
+    let printed = feed(&mut terminal, "y\n");
+    assert_says(&printed, "Run these steps? [y/N]");
+    assert!(printed.contains("\rn-3, 0 s: "), "{printed}");
     assert_says(&printed, "all services stay available");
     assert_says(&printed, "n-3 replaces app (1 -> 2): done");
-    let file = std::fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();
+    let file = fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();
     assert_eq!(
         file,
         shop.topology.replace("  app:\n    image: lab/servers:1", "  app:\n    image: lab/servers:2")
@@ -99,6 +121,8 @@ fn answers_questions(shop: &Shop) {
     assert_says(&cluster.ends_with(0, "status --audit"), "the containers of n-3 match the topology");
     let logs = cluster.ends_with(0, "logs app -n 1");
     assert!(logs.starts_with("n-2 | ") && logs.contains("\nn-3 | ") && logs.lines().count() == 2, "{logs}");
+    assert_eq!(cluster.ends_with(0, "logs app --since 2999-01-01"), "");
+    assert_says(&cluster.ends_with(0, "logs db --since 5h"), "ready to accept connections");
     let mut follower =
         cluster.rancher_gen("logs app -f --node n-2").stdout(std::process::Stdio::piped()).spawn().unwrap();
     cluster.wait_for("n-2", "pgrep -f '^docker logs'");
@@ -109,9 +133,7 @@ fn answers_questions(shop: &Shop) {
     cluster.ends_with(2, "exec app --node n-3 -- ls /nowhere");
 }
 
-#[test]
-fn nodes_change() {
-    let mut shop = Shop::running();
+fn nodes_change(shop: &mut Shop) {
     let three = shop.topology.clone();
     shop.event("node added", gets_a_node_more);
     shop.event("node removed", |shop| {
@@ -128,14 +150,29 @@ fn nodes_change() {
         shop.edit("GREETING: hello", "GREETING: hi");
         assert_says(&shop.deploy(shop.secrets(PASSWORD)), "n-3: nothing is installed there");
     });
-    shop.unnoticed("rule narrowed and service removed", loses_a_rule_and_a_service);
-    shop.event("database moved", |shop| {
-        shop.edit("PGHOST: 10.50.1.11", "PGHOST: 10.50.1.12");
-        shop.edit("placement: n-1\n    publish: [\"5432", "placement: n-2\n    publish: [\"5432");
-        shop.fails("", "add: --move db");
-        shop.deploy("--move db");
-        assert_eq!(shop.cluster.run("n-1", "docker ps -aq --filter name=^db$; cat /srv/db/PG_VERSION"), "15");
-    });
+}
+
+/// The cache becomes a known product with standbys at the same time, and n-2 has its active member.
+fn rotates_a_secret(shop: &mut Shop) {
+    let before = shop.started("n-1", "db proxy");
+    for (node, master) in [("n-2", "no one"), ("n-1", "10.50.1.12 6379")] {
+        let follow = format!("sh -c 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli replicaof {master}'");
+        assert_eq!(shop.cluster.run(node, &format!("docker exec cache {follow}")), "OK");
+    }
+    for (node, _) in MACHINES {
+        shop.cluster.run(node, "docker tag lab/servers:1 redis:7.0.15");
+    }
+    shop.edit(
+        "  cache:\n    image: lab/servers:1",
+        "  cache:\n    active-passive: true\n    image: redis:7.0.15",
+    );
+    shop.cluster.write(&shop.topology);
+    let printed = feed(&mut shop.cluster.rancher_gen("deploy --yes --secrets -"), "CACHE_PASSWORD=rotated\n");
+    assert_says(&printed, "these secrets get a new value: CACHE_PASSWORD");
+    assert_says(&printed, "cache is active on n-2");
+    assert_says(&printed, "[3/3] n-2 replaces app; replaces cache");
+    assert_eq!(shop.cluster.run("n-3", "docker exec cache printenv REDIS_PASSWORD"), "rotated");
+    assert_eq!(shop.started("n-1", "db proxy"), before);
 }
 
 /// The proxy learns of the new node from its file, and restarts last.

@@ -13,8 +13,8 @@ fn data_is_found_whatever_happened_before() {
     // The released version recorded nothing.
     pair.install_released(PAIR);
     cluster.refused(&pair.render(&moved), &[], question);
-    let anonymous = PAIR.replace("notes: {placement: n-1", "notes: {placement: n-2");
-    cluster.refused(&pair.render(&anonymous), &[], "notes has data in an anonymous volume on n-1");
+    let listed = cluster.run("n-1", &(cluster.copy("n-1", &pair.render(PAIR)) + " --data"));
+    assert_eq!(listed, "used\tdb\t/srv/db\nused\tnotes\tan anonymous volume");
 
     // The update stops when the old node no longer has the service, and the new one does not have it yet.
     let out = pair.render(&moved);

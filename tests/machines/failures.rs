@@ -1,11 +1,11 @@
 //! Failures of the shop's updates and machines.
 
-use std::fs;
 use std::process::Stdio;
 
 use crate::shop::{MACHINES, PROXY, Shop};
 use crate::support::cli::assert_says;
 use crate::support::examples::{onto, rendered};
+use crate::support::tools::{program, run};
 use crate::support::visitor::get;
 
 const HEALTH: &str = "/var/lib/rancher-gen/folder/install.sh --health";
@@ -25,13 +25,9 @@ fn deployments_and_machines_fail() {
 fn crashes(shop: &mut Shop) {
     let good = shop.topology.clone();
     shop.edit("ThreadingHTTPServer", "NoServer");
-    // The installer gives up after 10 seconds instead of a minute.
-    let templates = shop.cluster.desk().join("templates/install");
-    fs::create_dir_all(&templates).unwrap();
-    let settings = include_str!("../../templates/install/node.conf.j2").replace("{{ patience }}", "10");
-    fs::write(templates.join("node.conf.j2"), settings).unwrap();
     let before = shop.started("n-3", "app");
-    let printed = shop.fails("--templates templates", "has no attribute 'NoServer'");
+    let printed = shop.fails("", "has no attribute 'NoServer'");
+    assert_says(&printed, "a service has kept crashing");
     assert_says(&printed, "rancher-gen rollback");
     assert_says(&shop.cluster.ends_with(1, "status"), "NOT HEALTHY");
     shop.cluster.ends_with(0, "rollback --yes");
@@ -51,15 +47,22 @@ while [ -e /waits ]; do sleep 0.5; done
 end
 chmod +x /usr/local/bin/systemctl"#;
     shop.cluster.run("n-3", slow);
-    let mut first = shop.cluster.rancher_gen("deploy --yes").stdout(Stdio::null()).spawn().unwrap();
+    let first = shop
+        .cluster
+        .rancher_gen("deploy --yes")
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
     shop.cluster.wait_for("n-3", "test -e /waits");
     shop.fails("", &format!("process {}", first.id()));
     assert_says(&shop.cluster.ends_with(0, "status"), "a deployment is running");
     let rendered_files = shop.cluster.desk().join("rendered");
     onto(&rendered(&shop.topology).tree, &rendered_files);
     shop.cluster.refused(&rendered_files, &[], &format!("process {}", first.id()));
-    first.kill().unwrap();
-    first.wait().unwrap();
+    run(program("kill").args(["-INT", &first.id().to_string()]));
+    let advice = String::from_utf8(first.wait_with_output().unwrap().stderr).unwrap();
+    assert_says(&advice, "interrupted: the deployment is unfinished");
     shop.cluster
         .run("n-3", "pkill -f '^bash /run/rancher-gen-deployment'; rm /usr/local/bin/systemctl /waits");
     assert_says(&shop.deploy(""), "n-3 finishes an interrupted installation");

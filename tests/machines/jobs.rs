@@ -5,7 +5,8 @@ use std::fs;
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 
-/// The migration counts its runs in the database. `web` has its version in a variable and in a file.
+/// The migration counts its runs in the database. `web` has its version in a variable and in a file. The worker has
+/// the setting of the database in its name.
 fn topology(version: u8, ending: &str, database: u8) -> String {
     let head = PAIR.split_once("services:").unwrap().0;
     let environment = format!("environment: {{VERSION: '{version}', KEY: {{secret: KEY}}}}");
@@ -16,8 +17,10 @@ fn topology(version: u8, ending: &str, database: u8) -> String {
   migrate: {{placement: n-1, image: 'lab/servers:1', job: true, after: db, {environment},
     command: [sh, -c, 'redis-cli -h db incr runs && echo \"the key is $KEY\" && {ending}']}}
   web: {{placement: n, image: 'lab/idle:1', after: migrate, {environment}, files: {{/version: {{text: '{version}'}}}}}}
+  worker-{database}: {{placement: n-1, image: 'lab/idle:1', after: migrate}}
+  hang: {{placement: n-2, run: [sleep, infinity], schedule: '0 0 29 feb *', time-limit: 1s}}
   leap: {{placement: n-1, image: 'lab/servers:1', schedule: '0 0 29 feb *', command: [sh, -c, 'echo leaping; exit 4']}}
-  tick: {{placement: n-2, run: [touch, /tmp/ticked], user: nobody, schedule: '* * * * *'}}
+  tick: {{placement: n-2, run: [sh, -c, 'touch /tmp/ticked; echo tock'], user: nobody, schedule: '* * * * *'}}
 "
     )
 }
@@ -61,6 +64,9 @@ fn a_migration_runs_once_before_the_replicas_and_timers_run_the_other_jobs() {
         "systemctl is-active rancher-gen-person && docker exec db redis-cli get runs | grep -x 3",
     );
     assert_eq!(state(&pair), "3, 1 first 1, 1 first 1");
+    let workers =
+        |pair: &Pair| pair.cluster.run("n-1", "docker ps --filter name=worker --format '{{.Names}}'");
+    assert_eq!(workers(&pair), "worker-10");
 
     let third = topology(3, "until [ $(redis-cli -h db exists go) = 1 ]; do sleep 1; done", 20);
     let refused = pair.cluster.run("n-2", &format!("! {} 2>&1", install(&pair, "n-2", &third, "second")));
@@ -77,14 +83,19 @@ fn a_migration_runs_once_before_the_replicas_and_timers_run_the_other_jobs() {
         &pair.cluster.run("n-1", &again),
         "waiting for its end n-1: this version of the job migrate has succeeded",
     );
-    pair.cluster.deploy(&third, "--secrets second");
+    assert_says(&pair.cluster.deploy(&third, "--secrets second"), "removes worker-10");
+    assert_eq!(workers(&pair), "worker-20");
     assert_eq!(state(&pair), "4, 3 second 3, 3 second 3");
     pair.cluster.ends_with(0, "rollback --yes");
     assert_eq!(state(&pair), "4, 1 second 1, 1 second 1");
+    pair.cluster.write(&first);
 
     pair.cluster.wait_for("n-2", "[ $(stat -c %U /tmp/ticked) = nobody ]");
     assert_says(&pair.cluster.ends_with(0, "status"), "leap n-1 1 - job, has not run yet");
-    assert_says(&pair.cluster.ends_with(0, "run tick"), "n-2: tick has succeeded");
+    assert_says(&pair.cluster.ends_with(0, "run tick"), "n-2 | tock n-2: tick has succeeded");
+    assert_says(&pair.cluster.ends_with(1, "run hang"), "the job hang did not end within 1s");
     assert_says(&pair.cluster.ends_with(1, "run leap"), "leaping");
-    assert_says(&pair.cluster.ends_with(1, "status"), "its last run ended with exit code 4");
+    let status = pair.cluster.ends_with(1, "status");
+    assert_says(&status, "its last run ended with exit code 4");
+    assert_says(&status, "its last run was stopped at its `time-limit`");
 }

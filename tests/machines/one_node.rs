@@ -1,4 +1,4 @@
-//! `install.sh` by itself, with real systemd and Docker.
+//! `install.sh` alone, with real systemd and Docker.
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;

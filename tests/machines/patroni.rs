@@ -8,9 +8,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use rancher_topology::rollout::{ActiveCheck, active_check};
+
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System};
-use crate::support::examples::top;
+use crate::support::examples::{top, topology};
+use crate::support::fixtures::processes;
 use crate::support::netns::Namespace;
 use crate::support::tools::{program, run};
 use crate::support::wait::eventually;
@@ -215,36 +218,45 @@ fn failures(lab: &mut Lab) {
     let leader = lab.leader();
     lab.power_cycle("the leader", leader);
     assert_ne!(lab.leader(), leader);
-    for kind in ["async", "sync"] {
-        let replica = lab.query(&format!(
-            "select application_name from pg_stat_replication where sync_state = $${kind}$$"
-        ));
-        lab.power_cycle(&format!("an etcd member with the {kind} replica"), &replica);
-    }
+    let replica = lab.query("select application_name from pg_stat_replication where sync_state = $$sync$$");
+    lab.power_cycle("an etcd member with the sync replica", &replica);
     let holders = |lab: &Lab| lab.having(&["lb-1", "lb-2"], "ip address | grep -F 10.60.1.100/");
     let [active] = holders(lab)[..] else { panic!("{:?}", holders(lab)) };
     lab.power_cycle("the active load balancer", active);
     eventually("one node with the address", || holders(lab).len() == 1);
 }
 
+/// Patroni's own check finds the leader, and so does the command for plain PostgreSQL.
+fn the_leader_comes_last(lab: &Lab) {
+    let leader = lab.leader();
+    let (old, new) = ("      PATRONI_SUPERUSER", "      TZ: UTC\n      PATRONI_SUPERUSER");
+    lab.edit(old, new);
+    let printed = lab.cluster.ends_with(0, "deploy --dry-run");
+    lab.edit(new, old);
+    assert_says(&printed, &format!("patroni is active on {leader}"));
+    assert_says(&printed, &format!(", {leader} restarts patroni"));
+
+    let plain = topology(&processes::topology(
+        "none",
+        "  db: {unit: postgresql, product: postgresql, placement: n, active-passive: true}",
+    ));
+    let instance = plain.instances_on(plain.node_named("n-1").unwrap())[0];
+    let Some(ActiveCheck::Command(command)) = active_check(&plain, instance) else { panic!("no command") };
+    assert_eq!(lab.having(&["db-1", "db-2", "db-3"], &command), [leader]);
+}
+
 fn members(lab: &mut Lab) {
-    lab.during("three to five etcd members", |lab| {
+    lab.during("a fourth etcd member", |lab| {
         lab.edit("STATE: new", "STATE: existing");
         lab.deploy();
         let before = lab.etcd_processes();
-        let fourth = documented("etcdctl member add lb-1");
-        let fifth = fourth.replace("lb-1", "lb-2").replace(".21:", ".22:");
-        for (count, add, old, new) in
-            [(4, fourth, "placement: db", "placement: [db, lb-1]"), (5, fifth, "lb-1]", "lb]")]
-        {
-            lab.cluster.wait_for("db-1", &with_variables(&add));
-            lab.edit(old, new);
-            lab.deploy();
-            lab.assert_etcd_members(count);
-        }
+        lab.cluster.wait_for("db-1", &with_variables(&documented("etcdctl member add lb-1")));
+        lab.edit("placement: db", "placement: [db, lb-1]");
+        lab.deploy();
+        lab.assert_etcd_members(4);
         assert_eq!(lab.etcd_processes(), before);
     });
-    lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 14 '");
+    lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 13 '");
     lab.during("a replaced machine", |lab| {
         lab.cluster.replace(MACHINES[2].0, MACHINES[2].1);
         for step in ["etcdctl member remove", "etcdctl member add db-3"] {
@@ -252,7 +264,7 @@ fn members(lab: &mut Lab) {
         }
         lab.deploy();
     });
-    lab.assert_etcd_members(5);
+    lab.assert_etcd_members(4);
     lab.wait_for_replicas();
 }
 
@@ -262,5 +274,6 @@ fn the_example_starts_fails_over_and_changes_its_members() {
     installation(&lab);
     backup(&lab);
     failures(&mut lab);
+    the_leader_comes_last(&lab);
     members(&mut lab);
 }

@@ -3,7 +3,7 @@
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 
-/// In managed mode, `boss` starts `late` after a health check, in a unit of its own. In static mode, a supervising unit
+/// In managed mode, `boss` starts `late` after a health check, in a separate unit. In static mode, a supervising unit
 /// runs `owner` and `guest`.
 const SERVICES: &str = "\
 services:

@@ -109,12 +109,14 @@ impl Machine {
     }
 
     /// Installs a Docker stub. `answers` are shell `case` branches that override the default: all containers run.
+    /// In a branch, `state FIELDS [VOLUMES]` answers `look_at` of the installer.
     pub fn docker(&self, answers: &str) {
         let text = format!(
-            "#!/bin/bash\n\
+            "#!/bin/bash\nnames=(\"${{@:5}}\")\n\
+             state() {{ for name in \"${{names[@]}}\"; do echo \"/$name|id|image|1|0||${{2-}}|$1\"; done; }}\n\
              case $* in rm* | stop* | update* | restart* | pull* | 'network rm'*) echo \"docker $*\" >>{} ;; esac\n\
              case $* in\n{answers}\
-             *State.Running*Policy*) echo 'true|false|0|always|2020-01-01T00:00:00Z|false|' ;;\n\
+             *State.Running*Policy*) state 'true|false|0|always|2020-01-01T00:00:00Z|false|' ;;\n\
              'inspect rancher-ha-parent' | 'inspect --type=image'*) ;;\n*State.Pid*) echo 1 ;;\ninspect\\ -f*) ;;\ninspect*) exit 1 ;;\nesac\n",
             self.path("log").display()
         );

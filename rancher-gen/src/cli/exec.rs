@@ -51,16 +51,17 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     }
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let words = args.command.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ");
-    let script = |has_terminal| {
+    let command = |has_terminal| {
         if instance.unit.is_some() {
-            return format!("exec -- {words}");
+            return words.clone();
         }
-        let options = if has_terminal { "-it" } else { "-i" };
-        format!("{NEEDS_DOCKER}; exec docker exec {options} {} {words}", quoted(&instance.name))
+        format!("docker exec {} {} {words}", if has_terminal { "-it" } else { "-i" }, quoted(&instance.name))
     };
+    let check = if instance.unit.is_some() { ":" } else { NEEDS_DOCKER };
+    let script = |has_terminal| format!("{check}; exec -- {}", command(has_terminal));
     let connection = args.connection.open(&topology)?;
     if let Some(manager) = connection.systems_manager() {
-        let code = relay(manager, &instance.host, &script(false))?;
+        let code = relay(manager, &instance.host, &script(false), &command(true))?;
         drop(connection);
         std::process::exit(code)
     }
@@ -74,14 +75,18 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 }
 
 /// Runs a script through Systems Manager, which has no streams. Returns its exit code.
-fn relay(manager: &SystemsManager, host: &Host, script: &str) -> Result<i32, Failure> {
+///
+/// A session would have a terminal, but AWS logs its command and loses its exit code. So the user gets `by_hand`.
+fn relay(manager: &SystemsManager, host: &Host, script: &str, by_hand: &str) -> Result<i32, Failure> {
     let mut input = Vec::new();
     if !std::io::stdin().is_terminal() {
         std::io::stdin()
             .read_to_end(&mut input)
             .map_err(|error| Failure::io("the standard input", &error))?;
     } else if let Ok(login) = manager.login(host) {
-        super::tell(&format!("note: the command has no terminal. For a shell on its node: {login}\n"));
+        super::tell(&format!(
+            "note: the command has no terminal, and gets no input. To use it interactively:\n  {login}\n  sudo {by_hand}\n"
+        ));
     }
     match manager.relay(host, script, &input) {
         Ok(answer) => {

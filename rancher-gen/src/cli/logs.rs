@@ -4,6 +4,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Stdio;
 
 use rancher_gen::exit::Exit;
+use rancher_topology::scalar::Duration;
 
 use super::Failure;
 use super::input::Input;
@@ -14,6 +15,7 @@ use super::remote::{Connection, ConnectionArgs, MOST_AT_ONCE, Script, on_all, qu
 #[command(after_help = "Examples:
   rancher-gen logs cluster.yaml web
   rancher-gen logs cluster.yaml web -f
+  rancher-gen logs cluster.yaml web --since 10m
   rancher-gen logs cluster.yaml web --node app-2 -n 1000
 
 Each line starts with its node. Exits with 1 if a log cannot be read.")]
@@ -25,14 +27,30 @@ pub(super) struct Args {
     /// Keep printing new lines, until Ctrl-C or until the containers stop
     #[arg(long, short)]
     follow: bool,
-    /// The number of lines from each node
-    #[arg(long, short = 'n', visible_alias = "tail", value_name = "N", default_value_t = 100)]
-    lines: u32,
+    /// The number of lines from each node [default: 100, or all with --since]
+    #[arg(long, short = 'n', visible_alias = "tail", value_name = "N")]
+    lines: Option<u32>,
+    /// Leave out older lines: a duration such as 10m, or a time in UTC such as '2026-01-31 03:00'
+    #[arg(long, value_name = "TIME", value_parser = start_time)]
+    since: Option<String>,
     /// Read only this node's log
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     #[command(flatten)]
     connection: ConnectionArgs,
+}
+
+/// Returns a shell expression for the value of `--since`, in seconds since 1970. The node's clock decides.
+fn start_time(text: &str) -> Result<String, String> {
+    if let Ok(age) = text.parse::<Duration>() {
+        return Ok(format!("$(($(date +%s) - {}))", age.milliseconds.div_ceil(1_000)));
+    }
+    let time = text.trim_end_matches('Z').replace('T', " ");
+    let shape = time.replace(|one: char| one.is_ascii_digit(), "0");
+    if ["0000-00-00", "0000-00-00 00:00", "0000-00-00 00:00:00"].contains(&shape.as_str()) {
+        return Ok(format!("$(date -ud '{time}' +%s)"));
+    }
+    Err("expected a duration such as 10m or 2h, or a time in UTC such as '2026-01-31 03:00'".to_owned())
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
@@ -55,17 +73,16 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         }
     };
     let width = instances.iter().map(|one| label(one).len()).max().unwrap_or(0);
+    let lines = args.lines.or_else(|| args.since.is_none().then_some(100));
+    let mut range = format!("-n {}", lines.map_or_else(|| "all".to_owned(), |lines| lines.to_string()));
+    range.extend(args.since.iter().map(|time| format!(" --since @{time}")));
     let results = on_all(&instances, |one| {
         let label = format!("{:<width$} | ", label(one));
         match (args.follow, connection.systems_manager()) {
-            (true, None) => {
-                follow(&*connection, one, &command(one, &format!("-n {} -f", args.lines)), &label)
-                    .map(|()| String::new())
-            }
-            (true, Some(_)) => poll(&*connection, one, args.lines, &label).map(|()| String::new()),
-            (false, _) => {
-                Ok(labelled(&label, &read(&*connection, one, command(one, &format!("-n {}", args.lines)))?))
-            }
+            (true, None) => follow(&*connection, one, &command(one, &format!("{range} -f")), &label)
+                .map(|()| String::new()),
+            (true, Some(_)) => poll(&*connection, one, &range, &label).map(|()| String::new()),
+            (false, _) => Ok(labelled(&label, &read(&*connection, one, command(one, &range))?)),
         }
     });
     let mut exit = Exit::Done;
@@ -80,7 +97,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// Returns the script that prints a log. The options are those of `journalctl`; Docker spells two of them differently.
+/// Returns the script that prints a log. It takes the options of `journalctl`, and translates them for Docker.
 fn command(instance: &Instance, options: &str) -> String {
     if let Some(unit) = &instance.unit {
         return format!("exec journalctl --no-pager -q -o short-iso {options} -u {} 2>&1", quoted(unit));
@@ -99,8 +116,8 @@ fn labelled(label: &str, log: &str) -> String {
 }
 
 /// Asks for the new lines again and again, because Systems Manager has no streams. The node's clock separates the answers.
-fn poll(connection: &dyn Connection, instance: &Instance, lines: u32, label: &str) -> Result<(), String> {
-    let mut start = format!("-n {lines}");
+fn poll(connection: &dyn Connection, instance: &Instance, range: &str, label: &str) -> Result<(), String> {
+    let mut start = range.to_owned();
     loop {
         let log = command(instance, &format!("{start} --until @$now"));
         let answer = read(connection, instance, format!("now=$(date +%s.%6N); echo $now; {log}"))?;

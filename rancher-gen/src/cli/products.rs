@@ -269,9 +269,18 @@ fn needs(entry: &Entry<'_>) -> Vec<(&'static str, String)> {
     }
     lines.extend(entry.active.map(|active| {
         let check = active.health_check.as_ref();
-        let text = check.map_or_else(|| "no check finds the active member".to_owned(), ToString::to_string);
+        let text = check.map_or_else(
+            || "no check of a load balancer finds the active member".to_owned(),
+            ToString::to_string,
+        );
         ("active", format!("{text}; a standby also accepts connections on {}", active.port))
     }));
+    lines.extend(
+        entry
+            .active
+            .and_then(|active| active.command.as_ref())
+            .map(|command| ("deploy", format!("active if: {command}"))),
+    );
     for port in &entry.ports {
         lines.extend(port.idle_timeout.map(|idle| ("idle", format!("{idle} on {}", port.number))));
     }

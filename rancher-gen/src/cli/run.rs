@@ -14,7 +14,8 @@ use super::remote::{Action, Bundle, ConnectionArgs, Installer, Nodes as _};
 
 Starts the job as it is installed, on one node after another, and waits for its
 end. If the job is running, it waits for that run. After Ctrl-C, the job runs
-on. `rancher-gen logs` prints its output. See docs/jobs.md.
+on. It prints the last 100 lines of the output, with *** for the values of
+secrets. `rancher-gen logs` has the rest. See docs/jobs.md.
 
 Exit codes:
   0  the job ended with exit code 0 on all nodes
@@ -46,6 +47,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         for note in reply.notes {
             super::tell(&format!("note: {}: {note}\n", host.name));
         }
+        super::print(
+            &reply.output.lines().flat_map(|line| [&host.name, " | ", line, "\n"]).collect::<String>(),
+        )?;
         super::print(&format!("{}: {job} has succeeded\n", host.name))?;
     }
     Ok(Exit::Done)

@@ -503,6 +503,7 @@ fn service(topology: &Topology, id: ServiceId) -> Shown {
     if let Some(job) = &service.job {
         own.truth("job", true);
         own.maybe("schedule", job.schedule.as_ref().map(text));
+        own.add("time-limit", known(&job.time_limit, text));
     }
     own.add("quorum", known(&service.quorum, word));
     own.add("active-passive", known(&service.active_passive, |truth| Shown::Truth(*truth)));

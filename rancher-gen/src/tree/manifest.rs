@@ -69,7 +69,8 @@ impl Manifest {
 }
 
 /// SHA-256 in hexadecimal.
-pub(crate) fn digest(contents: &[u8]) -> String {
+#[must_use]
+pub fn digest(contents: &[u8]) -> String {
     use std::fmt::Write as _;
     Sha256::digest(contents).iter().fold(String::with_capacity(64), |mut hex, byte| {
         let _ = write!(hex, "{byte:02x}");

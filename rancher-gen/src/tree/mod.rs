@@ -21,7 +21,8 @@ use thiserror::Error;
 
 pub use compare::{Difference, DifferenceKind, check, diff, unified_diff};
 pub use manifest::Entry;
-pub(crate) use manifest::digest;
+#[doc(hidden)]
+pub use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
 pub use read::{

@@ -182,6 +182,9 @@ pub struct ProductActive {
     /// The health check that only the active member passes: `HTTP:8008/primary`. Leave it out if there is none.
     #[serde(default)]
     pub health_check: Option<crate::scalar::HealthTarget>,
+    /// A shell command that succeeds only on the active member. `deploy` runs it in the container, or on the host as root.
+    #[serde(default)]
+    pub command: Option<Text>,
     /// The paths that a standby passes as well as the active member.
     #[serde(default)]
     pub weak: OneOrMany<Text>,

@@ -126,6 +126,10 @@ pub struct Service {
     /// `schedule: "30 2 * * *"`.
     #[serde(default)]
     pub schedule: Option<Spanned<Schedule>>,
+    /// The time after which a run of the job is stopped, and counts as failed: `time-limit: 10m`. Default: `1h`, and
+    /// `24h` with a `schedule`.
+    #[serde(default)]
+    pub time_limit: Option<Spanned<crate::scalar::Duration>>,
     /// The number of containers that must be up for the service to work. Default: `one`.
     #[serde(default)]
     pub quorum: Option<Quorum>,

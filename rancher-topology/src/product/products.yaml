@@ -310,7 +310,9 @@ redis-sentinel:
     checks:
       command: "redis-cli info | tr -d '\\r' | grep -cxE 'loading:0|role:master|master_link_status:up' | grep -qx 2"
       unless: [requirepass, REDIS_PASSWORD, aclfile, tls-port, valkey-server]
-  active: {port: 6379}
+  active:
+    port: 6379
+    command: '[ -z "$REDIS_PASSWORD" ] || export REDISCLI_AUTH="$REDIS_PASSWORD"; { redis-cli role || valkey-cli role; } | grep -qx master'
   notes:
     - "Quorum: a majority of the sentinels; setting `quorum` only decides that the master is down; the failover itself needs a majority."
     - "Announce: a replica needs no replica-announce-ip if it publishes its port under the same number."
@@ -562,7 +564,10 @@ postgresql:
   ready:
     not-while: it starts or recovers
     checks: {command: pg_isready}
-  active: {port: 5432, when: [primary_conninfo, pg_basebackup, REPLICATION_MODE, REPMGR_]}
+  active:
+    port: 5432
+    when: [primary_conninfo, pg_basebackup, REPLICATION_MODE, REPMGR_]
+    command: 'set -- -d postgres -wXAtc "select not pg_is_in_recovery()"; { psql -U "${POSTGRES_USER:-postgres}" "$@" || runuser -u postgres -- psql "$@"; } | grep -qx t'
   sources:
     - docker-library/postgres Dockerfile-debian.template and docker-entrypoint.sh
     - docker-library/docs postgres/content.md, "PGDATA"
@@ -880,7 +885,10 @@ redis:
       command: "redis-cli info | tr -d '\\r' | grep -cxE 'loading:0|role:master|master_link_status:up' | grep -qx 2"
       when: [replicaof, slaveof, REPLICATION_MODE]
       unless: [requirepass, REDIS_PASSWORD, aclfile, tls-port, valkey-server]
-  active: {port: 6379, when: [replicaof, slaveof, REPLICATION_MODE]}
+  active:
+    port: 6379
+    when: [replicaof, slaveof, REPLICATION_MODE]
+    command: '[ -z "$REDIS_PASSWORD" ] || export REDISCLI_AUTH="$REDIS_PASSWORD"; { redis-cli role || valkey-cli role; } | grep -qx master'
   notes:
     - "Quorum: none without cluster-enabled. The product `redis-sentinel` has one."
   sources:

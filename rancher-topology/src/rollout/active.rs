@@ -15,9 +15,16 @@ pub enum ActiveCheck {
     /// A TCP port of the node answers a request for the path with the status 200. Without a path, it accepts a
     /// connection.
     Port(u16, String),
+    /// This shell command succeeds in the container, or on the node of a host process.
+    Command(String),
 }
 
-/// Returns the check for an instance: that of its product, or else that of the first listener that leads to it.
+/// Returns the first of these checks that exists for an instance:
+///
+/// 1. the health check of its product
+/// 2. the HTTP check of the first listener that leads to it
+/// 3. the command of its product
+/// 4. the TCP check of that listener, which a standby often passes too
 ///
 /// Returns `None` if the service has no standby, or if the topology does not tell.
 #[must_use]
@@ -31,8 +38,9 @@ pub fn active_check(topology: &Topology, instance: InstanceId) -> Option<ActiveC
         let (_, own) = topology.haproxies().find(|(_, own)| own.services.contains(&id))?;
         return Some(ActiveCheck::Address(own.address));
     }
+    let active = named_or_recognised(topology, id).and_then(|product| product.active.as_ref());
     let of_product = || {
-        let check = named_or_recognised(topology, id)?.active.as_ref()?.health_check.as_ref()?;
+        let check = active?.health_check.as_ref()?;
         let (port, _) = node_ports(service).find(|(_, inner)| *inner == check.port)?;
         Some(ActiveCheck::Port(port, check.path.clone()))
     };
@@ -43,7 +51,9 @@ pub fn active_check(topology: &Topology, instance: InstanceId) -> Option<ActiveC
         })?;
         Some(ActiveCheck::Port(group.health_check.port, group.health_check.path.clone()))
     };
-    of_product().or_else(of_balancer)
+    let has_path = |check: &ActiveCheck| matches!(check, ActiveCheck::Port(_, path) if !path.is_empty());
+    let command = || Some(ActiveCheck::Command(active?.command.as_ref()?.to_string()));
+    of_product().or_else(|| of_balancer().filter(has_path)).or_else(command).or_else(of_balancer)
 }
 
 /// Returns each TCP port of a service at its node's address, with the port on which the server itself listens.

@@ -81,7 +81,7 @@ type Line<'a> = (&'a str, &'a str, &'a str);
 
 /// Returns the fate of each folder that the new topology does not use in place, in the order of `stored`.
 ///
-/// If several folders could be copied to one node, the first one is. List the folders in use before those that an
+/// If several folders could be copied to one node, the first one is. List the folders in use before the folders that an
 /// earlier update left behind. A folder that a new service takes over is `Copied`, also if its old service runs on
 /// without any folder.
 ///

@@ -10,7 +10,7 @@ use super::plan::{Action, Containers, Step, containers_on};
 use super::ports::{changed_addresses, changed_ports};
 use super::settings::{Setting, stale_settings};
 use super::timeline::Timeline;
-use super::unchecked::{Unchecked, left_groups};
+use super::unchecked::{Unchecked, kept_behind_new_rules, left_groups};
 use crate::change::{DataRisk, Moves, kept};
 use crate::document::Quorum;
 use crate::failure::{Cause, Failure, Simulation, Thing};
@@ -92,7 +92,7 @@ pub enum Reason {
     },
     /// The new firewall of this server blocks old instances that still run.
     Blocked(Name),
-    /// These nodes of the old topology leave a load balancer. They hear no advertisements, and claim its address.
+    /// These nodes of the old topology leave a load balancer. They receive no advertisements, and claim its address.
     FormerPeers(Vec<NodeId>),
 }
 
@@ -125,6 +125,7 @@ pub(super) fn interruptions(
     add_clients(new, &mut all);
     let (stale, mut unchecked) = member_lists(&timeline, moves);
     unchecked.extend(left_groups(old, new, moves));
+    unchecked.extend(kept_behind_new_rules(new, steps));
     let (down, degraded): (Vec<_>, Vec<_>) = stale.into_iter().partition(|one| lacks_requirement(new, one));
     all.extend(down);
     all.extend(indirect(new, &all));
@@ -246,7 +247,7 @@ fn direct(old: &Topology, new: &Topology, moves: &Moves, steps: &[Step]) -> Vec<
     all
 }
 
-/// Services that are gone, and new ones that use the same port of the same node: to their clients, these are one service.
+/// Maps each removed service to a new one on the same port of the same node. To their clients, both are one service.
 fn replaced(
     old: &Topology,
     new: &Topology,

@@ -34,7 +34,7 @@ pub fn needs_deploy(topology: &Topology) -> Option<String> {
     Some(format!("{need} between the updates of the nodes, and only `rancher-gen deploy` has such a step"))
 }
 
-/// Returns the services that have to work before a job runs: those that it starts after, requires or connects to, and
+/// Returns the services that have to work before a job runs: the services that it starts after, requires or connects to, and
 /// their servers in turn. Services that wait for the job are left out.
 #[must_use]
 pub fn servers_of_job(topology: &Topology, job: ServiceId) -> BTreeSet<ServiceId> {
@@ -79,14 +79,44 @@ pub struct NodeUpdate {
     node: NodeId,
     is_new: bool,
     started: Vec<String>,
+    created: Vec<String>,
+    removed: Vec<String>,
 }
 
 impl NodeUpdate {
     /// Describes an update that starts or restarts these containers and processes. A new node can run no job before it.
     #[must_use]
     pub const fn new(node: NodeId, is_new: bool, started: Vec<String>) -> Self {
-        Self { node, is_new, started }
+        Self { node, is_new, started, created: Vec::new(), removed: Vec::new() }
     }
+
+    /// Names the containers and processes that the node gets for the first time, and the ones that it loses.
+    #[must_use]
+    pub fn exchanging(self, created: Vec<String>, removed: Vec<String>) -> Self {
+        Self { created, removed, ..self }
+    }
+
+    /// Returns true if removed services can stay on the node while everything but `waiting` is updated.
+    ///
+    /// Another new service can need their ports or their data. A node without containers loses the unit that runs them.
+    fn has_room(&self, topology: &Topology, waiting: &[Name]) -> bool {
+        let mut services =
+            topology.instances_on(self.node).iter().map(|one| &topology[topology[*one].service]);
+        self.created.iter().all(|name| has(waiting, name))
+            && (!topology.pool_of(self.node).has_engine()
+                || services.any(|own| own.is_container() && !own.is_job()))
+    }
+}
+
+fn has(names: &[Name], name: &str) -> bool {
+    names.iter().any(|own| own.as_str() == name)
+}
+
+/// Finds the service of a container, whose name can end in a number: `web_2`.
+fn service_of(topology: &Topology, container: &str) -> Option<ServiceId> {
+    let named = |name: &str| topology.service_ids().find(|id| topology[*id].name.as_str() == name);
+    named(container)
+        .or_else(|| named(container.trim_end_matches(|one: char| one.is_ascii_digit()).strip_suffix('_')?))
 }
 
 /// The run of a job on a node, or the update of a node.
@@ -104,7 +134,8 @@ pub struct Turn {
 /// Places jobs among the updates of the nodes, each as early as its servers allow. `due` has the nodes of each job.
 ///
 /// The updates keep their order, except that one with waiting services moves behind their job. If the job needs that
-/// update too, the node gets two turns.
+/// update too, the node gets two turns. The removal of a waiting service waits too. While a waiting service is created
+/// somewhere, so does the removal of a service that the topology lacks: it can be the same one with another name.
 #[must_use]
 pub fn turns(
     topology: &Topology,
@@ -115,7 +146,7 @@ pub fn turns(
     let mut all = Vec::new();
     loop {
         let waits = |id: &ServiceId| topology[*id].awaits.iter().any(|job| due.contains_key(job));
-        // A job comes after those that it waits for, and if possible after those that its servers wait for.
+        // A job follows the jobs that it waits for, and if possible the jobs that its servers wait for.
         let next = due.iter().min_by_key(|(job, _)| (waits(job), servers[job].iter().any(waits)));
         let Some((&job, nodes)) = next else { break };
         let names = |node: NodeId, is_chosen: &dyn Fn(&ServiceId) -> bool| -> Vec<Name> {
@@ -127,17 +158,29 @@ pub fn turns(
             (update.is_new && nodes.contains(&update.node))
                 || here.iter().any(|server| update.started.iter().any(|name| name == server.as_str()))
         };
+        let is_waiting = |id: &ServiceId| waits(id) && !topology[*id].runs_once();
+        let may_rename = later.iter().any(|update| {
+            names(update.node, &is_waiting)
+                .iter()
+                .any(|name| update.created.iter().any(|own| own == name.as_str()))
+        });
         let rest = later.split_off(later.iter().rposition(is_needed).map_or(0, |last| last + 1));
         for mut update in take(&mut later) {
-            let (node, held) =
-                (update.node, names(update.node, &|id| waits(id) && !topology[*id].runs_once()));
+            let (node, mut held) = (update.node, names(update.node, &is_waiting));
+            if !is_needed(&update) || update.has_room(topology, &held) {
+                let stays =
+                    |name: &&String| service_of(topology, name).map_or(may_rename, |id| is_waiting(&id));
+                held.extend(update.removed.iter().filter(stays).filter_map(|name| name.parse().ok()));
+            }
             if held.is_empty() {
                 all.push(Turn { node, job: None, held });
                 continue;
             }
             if is_needed(&update) {
                 update.is_new = false;
-                update.started.retain(|name| held.iter().any(|own| own.as_str() == name));
+                for list in [&mut update.started, &mut update.created, &mut update.removed] {
+                    list.retain(|name| has(&held, name));
+                }
                 all.push(Turn { node, job: None, held });
             }
             later.push(update);
@@ -174,9 +217,11 @@ pub(super) fn place(
                 due.entry(job).or_default().push(node);
             }
         }
-        let Containers { created, recreated, restarted, .. } = &step.containers;
+        let Containers { created, recreated, restarted, removed, .. } = &step.containers;
         let started = created.iter().chain(recreated).chain(restarted).map(ToString::to_string);
-        updates.push(NodeUpdate::new(node, is_new, started.collect()));
+        let [created, removed] =
+            [created, removed].map(|names| names.iter().map(ToString::to_string).collect());
+        updates.push(NodeUpdate::new(node, is_new, started.collect()).exchanging(created, removed));
         by_node.insert(node, step);
     }
     let mut runs = Vec::new();
@@ -202,14 +247,14 @@ fn split(mut first: Step, held: Vec<Name>) -> (Step, Step) {
     }
     second.firewall = false;
     let (early, late) = (&mut first.containers, &mut second.containers);
-    late.removed.clear();
+    late.removed.retain(|name| held.contains(name));
     for (list, is_running) in
         [(&mut late.created, false), (&mut late.recreated, true), (&mut late.restarted, true)]
     {
         late.unchanged.extend(list.extract_if(.., |name| !held.contains(name)));
         early.unchanged.extend(list.iter().filter(|_| is_running).cloned());
     }
-    for list in [&mut early.created, &mut early.recreated, &mut early.restarted] {
+    for list in [&mut early.created, &mut early.recreated, &mut early.restarted, &mut early.removed] {
         list.retain(|name| !held.contains(name));
     }
     early.unchanged.sort_unstable();

@@ -91,7 +91,7 @@ pub(super) fn member_lists(timeline: &Timeline<'_>, moves: &Moves) -> (Vec<Inter
             }
             let gone = members.before.iter().filter_map(|address| members.servers.gone(*address)).min();
             let partly = gone.filter(|time| *time < last || !restarts).map(|time| (time, last));
-            // A server that stops in the step in which its last client restarts is no loss of its own.
+            // A server that stops in the step in which its last client restarts is no additional loss.
             let silent = hull(silent).filter(|period| period.0 < period.1 || !restarts);
             if let Some(period) = silent.or(partly) {
                 let reason = Reason::StaleMembers { server, all: silent.is_some(), restarts };

@@ -174,7 +174,7 @@ impl Constraints<'_> {
             .map(|(_, server)| *server)
     }
 
-    /// Returns the member of a cycle that comes first: no active member before a passive one, then the one that has the most clients
+    /// Returns the member of a cycle that comes first: no active member before a passive one, then the member that has the most clients
     /// in the cycle and the fewest servers.
     fn first_of(&self, cycle: &[usize]) -> usize {
         let mut count: BTreeMap<ServiceId, i64> = BTreeMap::new();

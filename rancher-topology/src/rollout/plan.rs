@@ -246,7 +246,7 @@ fn sequence(
     let last: BTreeMap<&NodeId, usize> = last.iter().zip(0..).collect();
     let mut all = order(new);
     all.sort_by_key(|node| (!first.contains(node), last.get(node).copied()));
-    // keepalived advertises only to the peers that it knows. A new node that hears nothing takes the virtual address.
+    // keepalived advertises only to the peers that it knows. A new node that receives no advertisement takes the virtual address.
     for (_, balancer) in new.haproxies() {
         let is_member = |node: &NodeId| balancer.nodes.contains(node);
         let Some(end) = all.iter().rposition(|node| is_member(node) && before.contains_key(node)) else {

@@ -113,7 +113,7 @@ impl Servers {
         self.starts.contains_key(&address)
     }
 
-    /// Returns the time from which an address never answers again.
+    /// Returns the time at which an address stops answering for good.
     pub(super) fn gone(&self, address: Ipv4Addr) -> Option<usize> {
         self.stops.get(&address).copied().filter(|_| !self.answers_after(address))
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::plan::{Action, Step, containers_on};
 use crate::change::{Moves, kept};
 use crate::document::Provider;
 use crate::scalar::Name;
@@ -27,6 +28,13 @@ pub enum Unchecked {
         /// The group.
         group: Name,
     },
+    /// A service leaves a node after a job, and the node gets its new firewall before that job.
+    KeptBehindNewRules {
+        /// The container or process.
+        name: Name,
+        /// The node.
+        node: Name,
+    },
 }
 
 impl fmt::Display for Unchecked {
@@ -45,8 +53,31 @@ impl fmt::Display for Unchecked {
                 f,
                 "{member} leaves the security group {group} with the apply, while the old services may still need its rules"
             ),
+            Self::KeptBehindNewRules { name, node } => {
+                write!(
+                    f,
+                    "{name} stays on {node} until the job has run, but the new firewall there may block it"
+                )
+            }
         }
     }
+}
+
+/// Returns the services that a step keeps for a job, although its new firewall has no rules for them.
+pub(super) fn kept_behind_new_rules(new: &Topology, steps: &[Step]) -> Vec<Unchecked> {
+    let mut all = Vec::new();
+    for step in steps.iter().filter(|step| step.firewall && !step.held.is_empty()) {
+        let Action::Update(node) = step.action else { continue };
+        let wanted = containers_on(new, node);
+        let kept = step.held.iter().filter(|name| !wanted.contains_key(*name));
+        all.extend(
+            kept.map(|name| Unchecked::KeptBehindNewRules {
+                name: name.clone(),
+                node: new[node].name.clone(),
+            }),
+        );
+    }
+    all
 }
 
 /// Returns the members that leave a security group on AWS.

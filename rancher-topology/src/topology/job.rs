@@ -1,7 +1,7 @@
 //! Jobs: services that do their work and end.
 
-use super::{InstanceId, NodeId, Service, Topology};
-use crate::scalar::Schedule;
+use super::{InstanceId, Known, NodeId, Service, Topology};
+use crate::scalar::{Duration, Schedule};
 
 /// The settings of a service that is a job. It runs on each node of its placement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -9,6 +9,8 @@ use crate::scalar::Schedule;
 pub struct Job {
     /// The times at which the job runs. Without them, it runs once for each version.
     pub schedule: Option<Schedule>,
+    /// The time after which a run is stopped.
+    pub time_limit: Known<Duration>,
 }
 
 impl Job {
@@ -31,7 +33,7 @@ impl Service {
     /// Returns whether the service is a job that runs once for each version.
     #[must_use]
     pub const fn runs_once(&self) -> bool {
-        matches!(self.job, Some(Job { schedule: None }))
+        matches!(self.job, Some(Job { schedule: None, .. }))
     }
 }
 

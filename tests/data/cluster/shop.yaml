@@ -125,10 +125,10 @@ services:
     environment:
       ME: {node-address: n}
       PRIMARY: 10.50.1.11
-      PASSWORD: {secret: CACHE_PASSWORD}
+      REDIS_PASSWORD: {secret: CACHE_PASSWORD}
     command:
       - bash
       - -c
       - |
         if [ "$ME" != "$PRIMARY" ]; then follow=(--replicaof "$PRIMARY" 6379); fi
-        exec redis-server --dir /data --appendonly yes --requirepass "$PASSWORD" --masterauth "$PASSWORD" "${follow[@]}"
+        exec redis-server --dir /data --appendonly yes --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD" "${follow[@]}"

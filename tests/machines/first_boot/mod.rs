@@ -101,15 +101,6 @@ impl Site {
         self.read("calls").lines().filter_map(|line| line.strip_prefix(client)).map(str::to_owned).collect()
     }
 
-    /// Renders the topology with the folder `templates`, so that install.sh gives up on a broken service after 10 seconds.
-    fn render_impatient(&self) {
-        let template =
-            include_str!("../../../templates/install/node.conf.j2").replace("{{ patience }}", "10");
-        fs::create_dir_all(self.folder.path().join("templates/install")).unwrap();
-        fs::write(self.folder.path().join("templates/install/node.conf.j2"), template).unwrap();
-        self.expect("rancher-gen render site.yaml --out rendered --templates templates", 0, "");
-    }
-
     fn render(&self) {
         fs::write(self.folder.path().join("site.yaml"), &self.topology).unwrap();
         onto(&rendered(&self.topology).tree, &self.folder.path().join("rendered"));
@@ -281,7 +272,7 @@ fn the_commands_of_every_day_work(site: &Site) {
 fn stops_at_a_broken_node_and_rolls_back(site: &mut Site) {
     let before = site.started("n-2");
     site.edit("http.server", "no.server");
-    site.render_impatient();
+    fs::create_dir(site.folder.path().join("templates")).unwrap();
     let deploy = "rancher-gen deploy site.yaml --yes --templates templates";
     site.expect(deploy, 1, "--templates templates terraform -chdir=rendered/terraform apply");
     site.apply();
@@ -305,7 +296,11 @@ fn a_new_node_waits_for_the_data_of_its_service(site: &mut Site) {
     site.logged("n-3", "n-3 waits for a deployment");
     assert_eq!(site.cluster.run("n-3", "docker ps -aq"), "");
 
-    site.expect("rancher-gen deploy site.yaml --yes --move db", 0, "all services on 3 nodes are healthy");
+    let printed =
+        site.expect("rancher-gen deploy site.yaml --yes --move db", 0, "all services on 3 nodes are healthy");
+    // Only security groups keep nodes from this port, and the lab has none. The host firewall has to allow the whole
+    // subnet, because the addresses of the load balancer change.
+    assert_says(&printed, "(10.50.1.11:8080) can be reached, but the topology blocks it");
     assert_eq!([site.answer().unwrap(), site.answer().unwrap()], ["welcome", "welcome"]);
     assert_eq!(site.cluster.run("n-3", "xargs </srv/db/log"), "started started");
     assert_eq!(site.cluster.run("n-1", "docker ps -aq --filter name=db; cat /srv/db/log"), "started");

@@ -8,6 +8,7 @@ use rancher_topology::topology::NodeId;
 
 use super::host::Surroundings;
 use super::{Answer, containers, host, units};
+use crate::cli::instances::NEEDS_DOCKER;
 use crate::cli::remote::{Connection, Host, Script};
 use crate::cli::{Exit, Failure};
 
@@ -24,16 +25,15 @@ pub(in crate::cli) fn collect(
     let own = Host::of(topology, node);
     let has_processes = topology.processes_on(node).next().is_some();
     let has_engine = !topology.pool_of(node).engine.is_none();
+    let inspect = format!(
+        "{NEEDS_DOCKER}\nids=$(docker ps -aq); if [ -n \"$ids\" ]; then docker inspect $ids; else echo []; fi"
+    );
     let programs = [
         Some(("iptables-save", "iptables-save")),
         Some(("ip6tables-save", "[ ! -e /proc/net/if_inet6 ] || ip6tables-save")),
         Some(("ipset save", "! command -v ipset >/dev/null || ipset save")),
         Some(("ip address", "ip address")),
-        has_engine.then_some((
-            "docker inspect",
-            "systemctl -q is-active docker || { echo Docker is stopped >&2; exit 1; }\n\
-             ids=$(docker ps -aq); if [ -n \"$ids\" ]; then docker inspect $ids; else echo []; fi",
-        )),
+        has_engine.then_some(("docker inspect", &inspect)),
         has_processes.then_some(("systemctl show", "systemctl show --all '*.service'")),
     ];
     let lines = programs.iter().flatten().map(|(name, command)| format!("echo '{MARK}{name}'\n{command}\n"));

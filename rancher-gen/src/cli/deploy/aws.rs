@@ -1,4 +1,4 @@
-//! What a deployment on AWS does beside its steps. Terraform owns the bundles, because a replaced node boots from them.
+//! The additional work of a deployment on AWS. Terraform owns the bundles, because a replaced node boots from them.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -15,9 +15,9 @@ use crate::cli::Failure;
 use crate::cli::remote::{Action, ClusterRecord, Connection, Host, Nodes, Problem, Reply, SystemsManager};
 use crate::cli::simulate::words::listed;
 
-/// Returns the nodes that would boot other files than those of a version, or that do not exist yet.
+/// Returns the nodes that would boot other files than this version has, or that do not exist yet.
 pub(super) fn unapplied(manager: &SystemsManager, version: &Version, skip: &[String]) -> Vec<String> {
-    let hosts = hosts(&version.topology, skip).into_iter();
+    let hosts = Host::all(&version.topology, skip).into_iter();
     hosts.filter(|host| !manager.is_applied(&version.tree, host)).map(|host| host.name).collect()
 }
 
@@ -49,11 +49,13 @@ pub(super) fn balancers(common: &CommonArgs, connection: &dyn Connection, topolo
         None => return balancers,
     };
     match found {
-        Ok(own) => balancers.all.push(Box::new(own)),
-        Err(reason) => balancers.unchecked.push(format!(
-            "the nodes stay in their load balancers: {reason}. To leave them, `deploy` needs the AWS CLI, and Terraform's \
+        Ok(own) => balancers.aws = Some(own),
+        Err(reason) => {
+            balancers.unchecked = Some(format!(
+                "the nodes stay in their load balancers: {reason}. To leave them, `deploy` needs the AWS CLI, and Terraform's \
              outputs from --rendered or --deployment"
-        )),
+            ))
+        }
     }
     balancers
 }
@@ -83,7 +85,7 @@ impl<'a> Recorded<'a> {
             ));
         };
         let data = manager
-            .wait_for_new(&hosts(&version.topology, &choices.skip), announce)
+            .wait_for_new(&Host::all(&version.topology, &choices.skip), announce)
             .and_then(|()| manager.recorded_data());
         Ok(Self { nodes, manager, version, data: data.map_err(|reason| Failure::said(Exit::No, reason))? })
     }
@@ -146,14 +148,6 @@ fn merged(
     record.nodes.retain(|name, address| exists(*address) || with_data.contains(name.as_str()));
     record.data = lines.into_iter().collect();
     record
-}
-
-fn hosts(topology: &Topology, skip: &[String]) -> Vec<Host> {
-    topology
-        .node_ids()
-        .map(|node| Host::of(topology, node))
-        .filter(|host| !skip.contains(&host.name))
-        .collect()
 }
 
 #[test]

@@ -7,25 +7,20 @@ pub(super) trait Balancer: Sync {
     /// Stops new requests to a node, and waits until it has answered the others.
     fn leave(&self, host: &Host) -> Result<(), String>;
 
-    /// Puts back those of these nodes that are out, and waits until all of them get requests.
+    /// Puts these nodes back if they are out, and waits until all of them get requests.
     fn enter(&self, hosts: &[&Host]) -> Result<(), String>;
 
-    /// Puts back those of these nodes that an interrupted deployment left out. Failing a health check is no error here,
+    /// Puts these nodes back if an interrupted deployment left them out. Failing a health check is no error here,
     /// because the deployment can be the repair.
     fn restore(&self, hosts: &[&Host]) -> Result<(), String>;
 }
 
+/// The load balancers of the provider.
 #[derive(Default)]
 pub(super) struct Balancers {
-    pub(super) all: Vec<Box<dyn Balancer>>,
-    /// The reasons why nodes cannot leave some load balancers.
-    pub(super) unchecked: Vec<String>,
-}
-
-impl Balancers {
-    pub(super) fn each(&self, call: impl Fn(&dyn Balancer) -> Result<(), String>) -> Result<(), Vec<String>> {
-        self.all.iter().try_for_each(|one| call(&**one)).map_err(|reason| vec![reason])
-    }
+    pub(super) aws: Option<AwsBalancers>,
+    /// The reason why nodes cannot leave them.
+    pub(super) unchecked: Option<String>,
 }
 
 impl Balancer for AwsBalancers {

@@ -8,16 +8,15 @@ use rancher_topology::rollout::{peers, servers_of_job};
 use rancher_topology::topology::{NodeId, Service};
 
 use super::Choices;
-use super::balancers::{Balancer, Balancers};
+use super::balancers::Balancer;
 use super::change::{Change, ServiceChange};
 use super::data::Move;
-use super::haproxy::Haproxies;
 use super::jobs;
 use super::pause::Pauses;
 use super::progress::Progress;
 use super::proposal::Step;
 use super::records::Records;
-use super::risk::{Down, at_risk, down, down_on, refusal};
+use super::risk::{at_risk, down_on, refusal};
 use super::survey::Survey;
 use super::version::Version;
 use crate::cli::remote::{Action, Bundle, Host, Next, Nodes, Problem, Reply, locked, on_all, service_of};
@@ -27,8 +26,7 @@ pub(super) type Stop = Vec<String>;
 
 pub(super) struct Driver<'a> {
     nodes: &'a dyn Nodes,
-    balancers: &'a Balancers,
-    haproxies: Option<Haproxies<'a>>,
+    balancers: &'a [&'a dyn Balancer],
     pauses: Pauses<'a>,
     version: &'a Version,
     topology: &'a Topology,
@@ -36,8 +34,6 @@ pub(super) struct Driver<'a> {
     choices: &'a Choices,
     progress: &'a Progress,
     peers: BTreeMap<NodeId, BTreeSet<NodeId>>,
-    /// The services that were down at the start.
-    down: Vec<Down>,
     /// The nodes where members of a new quorum wait for the others.
     awaiting: Mutex<BTreeSet<NodeId>>,
     /// The nodes and the services that were stopped there for a copy.
@@ -47,26 +43,23 @@ pub(super) struct Driver<'a> {
 impl<'a> Driver<'a> {
     pub(super) fn new(
         nodes: &'a dyn Nodes,
-        balancers: &'a Balancers,
+        balancers: &'a [&'a dyn Balancer],
         version: &'a Version,
         survey: &'a Survey,
         choices: &'a Choices,
         progress: &'a Progress,
     ) -> Self {
         let topology = &version.topology;
-        let (peers, down) = (peers(topology), down(topology, survey));
         Self {
             nodes,
             balancers,
-            haproxies: Haproxies::new(nodes, topology, survey, choices, progress),
             pauses: Pauses::new(topology),
             version,
             topology,
             survey,
             choices,
             progress,
-            peers,
-            down,
+            peers: peers(topology),
             awaiting: Mutex::default(),
             moved: Mutex::default(),
         }
@@ -101,8 +94,7 @@ impl<'a> Driver<'a> {
     }
 
     fn call(&self, host: &Host, action: Action<'_>) -> Result<Reply, Stop> {
-        let reply = self.nodes.watch(host, action, &|line| self.progress.detail(&host.name, line));
-        reply.map_err(|problem| vec![problem.of(&host.name)])
+        self.progress.call(self.nodes, host, action, host).map_err(|reason| vec![reason])
     }
 
     fn check_moves(&self, steps: &[Step]) -> Result<(), Stop> {
@@ -177,8 +169,7 @@ impl<'a> Driver<'a> {
     }
 
     fn each_balancer(&self, call: impl Fn(&dyn Balancer) -> Result<(), String>) -> Result<(), Stop> {
-        self.balancers.each(&call)?;
-        self.haproxies.iter().try_for_each(|own| call(own)).map_err(|reason| vec![reason])
+        self.balancers.iter().try_for_each(|own| call(*own)).map_err(|reason| vec![reason])
     }
 
     fn leave(&self, host: &Host) -> Result<(), Stop> {
@@ -221,8 +212,13 @@ impl<'a> Driver<'a> {
             let installed = self.survey.of(*other).reply.health.iter().map(|(name, _)| service_of(name));
             *other != node && wanted.chain(installed).any(|name| names.contains(name))
         };
-        let others =
-            self.peers.get(&node).into_iter().flatten().copied().chain(self.down.iter().map(|one| one.node));
+        let others = self
+            .peers
+            .get(&node)
+            .into_iter()
+            .flatten()
+            .copied()
+            .chain(self.survey.down.iter().map(|one| one.node));
         let others: Vec<NodeId> = others.collect::<BTreeSet<_>>().into_iter().filter(runs_one).collect();
         let mut down = on_all(&others, |other| {
             let is_recorded = self.survey.is_recorded(self.survey.of(*other));
@@ -253,7 +249,8 @@ impl<'a> Driver<'a> {
         if stops {
             self.leave(host)?;
         }
-        let mut reply = self.call(host, succeeded.map_or(Action::Install, Action::InstallAfter))?;
+        let mut reply = self
+            .call(host, succeeded.map_or(Action::Install, |jobs| Action::InstallAfter(jobs, &change.held)))?;
         if reply.next == Some(Next::Confirm) {
             reply = self.confirm(host)?;
         }

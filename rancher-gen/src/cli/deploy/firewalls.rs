@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use rancher_gen::exit::Exit;
 
-use super::holder;
 use super::version::Version;
+use super::{holder, locks};
 use crate::cli::Failure;
 use crate::cli::remote::{Action, Bundle, Connection, Host, Installer, Nodes as _, Problem, on_all};
 
 /// Lets the firewall of each running node also allow what the version allows. The next deployment removes the old rules.
 pub(super) fn open(connection: &dyn Connection, version: &Version, skip: &[String]) -> Result<Exit, Failure> {
     let (topology, nodes) = (&version.topology, Installer::new(connection, Some(holder::own()), Vec::new()));
-    let hosts = topology.node_ids().map(|node| Host::of(topology, node));
-    let hosts: Vec<Host> = hosts.filter(|host| !skip.contains(&host.name)).collect();
-    let answers = on_all(&hosts, |host| nodes.call(host, Action::Claim(&Bundle::of(&version.tree, host))));
+    let hosts = Host::all(topology, skip);
+    let answers = on_all(&hosts, |host| {
+        locks::first_call(&nodes, host, Action::Claim(&Bundle::of(&version.tree, host)))
+    });
     let records = answers.iter().flatten().filter_map(|reply| reply.cluster.as_ref());
     let recorded: BTreeSet<_> = records.flat_map(|record| record.nodes.values()).collect();
     let is_new = |host: &Host| match connection.systems_manager() {
@@ -30,13 +31,14 @@ pub(super) fn open(connection: &dyn Connection, version: &Version, skip: &[Strin
             Err(problem) => problems.push(problem.of(&host.name)),
         }
     }
-    if problems.is_empty() {
-        let results = on_all(&installed, |host| {
-            nodes.call(host, Action::Open).map_err(|problem| problem.of(&host.name))
-        });
-        problems.extend(results.into_iter().filter_map(Result::err));
-    }
-    on_all(&held, |host| nodes.call(host, Action::Unlock(None)));
+    locks::holding(&nodes, &held, || {
+        if problems.is_empty() {
+            let results = on_all(&installed, |host| {
+                nodes.call(host, Action::Open).map_err(|problem| problem.of(&host.name))
+            });
+            problems.extend(results.into_iter().filter_map(Result::err));
+        }
+    });
     if !problems.is_empty() {
         let failure = Failure::said(Exit::No, "the firewalls are not open on all nodes");
         let failure = problems.iter().flat_map(|text| text.lines()).fold(failure, Failure::and);

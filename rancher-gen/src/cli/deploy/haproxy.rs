@@ -11,7 +11,7 @@ use super::Choices;
 use super::balancers::Balancer;
 use super::progress::Progress;
 use super::survey::Survey;
-use crate::cli::remote::{Action, Host, Nodes, Reply, locked, on_all};
+use crate::cli::remote::{Action, Host, Nodes, locked, on_all};
 
 /// The seconds that a node gets to pass the health checks again.
 const RETURN_TIME: u64 = 15;
@@ -62,12 +62,6 @@ impl<'a> Haproxies<'a> {
         all
     }
 
-    fn call(&self, node: NodeId, target: &Host, action: Action<'_>) -> Result<Reply, String> {
-        let host = &self.survey.of(node).host;
-        let reply = self.nodes.watch(host, action, &|line| self.progress.detail(&target.name, line));
-        reply.map_err(|problem| problem.of(&host.name))
-    }
-
     /// Returns true if a node has to pass the checks that it passed before. A former active member does not.
     fn has_to_pass(&self, host: &Host) -> bool {
         let topology = self.topology;
@@ -90,8 +84,8 @@ impl<'a> Haproxies<'a> {
             // A node whose own files change can still have the earlier ports and health checks.
             let is_strict = has_to_pass && self.survey.of(*node).reply.reloads.is_empty();
             let seconds = if is_strict { RETURN_TIME } else { SHORT_RETURN_TIME };
-            let reply =
-                self.call(*node, host, Action::Undrain(host.address, if waits { seconds } else { 0 }))?;
+            let action = Action::Undrain(host.address, if waits { seconds } else { 0 });
+            let reply = self.progress.call(self.nodes, &self.survey.of(*node).host, action, host)?;
             Ok(if is_strict { reply.failing_listeners } else { Vec::new() })
         };
         let failing: Result<Vec<_>, String> =
@@ -104,8 +98,9 @@ impl Balancer for Haproxies<'_> {
     fn leave(&self, host: &Host) -> Result<(), String> {
         locked(&self.out).insert(host.address);
         let drain = |&(node, seconds): &(NodeId, u64)| {
-            for note in self.call(node, host, Action::Drain(host.address, seconds))?.notes {
-                self.progress.note(format!("{}: {note}", self.topology[node].name));
+            let (balancer, action) = (&self.survey.of(node).host, Action::Drain(host.address, seconds));
+            for note in self.progress.call(self.nodes, balancer, action, host)?.notes {
+                self.progress.note(format!("{}: {note}", balancer.name));
             }
             Ok(())
         };

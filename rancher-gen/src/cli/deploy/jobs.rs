@@ -10,6 +10,7 @@ use super::change::{Change, Effect};
 use super::data::Move;
 use super::proposal::Step;
 use super::survey::Survey;
+use crate::cli::simulate::words::listed;
 
 /// Installations that need no job between them, and the run of a job after them.
 pub(super) type Stage = (Vec<Change>, Option<(ServiceId, NodeId)>);
@@ -70,7 +71,26 @@ pub(super) fn too_early<'s>(steps: &'s [Step], last: &[NodeId]) -> Option<&'s st
     None
 }
 
-/// Returns the jobs of which no node takes part, so that their state is unknown.
+/// Returns a note for the services that are removed before a job runs.
+pub(super) fn early_removals(topology: &Topology, steps: &[Step]) -> Option<String> {
+    let (position, job) = steps.iter().enumerate().find_map(|(position, step)| match step {
+        Step::Job(job, _) => Some((position, *job)),
+        _ => None,
+    })?;
+    let removed = installations(&steps[..position])
+        .flat_map(|one| &one.services)
+        .filter(|one| one.effect == Effect::Remove);
+    let names = Vec::from_iter(removed.map(|one| one.name.as_str()).collect::<BTreeSet<_>>());
+    (!names.is_empty()).then(|| {
+        format!(
+            "the removal of {} comes before the job {}, and stays if the job fails",
+            listed(&names),
+            topology[job].name
+        )
+    })
+}
+
+/// Returns the jobs whose nodes are all skipped, so that their state is unknown.
 fn unknown(topology: &Topology, survey: &Survey) -> BTreeSet<ServiceId> {
     let is_skipped = |id: &ServiceId| topology[*id].placement.iter().all(|node| survey.of(*node).is_skipped);
     topology.service_ids().filter(|id| topology[*id].runs_once()).filter(is_skipped).collect()
@@ -141,7 +161,11 @@ pub(super) fn stages(
     let updates = changes.iter().map(|change| {
         let started = change.services.iter().filter(|one| one.effect != Effect::Remove);
         let is_new = change.is_new || brings_data(change.node);
+        let [created, removed] = [Effect::Start, Effect::Remove].map(|effect| {
+            change.services.iter().filter(|one| one.effect == effect).map(|one| one.name.clone()).collect()
+        });
         NodeUpdate::new(change.node, is_new, started.map(|one| one.name.clone()).collect())
+            .exchanging(created, removed)
     });
     let turns = turns(topology, updates.collect(), due);
     let mut changes: BTreeMap<NodeId, Change> = changes.into_iter().map(|one| (one.node, one)).collect();

@@ -11,6 +11,8 @@ mod haproxy;
 pub(super) mod holder;
 mod image;
 mod jobs;
+mod locks;
+mod options;
 mod order;
 mod pause;
 mod problems;
@@ -23,26 +25,24 @@ pub(super) mod rollback;
 mod secrets;
 mod session;
 mod survey;
+mod terminal;
 #[cfg(test)]
 mod tests;
 mod version;
 mod words;
 
-use std::io::{BufRead as _, BufReader, IsTerminal as _};
-use std::path::PathBuf;
 use std::time::Instant;
 
 use rancher_gen::exit::Exit;
 use rancher_gen::report::{Source, human_report, human_summary};
-use rancher_gen::template::Templates;
 use rancher_topology::Severity;
 use rancher_topology::document::Deploy;
 
-use super::input::{Input, look};
-use super::project::SourceArgs;
-use super::remote::{Connection, ConnectionArgs, Installer, Nodes, quoted};
+use super::input::look;
+use super::remote::{Connection, Installer, Nodes};
 use super::simulate::words::listed;
 use super::{Failure, Format};
+use options::{Choices, CommonArgs};
 use progress::Progress;
 use proposal::Proposal;
 use report::Report;
@@ -50,98 +50,9 @@ use secrets::Secrets;
 use session::Session;
 use version::Version;
 
+pub(super) use options::Args;
 pub(super) use report::schema;
 pub(super) use words::split_image;
-
-#[derive(Debug, clap::Args)]
-#[command(after_help = "Examples:
-  rancher-gen deploy cluster.yaml --secrets secrets.env
-  rancher-gen deploy cluster.yaml --dry-run
-  rancher-gen deploy cluster.yaml --image web=example.com/shop:1.2 --yes
-
-  # Secrets from a secret manager:
-  sops -d secrets.env | rancher-gen deploy cluster.yaml --secrets -
-
-Asks all nodes what they run, prints the steps from there to the file, and runs
-them after your confirmation. After an interruption, the same command finishes
-the rest. See docs/operation.md and docs/aws-nodes.md.
-`rancher-gen schema deploy` prints the JSON Schema.
-
-Exit codes:
-  0  the nodes run the file and are healthy, or a dry run found no obstacle
-  1  it was refused, or a step failed")]
-pub(super) struct Args {
-    /// Read secrets from this file, or `-` for standard input: NAME=VALUE lines, or YAML or JSON as for the playbook.
-    /// Nodes keep the values that they have. Can be repeated
-    #[arg(long, value_name = "FILE")]
-    secrets: Vec<PathBuf>,
-    /// Change the image of a service in the file, once you have confirmed the plan. Can be repeated
-    #[arg(long, value_name = "SERVICE=IMAGE", value_parser = image::parse)]
-    image: Vec<(String, String)>,
-    /// The service moves to another node: stop it, and copy its data there
-    #[arg(long = "move", value_name = "SERVICE", value_delimiter = ',')]
-    moves: Vec<String>,
-    /// Start the service although its data is not copied or converted
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
-    leave: Vec<String>,
-    /// Install this many nodes at the same time, for example to start a new quorum on them
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=64))]
-    at_once: u8,
-    /// Choose the mode of nodes that have two
-    #[arg(long, value_parser = ["managed", "static"])]
-    mode: Option<String>,
-    /// Only let the firewalls of the running nodes also allow the traffic of the file, before a `terraform apply`
-    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "leave", "mode", "dry_run", "format"])]
-    open_firewalls: bool,
-    #[command(flatten)]
-    common: CommonArgs,
-}
-
-/// The options that `deploy` and `rollback` share.
-#[derive(Debug, clap::Args)]
-struct CommonArgs {
-    #[command(flatten)]
-    input: Input,
-    /// Print the plan, and change nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long, short)]
-    yes: bool,
-    /// Stop the service on a node although it is down on another one
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
-    interrupt: Vec<String>,
-    /// Leave out a node, for example one that does not answer
-    #[arg(long, value_name = "NODE", value_delimiter = ',')]
-    skip: Vec<String>,
-    /// Also replace installed files that somebody has edited on a node
-    #[arg(long)]
-    force: bool,
-    /// A folder of templates that override the built-in ones
-    #[arg(long, value_name = "DIR")]
-    templates: Option<PathBuf>,
-    /// Output format. With JSON, the text for people goes to standard error
-    #[arg(long, value_enum, default_value_t)]
-    format: Format,
-    #[command(flatten)]
-    sources: SourceArgs,
-    #[command(flatten)]
-    connection: ConnectionArgs,
-}
-
-/// The user's decisions about a deployment.
-#[derive(Debug, Clone, Default)]
-struct Choices {
-    moves: Vec<String>,
-    leave: Vec<String>,
-    interrupt: Vec<String>,
-    skip: Vec<String>,
-    at_once: usize,
-    mode: Option<String>,
-    is_dry: bool,
-    /// For a rollback, the serial of the history from which it took its version.
-    rollback_from: Option<u64>,
-}
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let common = &args.common;
@@ -193,7 +104,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let version = Version::new(topology, source.text, &common.templates()?)?;
     let (moves, leave, mode) = (args.moves.clone(), args.leave.clone(), args.mode.clone());
     let choices = Choices { moves, leave, mode, at_once: args.at_once.into(), ..common.choices() };
-    let edit = || match file.filter(|_| version.record.topology != read.source.text) {
+    let edited = file.filter(|_| version.record.topology != read.source.text);
+    let edit = || match edited {
         Some(path) => super::fix::write(path, &read, &version.record.topology)
             .map(|()| super::tell(&format!("{} has the new image now\n", path.display()))),
         None => Ok(()),
@@ -205,26 +117,21 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let unapplied =
         connection.systems_manager().map(|manager| aws::unapplied(manager, &version, &common.skip));
     if let Some(nodes) = unapplied.filter(|nodes| !nodes.is_empty()) {
-        let failure = aws::apply_first(common, &nodes);
         // Terraform needs the edit before there can be a plan to confirm.
-        if !common.dry_run {
+        if let Some(path) = edited.filter(|_| !common.dry_run) {
+            let question =
+                format!("Terraform has to apply the new image first. Write it into {}?", path.display());
+            if !common.yes && !terminal::confirm(&question)? {
+                return Err(Failure::said(Exit::No, "nothing was changed"));
+            }
             edit()?;
         }
-        return Err(failure);
+        return Err(aws::apply_first(common, &nodes));
     }
     common.deploy(&*connection, &version, &secrets, &choices, &[], &edit)
 }
 
 impl CommonArgs {
-    fn choices(&self) -> Choices {
-        let (interrupt, skip) = (self.interrupt.clone(), self.skip.clone());
-        Choices { interrupt, skip, at_once: 1, is_dry: self.dry_run, ..Choices::default() }
-    }
-
-    fn templates(&self) -> Result<Templates, Failure> {
-        self.templates.as_deref().map_or_else(|| Ok(Templates::embedded()), super::render::own_templates)
-    }
-
     /// Brings a version to the nodes. `notes` follow the plan, and `before_steps` runs after the confirmation.
     fn deploy(
         &self,
@@ -252,6 +159,7 @@ impl CommonArgs {
             .chain(choices.rollback_from.is_some().then_some("--skip-jobs"))
             .map(str::to_owned)
             .collect();
+        terminal::on_interruption("no node was changed".to_owned());
         let nodes = Installer::new(connection, (!self.dry_run).then(holder::own), options);
         let recorded = connection
             .systems_manager()
@@ -270,9 +178,14 @@ impl CommonArgs {
                 progress.note(note.clone());
             }
             let asked = Instant::now();
-            let starts = !self.dry_run && (self.yes || proposal.steps.is_empty() || confirm()?);
+            let starts = !self.dry_run
+                && (self.yes || proposal.steps.is_empty() || terminal::confirm("Run these steps?")?);
             start.set(start.get() + asked.elapsed());
-            if starts { before_steps().map(|()| true) } else { Ok(false) }
+            if starts {
+                before_steps()?;
+                terminal::on_interruption(report::interrupted(&self.file(), connection.lease()));
+            }
+            Ok(starts)
         };
         let session = Session {
             nodes: recorded.as_ref().map_or(&nodes as &dyn Nodes, |own| own),
@@ -287,9 +200,7 @@ impl CommonArgs {
             outcome.result = Some(recorded.complete().map_err(|reason| vec![reason]));
         }
         let report = Report::new(outcome, progress.take(), choices);
-        let file =
-            self.input.file().map_or_else(|| "FILE".to_owned(), |path| quoted(&path.to_string_lossy()));
-        let summary = report.summary(&(file + &super::environment::option()), checked, start.get().elapsed());
+        let summary = report.summary(&self.file(), checked, start.get().elapsed());
         if report.exit() == Exit::Done {
             say(&summary);
         } else {
@@ -300,20 +211,4 @@ impl CommonArgs {
         }
         Ok(report.exit())
     }
-}
-
-/// Asks on the terminal, because the standard input can have carried the secrets.
-fn confirm() -> Result<bool, Failure> {
-    let terminal = std::fs::File::open(if cfg!(windows) { "CONIN$" } else { "/dev/tty" });
-    let Some(terminal) = terminal.ok().filter(|_| std::io::stderr().is_terminal()) else {
-        return Err(Failure::said(
-            Exit::Usage,
-            "nothing was changed, because there is no terminal to confirm the plan",
-        )
-        .and("to run it without a question, add --yes"));
-    };
-    super::tell("Run these steps? [y/N] ");
-    let mut answer = String::new();
-    BufReader::new(terminal).read_line(&mut answer).map_err(|error| Failure::io("the terminal", &error))?;
-    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }

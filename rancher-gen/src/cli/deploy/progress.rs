@@ -1,4 +1,4 @@
-//! The output while a deployment runs: a line for each finished task, and on a terminal one for those that run.
+//! The output while a deployment runs: a line for each finished task, and on a terminal one for the running tasks.
 
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, Write as _};
@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::time::Instant;
 
 use super::words::{State, Task};
-use crate::cli::remote::locked;
+use crate::cli::remote::{Action, Host, Nodes, Reply, locked};
 use crate::cli::table::paragraph;
 
 /// The width of the line that is overwritten. It must not wrap.
@@ -72,6 +72,18 @@ impl Progress {
             ));
         }
         result
+    }
+
+    /// Runs an action on `host`, and shows its output as the progress of the task of `owner`.
+    pub(super) fn call(
+        &self,
+        nodes: &dyn Nodes,
+        host: &Host,
+        action: Action<'_>,
+        owner: &Host,
+    ) -> Result<Reply, String> {
+        let reply = nodes.watch(host, action, &|line| self.detail(&owner.name, line));
+        reply.map_err(|problem| problem.of(&host.name))
     }
 
     /// Takes a line of a node's output.

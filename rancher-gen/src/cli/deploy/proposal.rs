@@ -15,8 +15,8 @@ use super::holder::has_ended;
 use super::jobs;
 use super::order::last_nodes;
 use super::problems::problems;
-use super::risk::{Down, at_risk, down, refusal};
-use super::survey::{Survey, history};
+use super::risk::{Down, at_risk, refusal};
+use super::survey::Survey;
 use super::version::Version;
 use crate::cli::plan::interrupted;
 use crate::cli::remote::{Host, service_of};
@@ -69,11 +69,11 @@ impl Proposal {
         if !proposal.obstacles.is_empty() {
             return proposal;
         }
-        if choices.rollback_from.is_some_and(|serial| serial != history(&survey.machines).serial) {
+        if choices.rollback_from.is_some_and(|serial| serial != survey.history.serial) {
             proposal.obstacles.push("Another deployment has run meanwhile. Run this again".to_owned());
         }
         let changes = Change::all(version, survey);
-        let waiting = proposal.find_waiting(topology, survey, &changes, choices);
+        let waiting = proposal.find_waiting(survey, &changes, choices);
         let (last, notes) = last_nodes(topology, survey, &changes, &waiting);
         let files = changes.iter().map(|(node, change)| (*node, change.files())).collect();
         let with_jobs = jobs::with_due(&files, survey);
@@ -98,7 +98,7 @@ impl Proposal {
         if !survey.is_new() && !plans.iter().all(|plan| jobs::follow_plan(&proposal.steps, plan)) {
             proposal
                 .unchecked
-                .push("a job needs the nodes in another order than the one that was checked".to_owned());
+                .push("a job changes the order of the nodes, and the new order was not checked".to_owned());
         }
         match jobs::too_early(&proposal.steps, &last) {
             None => proposal.notes.extend(notes),
@@ -106,6 +106,7 @@ impl Proposal {
                 .unchecked
                 .push(format!("because of a job, {name} changes early on a node that should come last")),
         }
+        proposal.notes.extend(jobs::early_removals(topology, &proposal.steps));
         if proposal.steps.is_empty() {
             (proposal.interruptions, proposal.unchecked) = Default::default();
         }
@@ -133,7 +134,6 @@ impl Proposal {
     /// Returns the nodes that have to wait until others are repaired.
     fn find_waiting(
         &mut self,
-        topology: &Topology,
         survey: &Survey,
         changes: &BTreeMap<NodeId, Change>,
         choices: &Choices,
@@ -142,7 +142,7 @@ impl Proposal {
             self.unchecked.push("this is the first installation".to_owned());
             return Vec::new();
         }
-        let down = down(topology, survey);
+        let down = &survey.down;
         self.unchecked.extend(down.iter().map(|one| one.text.clone()));
         self.unchecked.dedup();
         let (mut waiting, mut blocked, mut lasting) = (Vec::new(), Vec::new(), Vec::new());
@@ -154,7 +154,7 @@ impl Proposal {
         for (node, change) in changes {
             let stopping = change.services.iter().chain(&change.outdated).filter(|one| one.effect.stops());
             let stopping: Vec<&str> = stopping.map(|one| one.name.as_str()).collect();
-            let risks = at_risk((Some(*node), &survey.of(*node).reply), &stopping, &down, &choices.interrupt);
+            let risks = at_risk((Some(*node), &survey.of(*node).reply), &stopping, down, &choices.interrupt);
             if !risks.is_empty() {
                 waiting.push(*node);
             }
@@ -163,7 +163,7 @@ impl Proposal {
         // By the time that a machine leaves, all nodes but the skipped ones are repaired.
         for machine in survey.machines.iter().filter(|one| one.node.is_none()) {
             let all: Vec<&str> = machine.reply.health.iter().map(|(name, _)| name.as_str()).collect();
-            check(&machine.host.name, at_risk((None, &machine.reply), &all, &down, &choices.interrupt));
+            check(&machine.host.name, at_risk((None, &machine.reply), &all, down, &choices.interrupt));
         }
         if !blocked.is_empty() {
             self.obstacles.push(refusal(&blocked, &lasting, choices));

@@ -6,7 +6,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
 use super::Choices;
-use super::survey::{Machine, Survey, history};
+use super::survey::{Machine, Survey};
 use super::version::{History, Record, Version};
 use crate::cli::remote::Host;
 
@@ -34,7 +34,7 @@ impl<'a> Records<'a> {
             machine.record.as_ref().is_some_and(|own| own.is_same(record))
         };
         let is_complete = !survey.machines.iter().any(|one| one.is_skipped);
-        let mut history = if has_steps { self.unfinished() } else { history(&survey.machines) };
+        let mut history = if has_steps { self.unfinished() } else { survey.history.clone() };
         let cluster = survey.cluster_record(&version.topology, is_complete);
         let mut common = format!("installed\ncluster {}\n", json(&cluster));
         if is_complete {
@@ -54,7 +54,7 @@ impl<'a> Records<'a> {
     }
 
     fn unfinished(&self) -> History {
-        history(&self.survey.machines).started(self.choices.rollback_from.map(|_| &self.version.record))
+        self.survey.history.started(self.choices.rollback_from.map(|_| &self.version.record))
     }
 
     /// Returns a history as JSON, with the `source` files that a node has already or needs now.

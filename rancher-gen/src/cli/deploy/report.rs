@@ -56,6 +56,15 @@ pub(in crate::cli) fn schema() -> Schema {
     schemars::schema_for!(Report)
 }
 
+/// Returns the advice after Ctrl-C. `lease` is the lifetime of the locks in seconds.
+pub(super) fn interrupted(file: &str, lease: u64) -> String {
+    format!(
+        "the deployment is unfinished, and a node can still be working on its step
+  Run the same command again: it finishes the rest. On another machine, wait up to {lease} s for the locks.
+  To see what runs now: rancher-gen status {file}"
+    )
+}
+
 impl Report {
     pub(super) fn new(
         Outcome { proposal, result, can_roll_back }: Outcome,

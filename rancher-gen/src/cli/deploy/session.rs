@@ -1,18 +1,19 @@
 //! One deployment from the first question to the release of the locks.
 
-use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use super::Choices;
-use super::balancers::Balancers;
+use super::balancers::{Balancer, Balancers};
 use super::driver::{Driver, Stop};
+use super::haproxy::Haproxies;
+use super::locks::{holding, meanwhile};
 use super::progress::Progress;
 use super::proposal::Proposal;
 use super::secrets::Secrets;
-use super::survey::{Machine, Survey, history};
+use super::survey::Survey;
 use super::version::Version;
 use crate::cli::Failure;
-use crate::cli::remote::{Action, Nodes, on_all};
+use crate::cli::remote::Nodes;
 
 /// The time between two updates of the progress on a terminal.
 const TICK: Duration = Duration::from_millis(250);
@@ -42,34 +43,17 @@ impl Session<'_> {
     ) -> Result<Outcome, Failure> {
         let Self { nodes, balancers, version, secrets, choices, progress } = *self;
         let survey = Survey::take(nodes, version, secrets, choices);
-        let held: Vec<&Machine> =
-            survey.machines.iter().filter(|one| one.takes_part() && !choices.is_dry).collect();
-        let renew = || drop(on_all(&held, |machine| nodes.call(&machine.host, Action::Renew)));
-        let outcome = meanwhile(nodes.renewal(), &renew, || {
+        let held = survey.machines.iter().filter(|one| one.takes_part() && !choices.is_dry);
+        holding(nodes, &held.map(|one| &one.host).collect::<Vec<_>>(), || {
             let mut proposal = Proposal::new(version, &survey, choices);
-            proposal
-                .unchecked
-                .extend(balancers.unchecked.iter().filter(|_| !proposal.steps.is_empty()).cloned());
+            proposal.unchecked.extend(balancers.unchecked.clone().filter(|_| !proposal.steps.is_empty()));
             let starts = decide(&proposal)? && proposal.obstacles.is_empty() && !choices.is_dry;
-            let driver = Driver::new(nodes, balancers, version, &survey, choices, progress);
+            let haproxies = Haproxies::new(nodes, &version.topology, &survey, choices, progress);
+            let aws = balancers.aws.iter().map(|own| own as &dyn Balancer);
+            let balancers: Vec<_> = aws.chain(haproxies.iter().map(|own| own as &dyn Balancer)).collect();
+            let driver = Driver::new(nodes, &balancers, version, &survey, choices, progress);
             let result = starts.then(|| meanwhile(TICK, &|| progress.tick(), || driver.run(&proposal.steps)));
-            Ok(Outcome { proposal, result, can_roll_back: !history(&survey.machines).versions.is_empty() })
-        });
-        // A lock that cannot be released expires.
-        on_all(&held, |machine| nodes.call(&machine.host, Action::Unlock(None)));
-        outcome
+            Ok(Outcome { proposal, result, can_roll_back: !survey.history.versions.is_empty() })
+        })
     }
-}
-
-/// Repeats a task at an interval while some work runs.
-fn meanwhile<R>(interval: Duration, task: &(dyn Fn() + Sync), work: impl FnOnce() -> R) -> R {
-    std::thread::scope(|scope| {
-        let (_running, ended) = channel::<()>();
-        scope.spawn(move || {
-            while ended.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
-                task();
-            }
-        });
-        work()
-    })
 }

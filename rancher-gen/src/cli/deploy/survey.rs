@@ -7,9 +7,11 @@ use rancher_topology::Topology;
 use rancher_topology::rollout::{Folder, stored_data};
 use rancher_topology::topology::NodeId;
 
+use super::Choices;
+use super::locks::first_call;
+use super::risk::{Down, down};
 use super::secrets::Secrets;
 use super::version::{History, Record, Version};
-use super::{Choices, holder};
 use crate::cli::remote::{Action, Bundle, ClusterRecord, Host, Nodes, Problem, Reply, on_all};
 
 /// A machine and its answer.
@@ -28,6 +30,10 @@ pub(super) struct Machine {
 pub(super) struct Survey {
     /// The nodes of the topology in their order, and then the recorded nodes that it lacks.
     pub(super) machines: Vec<Machine>,
+    /// The newest history that a machine has.
+    pub(super) history: History,
+    /// The services that are down.
+    pub(super) down: Vec<Down>,
     /// The addresses of the nodes in the records.
     recorded: BTreeSet<Ipv4Addr>,
     /// The folders in the records, with the addresses of their nodes.
@@ -51,7 +57,7 @@ impl Machine {
         Self { host, node, is_skipped: false, reply, problem, record, history: history.unwrap_or_default() }
     }
 
-    /// Returns the versions of which this machine has a record.
+    /// Returns the versions that this machine has recorded.
     pub(super) fn records(&self) -> impl Iterator<Item = &Record> {
         self.record.iter().chain(&self.history.versions)
     }
@@ -77,14 +83,7 @@ impl Survey {
                 Some(_) => Action::Inspect(&bundle),
                 None => Action::Claim(&bundle),
             };
-            let mut answer = nodes.call(&host, action);
-            if let Err(Problem::Failed { reply, .. }) = &answer
-                && let Some(lock) = reply.lock.as_ref().filter(|lock| holder::has_ended(&lock.holder))
-            {
-                answer = nodes
-                    .call(&host, Action::Unlock(Some(&lock.holder)))
-                    .and_then(|_| nodes.call(&host, action));
-            }
+            let answer = first_call(nodes, &host, action);
             Machine { is_skipped, ..Machine::new(host, node, answer) }
         };
         let ids: Vec<NodeId> = topology.node_ids().collect();
@@ -119,7 +118,9 @@ impl Survey {
             }
             machines.push(machine);
         }
-        Self { machines, recorded: names.into_keys().collect(), recorded_data, unplaced }
+        let (history, recorded) = (history(&machines), names.into_keys().collect());
+        let survey = Self { machines, history, down: Vec::new(), recorded, recorded_data, unplaced };
+        Self { down: down(topology, &survey), ..survey }
     }
 
     pub(super) fn of(&self, node: NodeId) -> &Machine {

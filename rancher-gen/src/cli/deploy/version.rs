@@ -1,17 +1,15 @@
 //! Versions of a cluster, and how the nodes record them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::io;
 
 use rancher_gen::output::{self, Selection};
 use rancher_gen::report::Source;
 use rancher_gen::template::Templates;
-use rancher_gen::tree::Tree;
+use rancher_gen::tree::{Tree, digest};
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use crate::cli::{Failure, environment};
 
@@ -29,7 +27,7 @@ pub(super) struct Record {
     pub(super) topology: String,
     /// The digest of each `source` file, by its path.
     digests: BTreeMap<String, String>,
-    /// The contents of `source` files, by their digests. A node keeps only those of its own services.
+    /// The contents of `source` files, by their digests. A node keeps only the files that its services use.
     texts: BTreeMap<String, String>,
 }
 
@@ -120,7 +118,7 @@ impl Record {
 }
 
 impl History {
-    /// Returns the version to go back to, if the nodes run these. `None` stands for an installation without a record.
+    /// Returns the version to go back to, if the nodes run these. `None` is an installation without a record.
     pub(super) fn before<'r>(
         &self,
         mut running: impl Iterator<Item = Option<&'r Record>>,
@@ -158,13 +156,6 @@ impl History {
     }
 }
 
-fn digest(contents: &[u8]) -> String {
-    Sha256::digest(contents).iter().fold(String::new(), |mut hex, byte| {
-        let _ = write!(hex, "{byte:02x}");
-        hex
-    })
-}
-
 #[test]
 fn a_rollback_goes_to_the_version_that_was_healthy_last() {
     let [one, two, three] = ["1", "2", "3"].map(|text| Record {
@@ -187,7 +178,7 @@ fn a_rollback_goes_to_the_version_that_was_healthy_last() {
     // A rollback is interrupted, and then completed.
     assert_eq!(goal(&healthy.started(Some(&one)), &[&one, &two]), "1");
     assert_eq!(goal(&healthy.started(Some(&one)).with(&one, true), &[&one, &one]), "");
-    // A new comment or a new secret is no version of its own.
+    // A new comment or a new secret is no new version.
     assert_eq!(goal(&healthy.with(&three, true), &[&three, &three]), "1");
     assert_eq!(goal(&healthy.started(None).with(&two, false), &[&two, &two]), "1");
 }

@@ -26,7 +26,8 @@ pub(in crate::cli) enum Action<'a> {
     Open,
     Install,
     /// Installs without running a job. Only these jobs have succeeded, so services that wait for another one stay as they are.
-    InstallAfter(&'a [String]),
+    /// So do the services in the second list, even if the new files lack them.
+    InstallAfter(&'a [String], &'a [String]),
     /// Runs a job of the new files, after these jobs have succeeded.
     Job(&'a str, &'a [String]),
     /// Runs an installed job. It takes no lock, and leaves no files.
@@ -150,7 +151,10 @@ impl<'c> Installer<'c> {
             Action::Pull => call(&["--pull"]),
             Action::Open => call(&["--open"]),
             Action::Install => call(&[]),
-            Action::InstallAfter(jobs) => after(&["--hold"], jobs),
+            Action::InstallAfter(jobs, kept) => {
+                let kept = kept.iter().flat_map(|name| ["--keep", name]);
+                after(&kept.chain(["--hold"]).collect::<Vec<_>>(), jobs)
+            }
             Action::Job(job, jobs) => after(&["--job", job], jobs),
             Action::Run(_, job) => unpacked(None, with(None, &["--run", job])),
             Action::Confirm => call(&["--confirm"]),

@@ -66,6 +66,7 @@ pub(super) struct Host {
     user: Option<&'static str>,
     /// The jump host, if the topology has a bastion.
     jump: Option<String>,
+    is_bastion: bool,
 }
 
 impl Host {
@@ -76,7 +77,14 @@ impl Host {
             address: topology[node].address,
             user: output::ssh::user(topology, topology.pool_of(node)).filter(|_| is_aws),
             jump: output::ssh::jump_host(topology, node),
+            is_bastion: Some(topology[node].pool) == topology.bastion(),
         }
+    }
+
+    /// Returns the nodes of a topology, except those with a name in `skip`.
+    pub(super) fn all(topology: &Topology, skip: &[String]) -> Vec<Self> {
+        let hosts = topology.node_ids().map(|node| Self::of(topology, node));
+        hosts.filter(|host| !skip.contains(&host.name)).collect()
     }
 
     /// Returns a machine that the topology no longer has. It is reached like the nodes behind the bastion.
@@ -87,7 +95,7 @@ impl Host {
         let other = topology.node_ids().find(|node| Some(topology[*node].pool) != topology.bastion());
         let (user, jump) =
             other.map(|node| Self::of(topology, node)).map(|host| (host.user, host.jump)).unzip();
-        Self { name, address, user: user.flatten(), jump: jump.flatten() }
+        Self { name, address, user: user.flatten(), jump: jump.flatten(), is_bastion: false }
     }
 }
 
@@ -147,8 +155,9 @@ pub(super) type Answer = (Host, Result<Reply, Problem>);
 /// Asks all nodes for their state, in the order of the topology. It takes no lock.
 pub(super) fn statuses(connection: &dyn Connection, topology: &Topology) -> Vec<Answer> {
     let nodes = Installer::new(connection, None, Vec::new());
-    let hosts: Vec<Host> = topology.node_ids().map(|node| Host::of(topology, node)).collect();
-    on_all(&hosts, |host| (host.clone(), nodes.call(host, Action::Status(&Bundle::bare(host)))))
+    on_all(&Host::all(topology, &[]), |host| {
+        (host.clone(), nodes.call(host, Action::Status(&Bundle::bare(host))))
+    })
 }
 
 /// The most nodes that are contacted at the same time. Each one needs two local processes.

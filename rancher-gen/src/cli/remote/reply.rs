@@ -10,7 +10,7 @@ use super::Output;
 /// A node's answer. `templates/install/` writes it, and leaves out the keys without a value.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
-#[allow(clippy::struct_excessive_bools, reason = "each one is a fact of its own")]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(in crate::cli) struct Reply {
     /// True if the action changed something, or would change it.
     pub(in crate::cli) changed: bool,
@@ -62,10 +62,12 @@ pub(in crate::cli) struct Reply {
     pub(in crate::cli) missing_secrets: Vec<String>,
     pub(in crate::cli) changed_secrets: Vec<String>,
     pub(in crate::cli) removed_images: Vec<String>,
+    /// The last lines of a job that has succeeded.
+    pub(in crate::cli) output: String,
 
     /// The containers and processes that are the active member of their service.
     pub(in crate::cli) active: Vec<String>,
-    /// The targets of this node's `haproxy`, and those that an earlier deployment has left out.
+    /// The targets of this node's `haproxy`, and the targets that an earlier deployment has left out.
     pub(in crate::cli) targets: Vec<Ipv4Addr>,
     pub(in crate::cli) drained: Vec<Ipv4Addr>,
     /// The listeners whose health check a returned target does not pass.
@@ -85,6 +87,8 @@ pub(in crate::cli) struct JobState {
     pub(in crate::cli) exit_code: Option<u16>,
     /// True if the run was of another version than the installed one.
     pub(in crate::cli) other_version: bool,
+    /// True if the run was stopped at its time limit.
+    pub(in crate::cli) timed_out: bool,
 }
 
 /// The action that has to follow an installation.
@@ -104,7 +108,7 @@ pub(in crate::cli) struct Lock {
     pub(in crate::cli) seconds: u64,
 }
 
-/// `cluster.json`, which stands in for nodes that cannot answer. The playbook reads and writes it too.
+/// `cluster.json`, which describes the nodes that cannot answer. The playbook reads and writes it too.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(in crate::cli) struct ClusterRecord {

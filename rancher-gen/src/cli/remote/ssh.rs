@@ -1,13 +1,14 @@
 //! Connections through the system's `ssh`, with the user's configuration.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 
 use rancher_gen::exit::Exit;
 
-use super::{Connection, Failure, Host, Output, Script, on_all, quoted};
+use super::{Connection, Failure, Host, Output, Script, locked, on_all, quoted};
 
 /// The exit code of `ssh` for its own errors.
 const NO_CONNECTION: i32 = 255;
@@ -16,11 +17,16 @@ const NO_CONNECTION: i32 = 255;
 const OPTIONS: [&str; 4] =
     ["BatchMode=yes", "ConnectTimeout=30", "ServerAliveInterval=5", "ServerAliveCountMax=6"];
 
+/// The options before the path of a control socket.
+const SHARED: [&str; 5] = ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-S"];
+
 pub(super) struct Ssh {
     user: Option<String>,
     config: Option<PathBuf>,
     /// The control sockets, through which all calls of a node share one connection.
     sockets: OnceLock<Option<tempfile::TempDir>>,
+    /// The control socket of each jump host.
+    jumps: Mutex<BTreeMap<String, Option<PathBuf>>>,
 }
 
 impl Ssh {
@@ -32,33 +38,60 @@ impl Ssh {
         if let Some((path, Err(error))) = config.as_ref().map(|path| (path, std::fs::File::open(path))) {
             return Err(Failure::io(path.display(), &error));
         }
-        Ok(Self { user, config, sockets: OnceLock::new() })
+        Ok(Self { user, config, sockets: OnceLock::new(), jumps: Mutex::default() })
     }
 
-    fn socket(&self, host: &Host) -> Option<PathBuf> {
+    fn socket(&self, name: &str) -> Option<PathBuf> {
         // The path of a socket has at most 104 bytes, and `TMPDIR` can be longer. Windows has no control sockets.
         let create =
             || tempfile::Builder::new().prefix("rancher-gen-").tempdir_in("/tmp").ok().filter(|_| cfg!(unix));
-        Some(self.sockets.get_or_init(create).as_ref()?.path().join(host.address.to_string()))
+        Some(self.sockets.get_or_init(create).as_ref()?.path().join(name))
     }
 
-    fn command(&self, host: &Host, script: &str, reconnects: bool, has_terminal: bool) -> Command {
+    /// Returns `ssh` with the options that every connection has.
+    fn program(&self, user: Option<&str>) -> Command {
         let mut ssh = Command::new("ssh");
         if let Some(config) = &self.config {
             ssh.arg("-F").arg(config);
         }
         ssh.args(OPTIONS.iter().flat_map(|option| ["-o", option]));
-        match (!reconnects).then(|| self.socket(host)).flatten() {
-            Some(socket) => {
-                ssh.args(["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-S"]).arg(socket)
-            }
+        ssh.args(self.user.as_deref().or(user).into_iter().flat_map(|user| ["-l", user]));
+        ssh
+    }
+
+    /// Returns the option that leads through a jump host.
+    ///
+    /// `-J` would pass none of our options on, and open a connection for each node. sshd drops connections while more
+    /// than ten of them log in (sshd_config(5), `MaxStartups`), so all nodes share one.
+    fn proxy(&self, jump: &str, reconnects: bool) -> String {
+        let mut proxy = self.program(None);
+        let socket = (!reconnects).then(|| {
+            let mut jumps = locked(&self.jumps);
+            let name = format!("jump-{}", jumps.len());
+            jumps.entry(jump.to_owned()).or_insert_with(|| self.connect(jump, &name)).clone()
+        });
+        proxy.args(["-o", "ControlMaster=no", "-S"]).arg(socket.flatten().unwrap_or_else(|| "none".into()));
+        let words = proxy.get_args().map(|word| quoted(&word.to_string_lossy()).replace('%', "%%"));
+        format!("ProxyCommand=ssh {} -W %h:%p {}", words.collect::<Vec<_>>().join(" "), quoted(jump))
+    }
+
+    /// Opens a connection in the background, and returns its socket. If that fails, the next `ssh` reports the reason.
+    fn connect(&self, jump: &str, name: &str) -> Option<PathBuf> {
+        let (socket, mut ssh) = (self.socket(name)?, self.program(None));
+        ssh.args(SHARED).arg(&socket).args(["-f", "-N", jump]);
+        ssh.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status().ok()?;
+        Some(socket)
+    }
+
+    fn command(&self, host: &Host, script: &str, reconnects: bool, has_terminal: bool) -> Command {
+        let mut ssh = self.program(host.user);
+        match (!reconnects).then(|| self.socket(&host.address.to_string())).flatten() {
+            Some(socket) => ssh.args(SHARED).arg(socket),
             None => ssh.args(["-o", "ControlPath=none"]),
         };
-        if let Some(user) = self.user.as_deref().or(host.user) {
-            ssh.args(["-l", user]);
-        }
         if let Some(jump) = &host.jump {
-            ssh.args(["-J", jump]);
+            // Only the bastion's own firewall needs a new connection to the bastion.
+            ssh.arg("-o").arg(self.proxy(jump, reconnects && host.is_bastion));
         }
         // The login shell can be of any kind.
         let as_root = r#"if [ "$(id -u)" = 0 ]; then exec bash -c "$0"; fi; exec sudo -n bash -c "$0""#;

@@ -84,6 +84,7 @@ fn active(topology: &Topology, node: NodeId) -> Vec<String> {
         match active_check(topology, *one)? {
             ActiveCheck::Address(address) => Some(format!("{name} {address}")),
             ActiveCheck::Port(port, path) => Some(format!("{name} {port} {path}")),
+            ActiveCheck::Command(command) => Some(format!("{name} command {command}")),
             _ => None,
         }
     };

@@ -14,6 +14,8 @@ struct Unit<'t> {
     node: &'t str,
     name: &'t str,
     version: String,
+    /// The time limit in seconds.
+    time_limit: u64,
     secrets: bool,
     container: Option<Container>,
     process: Option<process::Unit<'t>>,
@@ -69,6 +71,7 @@ pub(super) fn render(
             node: &topology[node].name,
             name: &service.name,
             version: jobs::version(topology, service),
+            time_limit: service.job.as_ref().map_or(0, |job| job.time_limit.milliseconds.div_ceil(1_000)),
             secrets: process.as_ref().map_or_else(|| service.secrets().next().is_some(), |own| own.secrets),
             container: service.is_container().then(|| container(topology, instance, version)),
             as_root: process.is_some() && service.user.is_some() && version >= 231,

@@ -1,4 +1,4 @@
-//! Resolves the keys `job` and `schedule`, and finds the jobs that each service waits for.
+//! Resolves the keys `job`, `schedule` and `time-limit`, and finds the jobs that each service waits for.
 
 use std::collections::BTreeSet;
 
@@ -6,17 +6,34 @@ use super::Resolver;
 use super::process::first;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Naming, Restart};
+use crate::scalar::Duration;
 use crate::topology::{Dependency, Job, Known, Service, ServiceId, ServiceNetwork, StartedBy, Topology};
 
 impl Resolver<'_> {
     /// Turns a service with `job: true` or `schedule` into a job.
     pub(super) fn with_job(&mut self, mut service: Service, spec: &document::Service) -> Service {
-        let Some(place) = spec.job_span() else { return service };
+        let Some(place) = spec.job_span() else {
+            if let Some(span) = first(&spec.time_limit) {
+                let message = format!("`{}` has a `time-limit`, but is not a job", service.name);
+                self.error(
+                    Diagnostic::error("job", message, span)
+                        .help("add `job: true` or a `schedule`, or remove the key"),
+                );
+            }
+            return service;
+        };
         for (key, span, help) in spec.keys_of_servers(service.span) {
             let message = format!("`{key}` does not fit the job `{}`", service.name);
             self.error(Diagnostic::error("job", message, span).also(place, "this makes it a job").help(help));
         }
-        service.job = Some(Job { schedule: spec.schedule.as_ref().map(|schedule| schedule.value.clone()) });
+        let schedule = spec.schedule.as_ref().map(|schedule| schedule.value.clone());
+        let (hours, reason) = match schedule {
+            Some(_) => (24, "a run that hangs would prevent all later ones"),
+            None => (1, "a run that hangs would hold up the deployment"),
+        };
+        let written = spec.time_limit.as_ref().map(|limit| limit.value);
+        let time_limit = Known::or(written, || Duration { milliseconds: hours * 3_600_000 }, reason);
+        service.job = Some(Job { schedule, time_limit });
         service.restart = Known::or(spec.restart, || Restart::No, "a job ends when its work is done");
         if let Some(process) = &mut service.process {
             process.unit = format!("{}{}.service", Job::UNIT_PREFIX, service.name);

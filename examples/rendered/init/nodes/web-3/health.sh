@@ -27,8 +27,9 @@ echo "${answer-refuses connections}"
 exit 1'
 
 ask() { # CONTAINER SECONDS PORT [PATH]: one check; REASON says why it failed
-    local pid answer
-    pid=$(docker inspect -f '{{.State.Pid}}' "$1" 2>/dev/null) || pid=0
+    # install.sh has looked up the process already.
+    local answer pid=${RANCHER_GEN_PID-}
+    [ -n "$pid" ] || pid=$(docker inspect -f '{{.State.Pid}}' "$1" 2>/dev/null) || pid=0
     if [ "$pid" = 0 ] && ! docker ps -q >/dev/null; then REASON='Docker does not answer' && return 1; fi
     if [ "$pid" = 0 ]; then
         REASON='it is not running'

@@ -35,8 +35,9 @@ echo "${answer-refuses connections}"
 exit 1'
 
 ask() { # CONTAINER SECONDS PORT [PATH]: one check; REASON says why it failed
-    local pid answer
-    read -r _ pid _ < <(state_of "$1") || pid=0
+    # install.sh has looked up the process already.
+    local answer pid=${RANCHER_GEN_PID-}
+    [ -n "$pid" ] || read -r _ pid _ < <(state_of "$1") || pid=0
     if [ "$pid" = 0 ]; then
         REASON='it is not running'
         return 1

@@ -1,9 +1,11 @@
 //! Deployments with a migration, on random placements and with a failure at a random step.
 
+use std::collections::BTreeSet;
+
 use fastrand::Rng;
 
 use super::simulation::Simulation;
-use super::{Choices, Site, choices, deploy, placement, version_of};
+use super::{Choices, Site, choices, deploy, percent, placement, version_of};
 use crate::cli::deploy::proposal::Step;
 use crate::cli::remote::locked;
 
@@ -13,12 +15,15 @@ fn span(events: &[String], kind: &str) -> Option<(usize, usize)> {
     events.iter().position(is_kind).zip(events.iter().rposition(is_kind))
 }
 
+fn names(nodes: &BTreeSet<u8>) -> Vec<String> {
+    nodes.iter().map(|node| format!("n-{node}")).collect()
+}
+
 fn check(seed: u64) {
     let mut random = Rng::with_seed(seed);
     let [db, job, web] = [(); 3].map(|()| placement(&mut random, 3));
     let text = |tag: u8, db_tag: u8| {
-        let [db, job, web] =
-            [&db, &job, &web].map(|nodes| nodes.iter().map(|node| format!("n-{node}")).collect::<Vec<_>>());
+        let [db, job, web] = [&db, &job, &web].map(names);
         format!(
             "{}  web: {{image: 'web:{tag}', placement: {web:?}, after: migrate}}
   migrate: {{image: 'web:{tag}', placement: {job:?}, job: true, traffic-to: db}}
@@ -48,7 +53,7 @@ fn check(seed: u64) {
     }
     let (outcome, plan) = deploy(&nodes, &version_of(text(3, 3)), &choices());
     assert!(!outcome.proposal.unchecked.iter().any(|reason| reason.contains("job")), "{plan}");
-    let skip = job.iter().map(|node| format!("n-{node}")).collect();
+    let skip = names(&job);
     let (outcome, plan) = deploy(&nodes, &version_of(text(4, 3)), &Choices { skip, ..choices() });
     assert!(
         web.is_subset(&job) || outcome.result.is_none() && plan.contains("whose node is skipped"),
@@ -58,6 +63,36 @@ fn check(seed: u64) {
 
 #[test]
 fn a_job_runs_once_after_its_database_and_before_any_replica() {
-    let percent: u64 = std::env::var("CASES_PERCENT").ok().and_then(|text| text.parse().ok()).unwrap_or(10);
-    (0..2 * percent).for_each(check);
+    (0..2 * percent()).for_each(check);
+}
+
+/// The database changes too, so its nodes come before the job.
+fn check_removals(seed: u64) {
+    let mut random = Rng::with_seed(seed);
+    let [db, job, before, after] = [(); 4].map(|()| names(&placement(&mut random, 3)));
+    let text = |tag: u8, name: &str, web: &[String]| {
+        format!(
+            "{}  {name}: {{image: 'web:{tag}', placement: {web:?}, after: migrate}}
+  migrate: {{image: 'web:{tag}', placement: {job:?}, job: true, traffic-to: db}}
+  db: {{image: 'db:{tag}', placement: {db:?}, publish: '5432:5432'}}\n",
+            Site { count: 3, services: Vec::new() }.text()
+        )
+    };
+    let (nodes, new) = (Simulation::default(), text(2, if random.bool() { "web" } else { "shop" }, &after));
+    deploy(&nodes, &version_of(text(1, "web", &before)), &choices());
+    locked(&nodes.0).events.clear();
+    let (version, mut told) = (version_of(new.clone()), format!("seed {seed}: web on {before:?}\n{new}"));
+    for fails_after in [Some(random.usize(..20)), None] {
+        locked(&nodes.0).fails_after = fails_after;
+        told += &deploy(&nodes, &version, &choices()).1;
+    }
+    let events = std::mem::take(&mut locked(&nodes.0).events);
+    let runs = span(&events, "migrate").expect(&told);
+    assert!(span(&events, "-web").is_none_or(|removals| runs.1 < removals.0), "{told}\n{events:?}");
+    assert!(deploy(&nodes, &version, &choices()).0.proposal.steps.is_empty(), "{told}");
+}
+
+#[test]
+fn a_replica_that_moves_or_gets_another_name_stays_until_the_job_has_run() {
+    (0..percent() / 3).for_each(check_removals);
 }

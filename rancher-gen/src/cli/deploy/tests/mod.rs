@@ -137,6 +137,10 @@ fn deploy(nodes: &Simulation, version: &Version, choices: &Choices) -> (Outcome,
     (outcome, plan)
 }
 
+fn percent() -> u64 {
+    std::env::var("CASES_PERCENT").ok().and_then(|text| text.parse().ok()).unwrap_or(10)
+}
+
 fn choices() -> Choices {
     Choices { at_once: 1, ..Choices::default() }
 }
@@ -213,6 +217,8 @@ fn check_edit(seed: u64) {
             .split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
+            // The note about a copy does not excuse a folder that has not arrived.
+            .replace("'s data stays in", "")
             .contains(&format!("stays in {path} on n-{}", address.octets()[3] - 10));
         assert!(is_used || is_named, "{path} of {address} is stranded\n{told}");
     }
@@ -220,8 +226,7 @@ fn check_edit(seed: u64) {
 
 #[test]
 fn every_interruption_and_every_stranded_folder_is_announced_and_a_second_run_converges() {
-    let percent: u64 = std::env::var("CASES_PERCENT").ok().and_then(|text| text.parse().ok()).unwrap_or(10);
-    (0..4 * percent).for_each(check_edit);
+    (0..4 * percent()).for_each(check_edit);
 }
 
 #[test]
@@ -235,4 +240,21 @@ fn without_a_change_each_node_gets_two_calls() {
         assert_eq!(deploy(&nodes, &version, &choices()).0.result, Some(Ok(())));
         assert!(locked(&nodes.0).nodes.values().all(|node| node.calls == 2));
     }
+}
+
+#[test]
+fn a_rollback_starts_no_older_database() {
+    let with = |tag: &str| {
+        let db = format!(
+            "  db: {{image: 'postgres:{tag}', placement: n-1, volumes: '/srv/db:/var/lib/postgresql/data'}}"
+        );
+        version_of(Site { count: 2, services: Vec::new() }.text() + &db)
+    };
+    let nodes = Simulation::default();
+    deploy(&nodes, &with("17.6"), &choices());
+    // The first deployment has changed the history twice.
+    let back = Choices { rollback_from: Some(2), ..choices() };
+    let (outcome, plan) = deploy(&nodes, &with("16.4"), &back);
+    assert!(outcome.result.is_none() && plan.contains("A rollback starts no older database"), "{plan}");
+    assert_eq!(deploy(&nodes, &with("17.5"), &back).0.result, Some(Ok(())));
 }

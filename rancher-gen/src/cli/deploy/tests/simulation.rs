@@ -9,7 +9,7 @@ use crate::cli::remote::{Action, Bundle, Host, Next, Nodes, Problem, Reply, lock
 type Files = BTreeMap<String, Arc<str>>;
 
 #[derive(Default)]
-#[allow(clippy::struct_excessive_bools, reason = "each one stands for a file on a node")]
+#[allow(clippy::struct_excessive_bools, reason = "each one is a file on a node")]
 pub(super) struct Node {
     /// The folder of the running deployment.
     new: Files,
@@ -26,6 +26,7 @@ pub(super) struct Node {
     succeeded: BTreeSet<String>,
     /// The jobs that the last installation named as succeeded.
     after: Vec<String>,
+    kept: Vec<String>,
     held: Vec<String>,
     was_healthy: bool,
     is_unfinished: bool,
@@ -39,7 +40,7 @@ pub(super) struct Cluster {
     pub(super) nodes: BTreeMap<Ipv4Addr, Node>,
     /// The services that had no running container at some time.
     pub(super) outages: BTreeSet<String>,
-    /// The name of each container that started and each job that ran, in that order.
+    /// The name of each container that started and each job that ran, in that order. A removal has `-` before the name.
     pub(super) events: Vec<String>,
     /// The number of changes after which the connection ends in the middle of an action.
     pub(super) fails_after: Option<usize>,
@@ -102,10 +103,14 @@ impl Node {
         Reply {
             installed: self.installed.contains_key("node"),
             was_healthy: self.was_healthy,
-            health: (definitions(&self.installed).into_keys())
-                .filter(|name| !self.held.contains(name) || self.containers.contains_key(name))
-                .map(health)
-                .collect(),
+            health: (definitions(&self.installed)
+                .into_keys()
+                .chain(self.held.clone())
+                .collect::<BTreeSet<_>>())
+            .into_iter()
+            .filter(|name| !self.held.contains(name) || self.containers.contains_key(name))
+            .map(health)
+            .collect(),
             held: self.held.clone(),
             data: (data.iter())
                 .flat_map(|(kind, all)| {
@@ -196,11 +201,12 @@ impl Cluster {
         node.installed.insert("node".to_owned(), "".into());
         node.records.insert("record".to_owned(), node.new["record.json"].to_string());
         let open = node.rows("waits.list").into_iter().filter(|row| !node.after.contains(&row[1]));
-        node.held = open.map(|row| row[0].clone()).collect();
+        node.held = open.map(|row| row[0].clone()).chain(node.kept.clone()).collect();
         let (wanted, held) = (definitions(&node.installed), node.held.clone());
-        for name in
-            node.containers.keys().filter(|name| !wanted.contains_key(*name)).cloned().collect::<Vec<_>>()
-        {
+        let removed =
+            node.containers.keys().filter(|name| !wanted.contains_key(*name) && !held.contains(name));
+        for name in removed.cloned().collect::<Vec<_>>() {
+            self.events.push(format!("-{name}"));
             self.stop(host, &name);
             self.node(host).containers.remove(&name);
         }
@@ -221,8 +227,8 @@ impl Cluster {
         self.step()?;
         let node = self.node(host);
         assert!(node.is_locked, "{action:?} on {} without the lock", host.name);
-        if let Action::InstallAfter(jobs) = action {
-            node.after = jobs.to_vec();
+        if let Action::InstallAfter(jobs, kept) = action {
+            (node.after, node.kept) = (jobs.to_vec(), kept.to_vec());
         }
         match action {
             Action::Job(job, _) => {
@@ -235,14 +241,14 @@ impl Cluster {
                 node.succeeded.extend(rows.map(|row| row[1].clone()));
                 self.events.push(job.to_owned());
             }
-            Action::Install | Action::InstallAfter(_) if node.has_new_rules() => {
+            Action::Install | Action::InstallAfter(..) if node.has_new_rules() => {
                 node.installed.retain(|path, _| !path.starts_with("iptables/"));
                 node.installed.extend(below(&node.new, "iptables/"));
                 node.is_unconfirmed = true;
                 node.records.remove("record");
                 return Ok(Reply { next: Some(Next::Confirm), ..Reply::default() });
             }
-            Action::Install | Action::InstallAfter(_) | Action::Confirm => {
+            Action::Install | Action::InstallAfter(..) | Action::Confirm => {
                 node.is_unconfirmed = false;
                 return self.install(host);
             }

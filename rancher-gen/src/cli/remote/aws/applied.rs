@@ -1,16 +1,14 @@
 //! The applied deployment: from the state of the rendered folder, or from a saved output.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::io::ErrorKind;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use rancher_gen::tree::Tree;
+use rancher_gen::tree::{self, Tree};
 use serde::Deserialize;
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 
 use crate::cli::remote::Host;
 
@@ -93,7 +91,7 @@ impl Applied {
         let all: Value =
             serde_json::from_slice(text).map_err(|error| format!("this is not JSON: {error}"))?;
         let outputs = all.get("outputs").unwrap_or(&all);
-        let unreadable = |error| format!("the outputs are not those of the rendered Terraform: {error}");
+        let unreadable = |error| format!("the outputs do not come from the rendered Terraform: {error}");
         let deployment = if all.get("digests").is_some() { &all } else { &outputs["deployment"]["value"] };
         let environment = outputs["environment"]["value"].as_str().or(deployment["environment"].as_str());
         let environment = environment.map(str::to_owned);
@@ -124,12 +122,7 @@ impl Applied {
 
 /// Returns the digest of a node's bundle, as `setup.tf` computes it.
 pub(super) fn digest(tree: &Tree, host: &Host) -> String {
-    let hex = |text: &str| {
-        Sha256::digest(text).iter().fold(String::new(), |mut hex, byte| {
-            let _ = write!(hex, "{byte:02x}");
-            hex
-        })
-    };
+    let hex = |text: &str| tree::digest(text.as_bytes());
     let folder = format!("nodes/{}/", host.name);
     let own = tree.below(&folder).chain(tree.below("cluster/")).map(|(_, file)| file);
     let shared = ["terraform/node.sh", "terraform/data"].into_iter().filter_map(|path| tree.get(path));

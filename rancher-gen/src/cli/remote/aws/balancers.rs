@@ -29,7 +29,7 @@ struct Group {
     arn: Option<String>,
     /// The instance of each node.
     members: BTreeMap<Ipv4Addr, String>,
-    /// The most seconds for which a target keeps its connections.
+    /// The longest time that a target keeps its connections, in seconds.
     drain_time: u64,
 }
 
@@ -132,7 +132,7 @@ impl AwsBalancers {
         Ok(())
     }
 
-    /// Puts back those of these nodes that are out, and waits until they get requests. With `is_strict`, all of these
+    /// Puts these nodes back if they are out, and waits until they get requests. With `is_strict`, all of these
     /// nodes have to pass the health check.
     pub(in crate::cli) fn register(&self, hosts: &[&Host], is_strict: bool) -> Result<(), String> {
         on_all(&self.groups, |group| self.register_in(group, hosts, is_strict)).into_iter().collect()

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::cli::remote::locked;
 
-/// Parts of the errors with which AWS asks a client to slow down. Source: AWS CLI User Guide, "AWS CLI retries".
+/// Parts of the throttling errors of AWS. Source: AWS CLI User Guide, "AWS CLI retries".
 const THROTTLED: [&str; 4] = ["Throttl", "TooManyRequests", "RequestLimitExceeded", "SlowDown"];
 
 /// A throttled call is repeated this often, with pauses of about a minute in total.
@@ -66,7 +66,7 @@ impl dyn Cli {
     }
 }
 
-/// Returns a number that nobody can predict: the keys of the hash come from the operating system.
+/// Returns an unpredictable number: the keys of the hash come from the operating system.
 pub(super) fn random() -> u64 {
     RandomState::new().hash_one(())
 }

@@ -80,7 +80,7 @@ impl Commands {
         result
     }
 
-    /// Removes the objects that interrupted commands left. Those of today and yesterday can be in use.
+    /// Removes the objects that interrupted commands left. Objects from today and yesterday can be in use.
     pub(super) fn remove_old_objects(&self) -> Result<(), String> {
         let folder = format!("{}/moves/", self.bucket);
         let recent = [today(), today().saturating_sub(1)].map(|day| format!("call-{day}-*"));
@@ -98,7 +98,7 @@ impl Commands {
         self.cli.call(&words, &[]).map(drop)
     }
 
-    /// Returns whether each of these instances is connected. Those that Systems Manager does not know are missing.
+    /// Returns whether each of these instances is connected. An instance that Systems Manager does not know is left out.
     pub(super) fn connected(&self, instances: &[&str]) -> Result<BTreeMap<String, bool>, String> {
         let mut all = BTreeMap::new();
         for some in instances.chunks(50) {

@@ -78,7 +78,7 @@ impl SystemsManager {
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
-    /// Replaces that record, by which a new node decides whether it waits for data.
+    /// Replaces that record. A new node reads it to decide whether it waits for data.
     pub(in crate::cli) fn record_data(&self, lines: &str) -> Result<(), String> {
         self.commands
             .cli
@@ -96,7 +96,7 @@ impl SystemsManager {
         self.commands.run(self.instance(host)?, reader, &[script.as_bytes(), b"\0", input].concat())
     }
 
-    /// Returns the command with which a person gets a shell on a node.
+    /// Returns the command that opens a shell on a node.
     pub(in crate::cli) fn login(&self, host: &Host) -> Result<String, String> {
         Ok(format!(
             "aws ssm start-session --region {} --target {}",
@@ -175,7 +175,7 @@ impl Connection for SystemsManager {
             }
             // A first boot that still tries again would bring its own version back.
             Action::Pull => "rm -f /var/lib/rancher-gen/first-boot.sh; ".to_owned(),
-            Action::Install | Action::InstallAfter(_) | Action::Job(..) => format!("{node} users || exit; "),
+            Action::Install | Action::InstallAfter(..) | Action::Job(..) => format!("{node} users || exit; "),
             _ => String::new(),
         }
     }

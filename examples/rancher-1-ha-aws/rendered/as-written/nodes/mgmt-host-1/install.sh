@@ -38,6 +38,7 @@
 #  --received|--moved SERVICE FOLDER   record a complete copy on the new node, then on the old one
 #  --drain ADDRESS SECONDS       send no new clients from this node's HAProxy to a target, and wait for its sessions
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
+#  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --record                      store the records on standard input
 #  --revert                      bring back the earlier firewall instead of confirming the new one
 #
@@ -128,7 +129,7 @@ usage() {
 }
 
 ROOT='' ACTION=install MODE='' WAY_BACK=120 DRY='' FORCE='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 OPERANDS=()
-JOB_OPTION='' SUCCEEDED=''
+JOB_OPTION='' SUCCEEDED='' KEPT=''
 while [ "$#" -gt 0 ]; do
     case $1 in
     --confirm) ACTION=confirm ;;
@@ -146,6 +147,7 @@ while [ "$#" -gt 0 ]; do
     --job | --run) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
     --hold | --skip-jobs) JOB_OPTION=${1#--} ;;
     --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
+    --keep) KEPT+=" ${2-}" && shift ;;
     --result) WITH_RESULT=yes ;;
     --holder) HOLDER=${2-} && shift ;;
     --lease) LEASE=${2:-none} && shift ;;
@@ -337,20 +339,21 @@ fi
 
 digest() { sha256sum <"$1" | cut -d' ' -f1; }
 
-mode_of() { # TARGET
-    local own=${MODES_OF["${1#"$ETC"/}"]-}
-    if [ -n "$own" ]; then echo "${own#0}" && return; fi
-    case $1 in
-    /etc/profile.d/*) echo 644 ;;
-    *.sh) echo 755 ;;
-    *) echo 644 ;;
+mode_of() { # TARGET: sets FILE_MODE
+    FILE_MODE=${MODES_OF["${1#"$ETC"/}"]-}
+    case $FILE_MODE:$1 in
+    :/etc/profile.d/*) FILE_MODE=644 ;;
+    :*.sh) FILE_MODE=755 ;;
+    :*) FILE_MODE=644 ;;
+    *) FILE_MODE=${FILE_MODE#0} ;;
     esac
 }
 
 # Succeeds if a file has the mode and owner that it should have.
-has_mode() { # TARGET
+has_mode() { # TARGET "MODE UID:GID" of the file
     local owner=${OWNERS_OF["${1#"$ETC"/}"]-}
-    [ "$(stat -c %a "$ROOT$1")" = "$(mode_of "$1")" ] && { [ -z "$owner" ] || [ "$(stat -c %u:%g "$ROOT$1")" = "$(numeric_owner "$owner")" ]; }
+    mode_of "$1"
+    [ "${2% *}" = "$FILE_MODE" ] && { [ -z "$owner" ] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
 }
 
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
@@ -397,7 +400,7 @@ is_planned() { # TARGET
 
 plan() {
     local all source target sum paths
-    local -A sums=()
+    local -A sums=() modes=()
     if live; then
         load_secrets
         fill_process_files
@@ -407,13 +410,14 @@ plan() {
     # One process reads all files. It escapes unusual names, so `digest` reads those again.
     mapfile -t paths <<<"${all//$TAB/$'\n'$ROOT}"
     while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done < <(sha256sum -- "${paths[@]}" 2>/dev/null) # never empty
+    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}" 2>/dev/null) # never empty
     while IFS=$TAB read -r source target; do
         sum=${sums[$source]-$(digest "$source")}
         NEW+=("$sum  $target")
         note_folders_of "$target"
         if [ -e "$ROOT$target" ]; then
             if [ "$sum" = "${sums[$ROOT$target]-$(digest "$ROOT$target")}" ]; then
-                if has_mode "$target"; then continue; fi
+                if has_mode "$target" "${modes[$ROOT$target]-}"; then continue; fi
             elif ! ours "$target" && ! is_package_default "$target"; then
                 KEEP+=("$target")
             fi
@@ -422,7 +426,7 @@ plan() {
         "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
         "$ETC"/compose*.yaml)
             # A newer file restarts supervised containers, so new comments wait for the next change.
-            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target"; then
+            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
                 NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
                 continue
             fi
@@ -483,7 +487,8 @@ cannot_write() { # TARGET
 # A new file is written beside the old one. So a full disk changes nothing.
 stage() { # SOURCE TARGET
     local owner=${OWNERS_OF["${2#"$ETC"/}"]-}
-    mkdir -p "$(dirname "$ROOT$2")" && install -m "$(mode_of "$2")" "$1" "$ROOT$2.rancher-gen-new" || return 1
+    mode_of "$2"
+    { [ -d "$ROOT${2%/*}/" ] || mkdir -p "$ROOT${2%/*}"; } && install -m "$FILE_MODE" "$1" "$ROOT$2.rancher-gen-new" || return 1
     [ -z "$owner" ] || chown "$(numeric_owner "$owner")" "$ROOT$2.rancher-gen-new"
 }
 
@@ -613,13 +618,53 @@ installed_containers() {
     done
 }
 
+# --- the state of containers --------------------------------------------------------------------------------------
+
+# A start of `docker` costs as much as thirty small programs, so one call reads many containers.
+# By the name of a container: its state when `look_at` last read it, or nothing if it did not exist.
+declare -A FACTS=()
+
+# `index` makes Docker use the engine's own JSON, where a key can be missing. Docker before 1.12 has no `Health`.
+look_at() { # NAMES of containers and processes
+    local name line containers=()
+    for name; do
+        if ! is_process "$name"; then FACTS[$name]='' containers+=("$name"); fi
+    done
+    if [ -z "${containers[*]-}" ]; then return; fi
+    while IFS='|' read -r name line; do
+        if [[ $name == /?* ]]; then FACTS[${name#/}]=$line; fi
+    done < <(docker inspect --type=container -f '{{.Name}}|{{.Id}}|{{.Config.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
+'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
+'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
+'{{.State.OOMKilled}}|{{.State.Error}}' "${containers[@]}" 2>/dev/null) # never empty
+}
+
+# Sets FACT to the state of a container, and fails if it does not exist. It asks Docker only if `look_at` has not.
+declare -A FACT=()
+facts_of() { # CONTAINER
+    if [ -z "${FACTS[$1]+set}" ]; then look_at "$1"; fi
+    IFS='|' read -r 'FACT[id]' 'FACT[image]' 'FACT[pid]' 'FACT[restarts]' 'FACT[health]' 'FACT[volumes]' 'FACT[running]' \
+        'FACT[restarting]' 'FACT[code]' 'FACT[policy]' 'FACT[started]' 'FACT[out_of_memory]' 'FACT[error]' <<<"${FACTS[$1]-}"
+    [ -n "${FACTS[$1]-}" ]
+}
+
+is_older() { # TIME SECONDS
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
+}
+
 # --- stored data: SERVICE<tab>FOLDER, a line each -------------------------------------------------------------------
 
 # This text replaces the folder for a service that has no other data.
 ANONYMOUS='an anonymous volume'
 
 anonymous_volumes() { # CONTAINER
-    docker inspect -f '{{range .Mounts}} {{.Name}} {{end}}' "$1" 2>/dev/null | tr ' ' '\n' | grep -x '[0-9a-f]\{64\}'
+    local volume
+    facts_of "$1" || return
+    for volume in ${FACT[volumes]}; do
+        if [[ $volume =~ ^[0-9a-f]{64}$ ]]; then echo "$volume"; fi
+    done
 }
 
 service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
@@ -648,10 +693,12 @@ used_folders() {
 
 anonymous_data() { # CONTAINERS
     local name service with_folder
-    with_folder=$(used_folders | cut -f1)
+    # `rancher-gen status` must not start Docker through its socket.
+    if [ "$#" = 0 ] || { [[ $ACTION == status && -z $HOLDER ]] && docker_is_stopped; }; then return; fi
+    with_folder=$'\n'$(used_folders)
     for name; do
         service=$(service_of "$name")
-        if echo "$with_folder" | grep -qxF -- "$service"; then continue; fi
+        if [[ $with_folder == *$'\n'"$service$TAB"* ]]; then continue; fi
         if [ -n "$(anonymous_volumes "$name")" ]; then echo "$service$TAB$ANONYMOUS"; fi
     done
 }
@@ -731,6 +778,8 @@ create_folders() {
 # --- data that moves to another node. Nothing is deleted on either node -------------------------------------------
 
 STOPPED=$STATE/stopped-for-move
+# The jobs whose timers are stopped during a copy.
+PAUSED=$STATE/paused-for-move
 
 # Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
 path_of() { # FOLDER|VOLUME
@@ -765,11 +814,42 @@ control_users() { # start|stop NAMES
     done
 }
 
+# Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
+pause_jobs() { # FOLDER
+    local name id until=$((SECONDS + 60))
+    for name in $(installed_jobs); do
+        systemctl -q is-active "rancher-gen-job@$name.timer" || continue
+        echo "$name" >>"$PAUSED" || cannot_write "$PAUSED"
+        systemctl stop "rancher-gen-job@$name.timer" || die "the timer of $name cannot be stopped"
+    done
+    for name in $(installed_jobs); do
+        while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
+        job_is_running "$name" || continue
+        id=$(docker inspect -f '{{.Id}}' "rancher-gen-job-$name" 2>/dev/null) || id=$(job_unit "$name")
+        users_of "$1" | grep -qxF -- "$id" || continue
+        resume_jobs
+        die "the job $name is running, and uses $1. Wait for its end, or run on $NODE: systemctl stop $(job_unit "$name")"
+    done
+}
+
+# After a complete copy, a job that leaves this node would only work on old data.
+resume_jobs() { # [staying]
+    local name
+    if [ ! -e "$PAUSED" ]; then return; fi
+    while read -r name; do
+        if [ -z "${1-}" ] || [ -n "$(job_field "$name" 1)" ]; then systemctl start "rancher-gen-job@$name.timer" >/dev/null 2>&1; fi
+    done <"$PAUSED"
+    # The next installation starts or removes the other timers.
+    if [ -z "${1-}" ] || ! grep -qvxF -- "$(job_list | cut -f1)" "$PAUSED"; then rm -f "$PAUSED"; fi
+}
+
 # With --dry-run, it only checks that the data can be sent.
 send_data() { # FOLDER|VOLUME
     local path users
-    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
+    path=$(path_of "$1") || exit 1
     [ -d "$path" ] || die "$path is not a folder on $NODE"
+    if [ -z "$DRY" ]; then pause_jobs "$path"; fi
+    users=$(users_of "$path") || exit 1
     if [ -n "$DRY" ]; then return; fi
     echo "$users" >>"$STOPPED" || cannot_write "$STOPPED"
     # shellcheck disable=SC2086
@@ -790,6 +870,7 @@ receive_data() { # FOLDER|VOLUME
     # The folder can be a file system of its own, which has no other name.
     if [ -n "$earlier" ] && mountpoint -q "$path"; then die "$path has other data: move it away"; fi
     if [ -n "$DRY" ]; then return; fi
+    pause_jobs "$path"
     if [ -n "$earlier" ]; then
         earlier=$path.before-$(date +%Y-%m-%d-%H%M%S)
         run mv "$path" "$earlier"
@@ -797,7 +878,8 @@ receive_data() { # FOLDER|VOLUME
     fi
     # The user of a package has another number on each node. The user of an image has the same.
     if grep -qsxF "data$TAB$1" "$HERE"/processes/*/settings; then owners=--same-owner; fi
-    { mkdir -p "$path" && tar -C "$path" "$owners" -xpf -; } || die "$path could not be written"
+    { mkdir -p "$path" && tar -C "$path" "$owners" -xpf -; } || { resume_jobs; die "$path could not be written"; }
+    resume_jobs
 }
 
 # With these two records, an update that stops here does not copy again, and one that goes back brings the new data back.
@@ -814,9 +896,11 @@ record_moved() { # SERVICE FOLDER|VOLUME
         { line=$1$TAB$2 awk '$0 != ENVIRON["line"]' "$record" >"$record.new" && mv -f "$record.new" "$record"; } || cannot_write "$record"
     done
     rm -f "$STOPPED"
+    resume_jobs staying
 }
 
 resume_users() {
+    resume_jobs
     if [ ! -e "$STOPPED" ]; then return; fi
     # shellcheck disable=SC2046
     control_users start $(cat "$STOPPED")
@@ -941,6 +1025,8 @@ read_secrets() { # FILE: a later entry of a name wins
             if [[ $line == *\\ ]]; then PROBLEM='old versions of systemd continue this comment on the next line. Remove the last backslash'; fi
         elif [[ $line =~ $entry ]]; then
             exported=${BASH_REMATCH[1]} name=${BASH_REMATCH[2]} text=${BASH_REMATCH[3]}
+            # Shells read `A= # x` as an empty value and a comment.
+            if [[ ${line#*=} == [[:blank:]]* && $text == \#* ]]; then text=" $text"; fi
             until trimmed "$text" && read_value "$TRIMMED"; do
                 # Only a line with a quote can end the value.
                 while IFS= read -r line || [ -n "$line" ]; do
@@ -1020,11 +1106,12 @@ value_of_secret() { # NAME
 
 # An empty value would become an empty password.
 secrets_are_there() {
-    local row name missing=()
+    local row name stacks missing=()
+    stacks=$(needed_stacks)
     for row in ${SECRETS[@]+"${SECRETS[@]}"}; do
         name=${row#* }
         # Host processes belong to no stack.
-        if [ "${row%% *}" != - ] && ! starts "${row%% *}"; then continue; fi
+        if [ "${row%% *}" != - ] && ! has_line "$stacks" "${row%% *}"; then continue; fi
         if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name") && report_text missing-secrets "$name"; fi
     done
     if [ -z "${missing[*]-}" ]; then return; fi
@@ -1341,7 +1428,11 @@ set_sysctls() {
 APPLIED=$STATE/processes
 
 process_setting() { # FOLDER PROCESS KEY: the values, a line each
-    sed -n "s/^$3$TAB//p" "$1/processes/$2/settings" 2>/dev/null
+    local line
+    [ -e "$1/processes/$2/settings" ] || return
+    while IFS= read -r line; do
+        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
+    done <"$1/processes/$2/settings"
 }
 
 is_process() { [ -e "$ETC/processes/$1/settings" ]; }
@@ -1349,7 +1440,7 @@ is_process() { [ -e "$ETC/processes/$1/settings" ]; }
 installed_processes() {
     local path
     for path in "$ROOT$ETC"/processes/*/settings; do
-        if [ -e "$path" ]; then basename "${path%/*}"; fi
+        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
     done
 }
 
@@ -1392,7 +1483,7 @@ retire_processes() { # [all]
     local name unit units=() member=''
     for name in $(installed_processes); do
         unit=$(process_setting "$ROOT$ETC" "$name" unit)
-        if [ -z "${1-}" ] && [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; then continue; fi
+        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
         attempt "${SYSTEMCTL[@]}" disable "$unit"
         if live && [ "$(property "$unit" LoadState)" != not-found ]; then units+=("$unit"); fi
@@ -1445,7 +1536,7 @@ record_applied() { # PROCESS RECORD TEXT
 
 # Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
 change_process() { # PROCESS
-    local unit secrets definition contents line action=''
+    local unit secrets definition contents line action='' draining=''
     unit=$(process_setting "$HERE" "$1" unit)
     secrets=$(secrets_of "$1")
     definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
@@ -1469,6 +1560,7 @@ change_process() { # PROCESS
     STILL=''
     if [ -n "$action" ]; then report_text "${action}s" "$1"; fi
     record_applied "$1" secrets.env "$(secrets_of "$1" && variables_with_secrets "$1")"
+    if [[ $1 == haproxy && -n $action && -z $DRY ]]; then draining=$(draining_process); fi
     case $action in
     reload)
         record_applied "$1" contents unknown
@@ -1480,6 +1572,7 @@ change_process() { # PROCESS
         run systemctl "$action" --no-block "$unit"
         ;;
     esac
+    if [ -n "$draining" ]; then keep_drains "$draining"; fi
     record_applied "$1" definition "$definition"
     record_applied "$1" contents "$contents"
 }
@@ -1501,7 +1594,7 @@ process_is_well() { # PROCESS
         -p ActiveState -p SubState -p Job -p Result -p ExecMainStatus -p ActiveEnterTimestamp 2>/dev/null)
     case ${is[ActiveState]}/${is[SubState]}/${is[Job]#0} in
     active/*/)
-        if [ "$(($(date +%s) - $(date -d "${is[ActiveEnterTimestamp]}" +%s)))" -ge "$STEADY" ]; then
+        if is_older "${is[ActiveEnterTimestamp]}" "$STEADY"; then
             health_of "$1"
             return
         fi
@@ -1623,19 +1716,19 @@ NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
 # The units that were enabled before the packages came. The file exists while packages are being installed.
 ENABLED_BEFORE=$STATE/enabled-before-packages
 
-has_package() { # NAME, which another package can provide
-    if command -v dpkg-query >/dev/null 2>&1; then
-        dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ' | grep -qF " $1 "
-    else
-        rpm -q --whatprovides "$1" >/dev/null 2>&1
-    fi
+has_package() { # NAME, which another package can provide; DEBIAN_PACKAGES
+    if [ -n "$2" ]; then [[ $2 == *" $1 "* ]]; else rpm -q --whatprovides "$1" >/dev/null 2>&1; fi
 }
 
 missing_packages() {
-    local name
-    for name in $PROCESSES; do process_setting "$HERE" "$name" package; done | sort -u | while read -r name; do
-        has_package "$name" || echo "$name"
-    done
+    local name names installed=''
+    names=$(for name in $PROCESSES; do process_setting "$HERE" "$name" package; done)
+    if [ -n "$names" ]; then
+        if command -v dpkg-query >/dev/null 2>&1; then
+            installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
+        fi
+        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+    fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
         command -v iptables >/dev/null 2>&1 || echo iptables
@@ -1746,7 +1839,7 @@ right_host() {
     die "this host is not $NODE: it has none of its addresses ($ADDRESSES); --any-host skips this check"
 }
 
-engine_answers() { has_engine && docker ps -q >/dev/null 2>&1; }
+engine_answers() { has_engine && { [[ ${FACTS[*]-} == *'|'* ]] || docker ps -q >/dev/null 2>&1; }; }
 
 # Without SELinux, getsebool is missing or fails.
 set_selinux_booleans() {
@@ -1835,13 +1928,18 @@ files_are_there() {
 
 # An image that cannot be had is found out while the old containers still run.
 images_are_there() {
-    local row image absent=()
+    local row image stacks images=() absent=()
     # A stopped engine starts with the containers, and pulls their images then.
     if ! engine_answers; then return; fi
+    stacks=$(needed_stacks)
     for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
-        image=${row##* }
-        if starts "${row%% *}" && ! docker inspect --type=image "$image" >/dev/null 2>&1; then absent+=("$image"); fi
+        if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
     done
+    if [ -n "${images[*]-}" ] && ! docker inspect --type=image "${images[@]}" >/dev/null 2>&1; then # never empty
+        for image in "${images[@]}"; do # never empty
+            docker inspect --type=image "$image" >/dev/null 2>&1 || absent+=("$image")
+        done
+    fi
     pull_private_images
     for image in ${absent[@]+"${absent[@]}"}; do
         if docker inspect --type=image "$image" >/dev/null 2>&1; then continue; fi
@@ -1887,17 +1985,18 @@ choose_mode() {
 
 # The stacks that run in the chosen mode. Each has a unit, a compose file and a project of its name.
 started_stacks() {
-    local unit
+    local line unit
     if [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then return; fi
-    for unit in $(setting Wants "rancher-gen-$MODE.target"); do
-        unit=${unit#rancher-gen-}
-        if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
-    done
+    while IFS= read -r line; do
+        [[ $line == Wants=* ]] || continue
+        for unit in ${line#Wants=}; do
+            unit=${unit#rancher-gen-}
+            if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
+        done
+    done <"$HERE/systemd/rancher-gen-$MODE.target"
 }
 
-starts() { # STACK
-    needed_stacks | grep -qxF -- "$1"
-}
+has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
 
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
@@ -1970,7 +2069,7 @@ load_firewall() {
 recall_options() {
     local name value
     if [ ! -e "$OPTIONS" ]; then return; fi
-    for name in MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED; do
+    for name in MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED KEPT; do
         IFS= read -r value
         if [ -z "${!name}" ]; then printf -v "$name" %s "$value"; fi
     done <"$OPTIONS"
@@ -1978,7 +2077,7 @@ recall_options() {
 }
 
 remind() { # [SECONDS]: until the old rules come back
-    printf '%s\n' "$MODE" "$FORCE" "$ANY_HOST" "$NEW_SECRETS" "$JOB_OPTION" "$SUCCEEDED" >"$OPTIONS" || cannot_write "$OPTIONS"
+    printf '%s\n' "$MODE" "$FORCE" "$ANY_HOST" "$NEW_SECRETS" "$JOB_OPTION" "$SUCCEEDED" "$KEPT" >"$OPTIONS" || cannot_write "$OPTIONS"
     report next '"confirm"'
     report changed true
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
@@ -2012,7 +2111,7 @@ name_of() { # ID
 remove_container() { # ID
     local name policy
     name=$(name_of "$1")
-    if [ -z "$(anonymous_volumes "$1")" ]; then
+    if [ -z "$(anonymous_volumes "$name")" ]; then
         say "  remove the container $name"
         [ -n "$DRY" ] || { docker stop "$1" && docker rm "$1"; } >/dev/null || die "the container $name cannot be removed"
         return
@@ -2033,24 +2132,31 @@ remove_containers() { # PROJECT
 
 # Removes the containers of services that left this node or have another name now.
 remove_others() { # STACK
-    local id name
+    local id name wanted=''
+    for name in $(containers_of "$1"); do
+        if facts_of "$name"; then wanted+=" ${FACT[id]}"; fi
+    done
     for id in $(in_project "$(project_of "$1")"); do
+        if [[ $wanted == *" $id"* ]]; then continue; fi
         # An interrupted start can have left it under another name, which its unit corrects.
         name=$(name_of "$id" | sed 's/^[0-9a-f]\{12\}_//')
-        if containers_of "$1" | grep -qxF -- "$name"; then continue; fi
+        if is_held "$name" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
         # `docker compose run` made it for a person.
         if [ "$(docker inspect -f '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$id")" = True ]; then continue; fi
         remove_container "$id"
     done
 }
 
-# A line for each container of the stacks that run: its name, its id and when it started.
-snapshot() {
-    local stack ids
-    for stack in $(started_stacks); do
-        ids=$(in_project "$(project_of "$stack")")
-        # shellcheck disable=SC2086
-        if [ -n "$ids" ]; then docker inspect -f '{{.Name}} {{.Id}} {{.State.StartedAt}}' $ids | tr -d /; fi
+# The containers of the stacks that run.
+started_containers() {
+    local stack
+    for stack in $(started_stacks); do containers_of "$stack"; done
+}
+
+snapshot() { # CONTAINERS: prints the name, the id and the start time of each
+    local name
+    for name; do
+        if facts_of "$name"; then echo "$name ${FACT[id]} ${FACT[started]}"; fi
     done
 }
 
@@ -2103,7 +2209,8 @@ unit_failed() { # UNIT
 change_containers() {
     local stack unit
     for stack in $(started_stacks); do
-        remove_others "$stack"
+        # The plan of a deployment has these removals from the installed files.
+        if [ "$ACTION" != inspect ]; then remove_others "$stack"; fi
     done
     remove_old_networks
     change_processes early
@@ -2120,6 +2227,7 @@ change_containers() {
     done
     if [ -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then control start "rancher-gen-$MODE.target"; fi
     if [ -n "$DRY" ]; then return; fi
+    FACTS=()
     for stack in $(started_stacks); do
         unit=rancher-gen-$stack.service
         if ! systemctl -q is-active "$unit"; then unit_failed "$unit"; fi
@@ -2132,7 +2240,7 @@ waiting_for_restart() {
     for stack in $(started_stacks); do
         for name in $(containers_of "$stack"); do
             if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
-            started=$(date -d "$(docker inspect -f '{{.State.StartedAt}}' "$name" 2>/dev/null)" +%s.%N) || continue
+            { facts_of "$name" && started=$(date -d "${FACT[started]}" +%s.%N); } || continue
             if [ -n "$(find "$ETC/files/$name" -type f -newermt "@$started")" ]; then echo "$name"; fi
         done
     done
@@ -2162,6 +2270,8 @@ record_restarts() {
 STEADY=5
 # The seconds after which a new quorum is taken to wait for members on other nodes.
 QUORUM_PATIENCE=10
+# The seconds after which a service that ends again and again has failed.
+CRASH_PATIENCE=12
 
 # A call of `docker` would start it again through its socket, although an administrator has stopped it.
 docker_is_stopped() {
@@ -2174,26 +2284,30 @@ is_supervised() { # CONTAINER
 
 # Succeeds if a container runs and its health check succeeds. WHY says what is wrong.
 is_well() { # CONTAINER
-    local running restarting code policy started out_of_memory error age IS_CHECKED=''
+    look_at "$1"
+    looked_well "$1"
+}
+
+# Like `is_well`, with the state that `look_at` has read.
+looked_well() { # CONTAINER
+    local running restarting code policy IS_CHECKED=''
     if is_process "$1"; then
         process_is_well "$1"
         return
     fi
-    if ! IFS='|' read -r running restarting code policy started out_of_memory error < <(docker inspect -f \
-        '{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|{{.State.OOMKilled}}|{{.State.Error}}' "$1" 2>/dev/null); then
+    if ! facts_of "$1"; then
         WHY='it was not created'
         return 1
     fi
+    running=${FACT[running]} restarting=${FACT[restarting]} code=${FACT[code]} policy=${FACT[policy]}
     # While Docker waits to start it again, it also counts as running.
     if [ "$restarting" = true ]; then running=false policy=again; fi
-    age=$(($(date +%s) - $(date -d "$started" +%s)))
-    if [ "$running" = true ] && [ "$age" -ge "$STEADY" ]; then
+    if [ "$running" = true ] && is_older "${FACT[started]}" "$STEADY"; then
         health_of "$1"
         return
     fi
     # `rancher-gen deploy` checks a replica again before it stops the next one, so a passed health check is enough for it.
-    if [[ $running == true && (-n $HOLDER || $ACTION == status || $ACTION == inspect) ]] &&
-        [ "$(docker inspect -f '{{.RestartCount}}' "$1")" = 0 ]; then
+    if [[ $running/${FACT[restarts]} == true/0 && (-n $HOLDER || $ACTION == status || $ACTION == inspect) ]]; then
         health_of "$1" || return
         if [ -n "$IS_CHECKED" ]; then return; fi
     fi
@@ -2208,16 +2322,17 @@ is_well() { # CONTAINER
     else
         WHY="it ended with exit code $code"
         if [ "$restarting" = true ]; then WHY="$WHY, and Docker starts it again and again"; fi
-        if [ "$out_of_memory" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
-        if [ -n "$error" ]; then WHY="$WHY: $error"; fi
+        if [ "${FACT[out_of_memory]}" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
+        if [ -n "${FACT[error]}" ]; then WHY="$WHY: ${FACT[error]}"; fi
     fi
     return 1
 }
 
 health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
-    local told status check
+    local told status='' check pid=$$
+    if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(bash "$ETC/health.sh" "$1" 2>&1)
+        told=$(RANCHER_GEN_PID=$pid bash "$ETC/health.sh" "$1" 2>&1)
         case $? in
         0) IS_CHECKED=yes && return 0 ;;
         # The topology has no check for it; its image can have one.
@@ -2229,9 +2344,6 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
             ;;
         esac
     fi
-    if is_process "$1"; then return 0; fi
-    # Docker before 1.12 knows none.
-    status=$(docker inspect -f '{{with .State.Health}}{{.Status}}{{end}}' "$1" 2>/dev/null) || return 0
     IS_CHECKED=$status
     case $status in starting | unhealthy) ;; *) return 0 ;; esac
     # Docker asks at intervals, the first time after the first interval. This asks at once.
@@ -2251,14 +2363,16 @@ report_health() {
     local name names failed='' stopped='' pauses=2
     if [ -z "$WITH_RESULT" ] || [ "$ACTION" = status ]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers | cut -d' ' -f2)"
+    names="$(installed_processes) $(installed_containers | cut -d' ' -f2) $(kept_containers)"
+    # shellcheck disable=SC2086
+    if [ -z "$stopped" ] && [ "$ACTION" = health ]; then look_at $names; fi
     # shellcheck disable=SC2086
     for name in $(installed_servers_among $names); do
         WHY=''
         if [ -n "$stopped" ] && ! is_process "$name"; then
             WHY='Docker is stopped. To start it: systemctl start docker'
         else
-            until is_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3; done
+            until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
             if [ -z "$WHY" ]; then
                 say "healthy: $name"
                 report_item health "[\"$name\",null]"
@@ -2273,16 +2387,30 @@ report_health() {
     [ -z "$failed" ]
 }
 
-# Waits for all containers. It gives up when nothing has improved for PATIENCE seconds.
+# Succeeds if a service has ended, and each other one has too or waits to be created.
+only_crashes() { # NAME: REASON for each service that is not healthy
+    local line
+    for line; do
+        case $line in *': it ended'* | *': it was not created') ;; *) return 1 ;; esac
+    done
+    [[ $* == *': it ended'* ]]
+}
+
+# Waits for all containers. It gives up when nothing has improved for PATIENCE seconds, and earlier after crashes.
 wait_until_healthy() { # CONTAINERS
-    local name bad good best=-1 since=$SECONDS begin=$SECONDS
-    local -A told=() reasons=()
+    local name names bad good best=-1 since=$SECONDS begin=$SECONDS crashing=$SECONDS round=0
+    local -A told=() reasons=() passed=()
+    names=$(servers_among "$@")
     while :; do
-        bad=() good=0 AWAITING=''
-        for name in $(servers_among "$@"); do
+        bad=() good=0 AWAITING='' round=$((round + 1))
+        # shellcheck disable=SC2086
+        look_at $names
+        for name in $names; do
+            # Checks take CPU time from the services that start. So a healthy one is checked again only at the end.
+            if [ -n "${passed[$name]-}" ]; then good=$((good + 1)) && continue; fi
             WHY=${reasons[$name]-}
-            if is_well "$name"; then
-                good=$((good + 1))
+            if looked_well "$name"; then
+                good=$((good + 1)) passed[$name]=$round
                 if is_process "$name"; then record_applied "$name" healthy once; fi
                 continue
             fi
@@ -2297,8 +2425,20 @@ wait_until_healthy() { # CONTAINERS
                 told["$name: $WHY"]=yes
             fi
         done
-        if [ -z "${bad[*]-}" ]; then return; fi
+        if [ -z "${bad[*]-}" ]; then
+            for name in "${!passed[@]}"; do
+                if [ "${passed[$name]}" = "$round" ] || { WHY='' && looked_well "$name"; }; then continue; fi
+                bad+=("$name: $WHY") passed[$name]='' reasons[$name]=$WHY
+            done
+            if [ -z "${bad[*]-}" ]; then return; fi
+        fi
         if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
+        # In a new cluster, a service can crash until its server on another node runs.
+        if [ ! -e "$STATE/folder/healthy" ] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
+        if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
+            echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
+            break
+        fi
         if [ "$((SECONDS - since))" -ge "$PATIENCE" ]; then break; fi
         if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
     done
@@ -2738,7 +2878,7 @@ take_over() {
 remove_own_containers() {
     local id volume
     for id in ${OWN[@]+"${OWN[@]}"}; do
-        for volume in $(anonymous_volumes "$id"); do say "  note: the anonymous volume of ${NAME_OF[$id]} stays as $volume"; done
+        for volume in $(anonymous_volumes "${NAME_OF[$id]}"); do say "  note: the anonymous volume of ${NAME_OF[$id]} stays as $volume"; done
         run docker rm -f "${NAME_OF[$id]}"
     done
     remove_network
@@ -2794,14 +2934,15 @@ restore_container() { # ID NAME POLICY RUNNING
 
 # Source of the commands and their columns: HAProxy Management Guide 2.6, "Unix Socket commands".
 HAPROXY_SOCKET=/run/haproxy.sock
-# A file for each drained address. Its first line is the holder of the lock, and the others are BACKEND/SERVER.
+# A file for each drained address. Its lines are the holder of the lock, the seconds to wait for sessions, and each BACKEND/SERVER.
 DRAINED=/run/rancher-gen-drained
 
 # Bash cannot open a Unix socket. Debian and Ubuntu always have Perl, and systems with dnf have Python.
 # shellcheck disable=SC2016 # Perl expands the text in single quotes
 ask_haproxy() { # COMMAND
-    if perl -MIO::Socket::UNIX -e 1 2>/dev/null; then
-        timeout 10 perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new(shift) or exit 1; print $s "@ARGV\n"; print while <$s>' "$HAPROXY_SOCKET" "$1"
+    if [ -e /etc/debian_version ] || perl -MSocket -e 1 2>/dev/null; then
+        timeout 10 perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, sockaddr_un(shift)) or exit 1;
+            syswrite(S, "@ARGV\n"); print while <S>' "$HAPROXY_SOCKET" "$1"
     else
         timeout 10 "$(command -v python3 || echo /usr/libexec/platform-python)" -c 'import socket, sys
 with socket.socket(socket.AF_UNIX) as s:
@@ -2821,20 +2962,24 @@ set_target() { # BACKEND/SERVER drain|ready
     answer=$(ask_haproxy "set server $1 state $2") && [ -z "$answer" ]
 }
 
-drained_targets() { tail -n+2 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
+drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
 
 count_sessions() { # ADDRESS
     ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
 }
 
+has_other_target() { # BACKEND/SERVER TARGETS
+    awk -v own="$1" -v backend="${1%/*}/" '$1 != own && index($1, backend) == 1 && $3 == "in" { found = 1 } END { exit !found }' <<<"$2"
+}
+
 # Stops new clients from reaching a node, and waits until its sessions have ended. A listener keeps its last healthy target.
 drain_node() { # ADDRESS SECONDS
-    local targets target sessions drained=() until=$((SECONDS + $2))
+    local targets target drained=()
     targets=$(haproxy_targets)
     if [ -z "$targets" ]; then say "  note: HAProxy does not answer at $HAPROXY_SOCKET, so no target is drained" && return; fi
     mapfile -t drained < <(drained_targets "$1")
     while read -r target; do
-        if [ "$(awk -v backend="${target%/*}/" 'index($1, backend) == 1 && $3 == "in"' <<<"$targets" | wc -l)" -gt 1 ]; then
+        if has_other_target "$target" "$targets"; then
             drained+=("$target")
         else
             say "$target stays, because it is the only healthy target"
@@ -2842,35 +2987,74 @@ drain_node() { # ADDRESS SECONDS
     done < <(awk -v address="$1" '$2 == address && $3 == "in" { print $1 }' <<<"$targets")
     if [ -z "${drained[*]-}" ] || [ -n "$DRY" ]; then return; fi
     # The record comes first, so that no target is out without one.
-    { mkdir -p "$DRAINED" && printf '%s\n' "$HOLDER" "${drained[@]}" >"$DRAINED/$1"; } || cannot_write "$DRAINED/$1" # never empty
+    { mkdir -p "$DRAINED" && printf '%s\n' "$HOLDER" "$2" "${drained[@]}" >"$DRAINED/$1"; } || cannot_write "$DRAINED/$1" # never empty
     if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 7>&- 8>&- & fi
     for target in "${drained[@]}"; do # never empty
         say "  draining $target"
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
+    wait_for_sessions "$1" "$2"
+}
+
+wait_for_sessions() { # ADDRESS SECONDS
+    local sessions until=$((SECONDS + $2))
     while sessions=$(count_sessions "$1") && [ "$sessions" -gt 0 ]; do
         if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open sessions: $sessions" && return; fi
         sleep 0.2
     done
 }
 
-# Runs in the background, so that a deployment that fails or loses its connection leaves no target out.
-undrain_after_deployment() { # ADDRESS
-    trap '' HUP
-    while [ "$(head -n1 "$DRAINED/$1")" = "$HOLDER" ]; do
-        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1; else undrain_node "$1" 0 && return; fi
+# A reload of HAProxy forgets all drains, and marks all targets as down. This fails while a target has to stay, because no other
+# one has passed its check yet. The lock on the folder keeps it from undoing `undrain_node`.
+drain_again() { # ADDRESS
+    local targets target stays=''
+    {
+        flock 6
+        targets=$(haproxy_targets)
+        for target in $(cut -d' ' -f1 <<<"$targets" | grep -xF -- "$(drained_targets "$1")"); do
+            if has_other_target "$target" "$targets"; then set_target "$target" drain; else stays=yes; fi
+        done
+    } 6<"$DRAINED"
+    [ -z "$stays" ]
+}
+
+# Prints the process id of HAProxy if it has drained targets.
+draining_process() {
+    if compgen -G "$DRAINED/*" >/dev/null; then ask_haproxy 'show info' | sed -n 's/^Pid: //p'; fi
+}
+
+# HAProxy and one of its targets can change in the same installation. Then the target has to be out before it stops.
+keep_drains() { # PROCESS ID before a reload or restart
+    local file until=$((SECONDS + 10))
+    while [[ $(draining_process) =~ ^($1|)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 0.05; done
+    for file in "$DRAINED"/*; do
+        until drain_again "${file##*/}" || [ "$SECONDS" -ge "$until" ]; do sleep 0.1; done
+    done
+    for file in "$DRAINED"/*; do
+        if [ -e "$file" ]; then wait_for_sessions "${file##*/}" "$(sed -n 2p "$file")"; fi
     done
 }
 
-# Returns the targets that this script has drained, and waits until they pass their health check. Those that somebody else
-# has drained stay out. A reload of HAProxy forgets all drains, and can remove targets.
+# Runs in the background. It keeps the target out during the deployment, and returns it if the deployment fails or loses its connection.
+undrain_after_deployment() { # ADDRESS
+    trap '' HUP
+    while [ "$(head -n1 "$DRAINED/$1")" = "$HOLDER" ]; do
+        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1 && drain_again "$1"; else undrain_node "$1" 0 && return; fi
+    done
+}
+
+# Returns the targets that this script has drained, and waits until they pass their health check. Targets that an administrator
+# has drained stay out. A reload of HAProxy can remove targets.
 undrain_node() { # ADDRESS SECONDS
     local targets target waiting until=$((SECONDS + $2))
     if [ ! -e "$DRAINED/$1" ] || [ -n "$DRY" ]; then return; fi
     targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$1")")
-    for target in $targets; do set_target "$target" ready || die "HAProxy did not take $target back"; done
-    rm -f "$DRAINED/$1"
+    {
+        flock 6
+        for target in $targets; do set_target "$target" ready || die "HAProxy did not take $target back"; done
+        rm -f "$DRAINED/$1"
+    } 6<"$DRAINED"
     report changed true
     while waiting=$(haproxy_targets | awk '$3 == "out" { print $1 }' | grep -xF -- "$targets") && [ "$SECONDS" -lt "$until" ]; do
         sleep 0.2
@@ -2903,7 +3087,7 @@ http_status() { # NAME PORT PATH
 }
 
 # Reports the containers and processes that are the active member of their service. A row of ACTIVE has the name, and then
-# a virtual address, a port, or a port and a path.
+# a virtual address, a port, a port and a path, or `command` and a command for the shell.
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 report_active() {
     local row name place path
@@ -2911,6 +3095,8 @@ report_active() {
         read -r name place path <<<"$row"
         if [[ $place == *.* ]]; then
             [ -n "$(ip -o address show to "$place/32")" ]
+        elif [ "$place" = command ]; then
+            if is_process "$name"; then timeout 10 sh -c "$path"; else ! docker_is_stopped && timeout 10 docker exec "$name" sh -c "$path"; fi </dev/null >/dev/null 2>&1
         elif [ -z "$path" ]; then
             timeout 3 bash -c ': 3<>"/dev/tcp/$1/$2"' - "$ADDRESSES" "$place" 2>/dev/null
         else
@@ -2945,6 +3131,8 @@ report_file() { # KEY FILE
 report_state() {
     local kind service folder
     if ! live; then die "this action is for the running host, without --root"; fi
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers | cut -d' ' -f2)
     if [ -s "$STATE/cluster.json" ]; then report cluster "$(tr -d '\n' <"$STATE/cluster.json")"; fi
     while IFS=$TAB read -r kind service folder; do report_item data "$(json_list "$kind" "$service" "$folder")"; done < <(list_data)
     if ! is_installed; then return; fi
@@ -2959,11 +3147,11 @@ report_state() {
 
 # Reports the images that run, and when the certificates expire.
 report_details() {
-    local name image started path
-    for name in $(installed_containers | cut -d' ' -f2); do
-        if docker_is_stopped; then break; fi
-        read -r image started < <(docker inspect -f '{{.Config.Image}} {{.State.StartedAt}}' "$name" 2>/dev/null) || continue
-        report_item containers "$(json_list "$name" "$image" "$(date -ud "$started" '+%F %T')")"
+    local name started path
+    for name in $(installed_containers | cut -d' ' -f2) $(kept_containers); do
+        if [ -z "${FACTS[$name]+set}" ] && docker_is_stopped; then break; fi
+        facts_of "$name" || continue
+        report_item containers "$(json_list "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')")"
     done
     for path in "$CERTIFICATES"/*/tls.crt; do
         [ -e "$path" ] || continue
@@ -3025,11 +3213,11 @@ HELD=''
 # Set while a node is installed only as far as a job needs it, and while only the files of one job are installed.
 BEFORE_JOBS='' ONLY_JOB=''
 
-# A line for each job, behind those that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
-job_list() { cat "$HERE/jobs.list" 2>/dev/null; }
+# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
+job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
 
 # A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
-wait_list() { cat "$HERE/waits.list" 2>/dev/null; }
+wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
 
 job_field() { # JOB NUMBER
     job_list | awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }'
@@ -3047,7 +3235,7 @@ installed_jobs() {
 # The stacks whose images, secrets and files have to be here.
 needed_stacks() {
     started_stacks
-    job_list | sed "s/^/job@/; s/$TAB.*//"
+    [ ! -e "$HERE/jobs.list" ] || sed "s/^/job@/; s/$TAB.*//" "$HERE/jobs.list"
 }
 
 is_due() { # JOB
@@ -3089,9 +3277,19 @@ record_successes_elsewhere() {
     done < <(wait_list)
 }
 
-on_hold() { paste -sd' ' "$HOLD" 2>/dev/null; }
+on_hold() { [ ! -e "$HOLD" ] || paste -sd' ' "$HOLD"; }
 
 is_held() { [[ " $HELD " == *" $1 "* ]]; }
+
+# Prints the held containers that the installed compose files no longer have.
+kept_containers() {
+    local name
+    if [ ! -e "$HOLD" ]; then return; fi
+    for name in $(on_hold); do
+        if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
+        installed_containers | cut -d' ' -f2 | grep -qxF -- "$name" || echo "$name"
+    done
+}
 
 exists_here() { # SERVICE
     is_process "$1" || { has_engine && docker inspect --type=container "$1" >/dev/null 2>&1; }
@@ -3145,8 +3343,8 @@ leaves_alone() { # SERVICE
 hold_waiting() {
     local name
     if [ -n "$DRY" ]; then return; fi
-    for name in $(open_waits | cut -d' ' -f1 | uniq); do
-        if [ "$(job_field "$name" 3)" != once ]; then HELD+=${HELD:+ }$name; fi
+    for name in $(open_waits | cut -d' ' -f1) $KEPT; do
+        if ! is_held "$name" && [ "$(job_field "$name" 3)" != once ]; then HELD+=${HELD:+ }$name; fi
     done
     leave_out_held
 }
@@ -3182,9 +3380,10 @@ before_files_change() {
 after_files_changed() {
     local name stack
     if [ -n "$DRY" ]; then
-        if [ -e "$HOLD" ]; then STILL=''; fi
+        if [ -e "$HOLD" ] || [ -e "$ROOT$PAUSED" ]; then STILL=''; fi
         return
     fi
+    if live; then resume_jobs; fi
     for name in $(on_hold); do
         if is_held "$name"; then continue; fi
         STILL=''
@@ -3254,26 +3453,40 @@ last_run() { # JOB
     echo "$began $code"
 }
 
+has_timed_out() { [ "$(property "$(job_unit "$1")" Result)" = timeout ]; } # JOB
+
+# Prints the last lines of a job's log, without the values of secrets.
+job_log() { # JOB LINES OPTIONS of journalctl
+    local file
+    for file in "$SECRETS_FILE" "$JOBS/$1/secrets.env"; do
+        if [ -e "$file" ]; then read_secrets "$file"; fi
+    done
+    journalctl --sync 2>/dev/null
+    journalctl -u "$(job_unit "$1")" "${@:3}" -q -o cat --no-pager 2>&1 | tail -n 200 | without_secrets | tail -n "$2"
+}
+
 # Starts the installed job unless it is running, and waits for its end.
 start_job() { # JOB
-    local unit began code since=$BEGAN ending='was interrupted, or could not start'
+    local unit began code output since=$BEGAN ending='was interrupted, or could not start'
     unit=$(job_unit "$1")
     say "  systemctl start $unit"
     if job_is_running "$1" && read -r began _ < <(last_run "$1"); then since=@$began; fi
     if systemctl start "$unit" 2>/dev/null 8>&-; then
+        if [ "$ACTION" = run ]; then
+            output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
+            if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
+        fi
         report changed true
         say "$NODE: the job $1 has succeeded"
         return
     fi
-    if read -r began code < <(last_run "$1") && [ "${code:-0}" != 0 ] && [ "$began" -ge "$(date -d "$since" +%s)" ]; then
+    if has_timed_out "$1"; then
+        ending="did not end within $(property "$unit" TimeoutStartUSec), and was stopped. If it needs longer, raise its \`time-limit\`"
+    elif read -r began code < <(last_run "$1") && [ "${code:-0}" != 0 ] && [ "$began" -ge "$(date -d "$since" +%s)" ]; then
         ending="ended with exit code $code"
     fi
-    for code in "$SECRETS_FILE" "$JOBS/$1/secrets.env"; do
-        if [ -e "$code" ]; then read_secrets "$code"; fi
-    done
-    journalctl --sync 2>/dev/null
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
-    journalctl -u "$unit" --since "$since" -o cat --no-pager 2>&1 | tail -n 200 | without_secrets | tail -n 20 | sed 's/^/    /' >&2
+    job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
     die "the job $1 $ending"
 }
 
@@ -3364,6 +3577,7 @@ report_jobs() {
         if job_is_running "$name"; then fields+=',"running":true'; fi
         if read -r began code < <(last_run "$name"); then
             fields+=",\"started\":\"$(date -ud "@$began" '+%F %T')\"${code:+,\"exit-code\":$code}"
+            if [ "$code" != 0 ] && has_timed_out "$name"; then fields+=',"timed-out":true'; fi
             read -r version _ <"$JOBS/$name/last"
             grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
         fi
@@ -3392,7 +3606,7 @@ prepare() {
 }
 
 install_all() {
-    local target before after new firewall=''
+    local names before after new firewall=''
     run_due_jobs
     prepare
     if live && [ -z "$DRY" ] && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
@@ -3439,7 +3653,9 @@ install_all() {
     fi
     if [ -z "$DRY" ]; then
         keep_record
-        before=$(snapshot)
+        names=$(started_containers)
+        # shellcheck disable=SC2086
+        { look_at $names; before=$(snapshot $names); }
     fi
     set_sysctls
     create_folders
@@ -3453,10 +3669,9 @@ install_all() {
     rm -f "$UNFINISHED"
     remove_secret_files
     restart_broken
-    # shellcheck disable=SC2046,SC2086
-    wait_until_healthy $PROCESSES $(for target in $(started_stacks); do containers_of "$target"; done)
+    # shellcheck disable=SC2086
+    { wait_until_healthy $PROCESSES $names; after=$(snapshot $names); }
     if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
-    after=$(snapshot)
     # With earlier configuration files, containers say nothing about this version.
     if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
     new=$(printf '%s\n' "$after" | grep -vxF -- "$before" | cut -d' ' -f1 | paste -sd' ')
@@ -3581,7 +3796,7 @@ restart_all() {
     done
     if [ -n "$DRY" ]; then return; fi
     # shellcheck disable=SC2046,SC2086
-    wait_until_healthy $PROCESSES $(for name in $(started_stacks); do containers_of "$name"; done)
+    wait_until_healthy $PROCESSES $(started_containers)
     if [ -z "$HELD" ]; then keep_folder healthy; fi
     record_restarts
 }
@@ -3606,7 +3821,7 @@ inspect_all() {
     # Nothing but the firewall changes before the confirmation.
     if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
     # shellcheck disable=SC2046,SC2086
-    report wanted "$(json_list $(servers_among $PROCESSES) $(for name in $(started_stacks); do containers_of "$name"; done))"
+    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
     if [ -z "$STILL" ]; then report_details; fi
     if has_engine && ! docker_is_stopped; then
         for name in $(waiting_for_restart); do report_text outdated "$name"; done
@@ -3674,7 +3889,7 @@ uninstall_all() {
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
-    rm -rf "$UNFINISHED" "$HOLD" "$JOBS"
+    rm -rf "$UNFINISHED" "$HOLD" "$JOBS" "$ROOT$PAUSED"
     if live; then
         run systemctl daemon-reload
         rm -f "$STATE/node" "$STATE/environment" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"

@@ -1,0 +1,54 @@
+//! Questions to the user, and the advice after Ctrl-C.
+
+use std::io::{BufRead as _, BufReader, IsTerminal as _};
+use std::sync::Mutex;
+
+use rancher_gen::exit::Exit;
+
+use crate::cli::remote::locked;
+use crate::cli::{Failure, tell};
+
+/// The text for an interruption at this time.
+static ADVICE: Mutex<String> = Mutex::new(String::new());
+
+/// Asks on the terminal, because the standard input can have carried the secrets.
+pub(super) fn confirm(question: &str) -> Result<bool, Failure> {
+    let terminal = std::fs::File::open(if cfg!(windows) { "CONIN$" } else { "/dev/tty" });
+    let Some(terminal) = terminal.ok().filter(|_| std::io::stderr().is_terminal()) else {
+        return Err(Failure::said(
+            Exit::Usage,
+            "nothing was changed, because there is no terminal to confirm it",
+        )
+        .and("to go on without a question, add --yes"));
+    };
+    tell(&format!("{question} [y/N] "));
+    let mut answer = String::new();
+    BufReader::new(terminal).read_line(&mut answer).map_err(|error| Failure::io("the terminal", &error))?;
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+/// From now on, SIGINT and SIGTERM print this text before they end the program.
+///
+/// The locks stay, because a node can still be working on its step.
+pub(super) fn on_interruption(advice: String) {
+    let earlier = std::mem::replace(&mut *locked(&ADVICE), advice);
+    if earlier.is_empty() {
+        #[cfg(unix)]
+        watch_signals();
+    }
+}
+
+#[cfg(unix)]
+fn watch_signals() {
+    use signal_hook::consts::{SIGINT, SIGTERM};
+
+    let Ok(mut signals) = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]) else { return };
+    std::thread::spawn(move || {
+        for signal in signals.forever() {
+            // Ctrl-C also ends `ssh`. Other threads must not report that as a failure of the nodes.
+            let _stderr = std::io::stderr().lock();
+            tell(&format!("\ninterrupted: {}\n", locked(&ADVICE)));
+            let _ = signal_hook::low_level::emulate_default_handler(signal);
+        }
+    });
+}
