@@ -28,6 +28,7 @@ mod changes_by_chain;
 mod changes_random;
 mod changes_sent;
 mod cli;
+mod company;
 mod compose;
 mod containers;
 mod databases;

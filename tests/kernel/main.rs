@@ -34,6 +34,7 @@ mod bridges;
 mod compose;
 mod containers;
 mod databases;
+mod disk;
 mod endpoints;
 mod firewall;
 mod firewall_equal;

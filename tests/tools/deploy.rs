@@ -6,7 +6,7 @@ use crate::support::examples::{file, rendered};
 use crate::support::fixtures::deploy::SITE;
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
-use crate::support::tools::{feed, program};
+use crate::support::tools::{feed, program, run};
 
 #[test]
 fn ansible_switches_it_off_and_restarts_no_node() {
@@ -53,4 +53,25 @@ fn shellcheck_accepts_the_scripts() {
     for script in ["terraform/setup.sh", "terraform/node.sh"] {
         assert_eq!(feed(program("shellcheck").arg("-"), file(&tree, script)), "");
     }
+}
+
+#[test]
+fn only_a_signed_download_is_installed() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = format!(
+        "{}
+        export GNUPGHOME=$PWD
+        base64 -d <<<\"$CLI_KEY\" | gpg --show-keys
+        gpg -q --batch --passphrase '' --quick-gen-key stranger ed25519 && echo program >aws.zip && gpg -b aws.zip
+        gpgconf --kill all
+        (check_signature \"$PWD/aws.zip\") || echo refused
+        CLI_KEY=$(gpg --export | base64)
+        check_signature \"$PWD/aws.zip\" && echo accepted",
+        include_str!("../../templates/setup/signature.sh.j2")
+    );
+    let told = run(program("bash").args(["-ec", &script]).current_dir(folder.path()));
+    assert!(
+        told.contains("FB5DB77FD5C118B80511ADA8A6310ACC4672475C") && told.ends_with("refused\naccepted\n"),
+        "{told}"
+    );
 }

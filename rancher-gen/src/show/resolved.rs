@@ -164,6 +164,7 @@ fn network(topology: &Topology) -> Shown {
     own.list("renamed-from", network.renamed_from.iter().map(text));
     own.truth("terraform-module", network.terraform_module);
     own.add("provider", known(&network.provider, word));
+    own.maybe("id", network.id.as_ref().map(text));
     own.add("cidr", text(&network.cidr));
     own.maybe("nat", topology.subnets.iter().any(|subnet| subnet.private).then(|| known(&network.nat, word)));
     own.list("vpc-endpoints", network.vpc_endpoints.iter().map(word));
@@ -175,6 +176,7 @@ fn network(topology: &Topology) -> Shown {
         "subnets",
         topology.subnets.iter().map(|subnet| {
             let mut own = Fields::default();
+            own.maybe("id", subnet.id.as_ref().map(text));
             own.add("cidr", text(&subnet.cidr));
             own.maybe("zone", subnet.zone.as_ref().map(text));
             own.truth("private", subnet.private);
@@ -207,6 +209,14 @@ fn access(access: &rancher_topology::topology::Access) -> Shown {
     own.done()
 }
 
+fn data_disk(disk: &rancher_topology::topology::DataDisk) -> Shown {
+    let mut own = Fields::default();
+    own.add("size", number(&disk.size));
+    own.add("mount", text(&disk.mount));
+    own.add("snapshots", known(&disk.snapshots, number));
+    own.done()
+}
+
 fn pool(topology: &Topology, pool: &Pool) -> Shown {
     let mut own = Fields::default();
     own.maybe("title", pool.title.as_ref().map(text));
@@ -217,6 +227,7 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
     own.maybe("systemd", (pool.os == rancher_topology::scalar::Os::Other).then(|| number(&pool.systemd)));
     own.add("engine", text(&pool.engine));
     own.list("groups", pool.groups.iter().map(|id| text(&topology[*id].name)));
+    own.list("attached-groups", pool.attached_groups.iter().map(text));
     own.add(
         "interfaces",
         known(&pool.interfaces, |_| Shown::List(pool.interface_patterns().iter().map(text).collect())),
@@ -237,6 +248,8 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
         own.add("root-volume", known(&pool.root_volume, number));
         own.add("public-address", known(&pool.public_address, |public| Shown::Truth(*public)));
         own.truth("elastic-ip", pool.elastic_ip);
+        own.maybe("data-disk", pool.data_disk.as_ref().map(data_disk));
+        own.named("tags", pool.tags.iter().map(|(key, value)| (key.to_string(), text(value))));
         own.maybe("access", pool.access.as_ref().map(access));
     }
     own.add(
@@ -280,6 +293,7 @@ fn groups(topology: &Topology) -> impl Iterator<Item = (String, Shown)> + use<> 
             let mut own = Fields::default();
             own.maybe("title", group.title.as_ref().map(text));
             let stated = topology.groups.iter().filter(|stated| stated.name == group.name);
+            own.maybe("id", stated.clone().find_map(|stated| stated.id.as_ref()).map(text));
             own.list("renamed-from", stated.flat_map(|stated| &stated.renamed_from).map(text));
             own.list("members", group.members.iter().map(|member| text(&member_name(topology, *member))));
             let rules = |key: &str, rules: &[EffectiveRule]| {
@@ -327,6 +341,7 @@ fn database(topology: &Topology, database: &Database) -> Shown {
     own.maybe("observed-address", database.observed_address.as_ref().map(text));
     own.add("subnets", subnets(topology, &database.subnets));
     own.list("groups", database.groups.iter().map(|id| text(&topology[*id].name)));
+    own.list("attached-groups", database.attached_groups.iter().map(text));
     own.add("instance-type", known(&database.instance_type, text));
     own.maybe("storage", database.disk().map(|size| known(size, number)));
     own.maybe("max-connections", database.connection_limit().map(|limit| known(limit, number)));
@@ -377,12 +392,18 @@ fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Shown {
                 own.add("health-check", known(&listener.health_check, text));
             }
             own.maybe("proxy-protocol", listener.proxy_protocol.as_ref().map(text));
+            let zones = listener.domains.iter().map(|own| (own.name.to_string(), known(&own.zone, text)));
+            own.named(
+                "domains",
+                zones.map(|(name, zone)| (name, Shown::Map(vec![("zone".to_owned(), zone)]))),
+            );
             own.maybe("certificate", listener.certificate.as_ref().map(text));
             own.done()
         }),
     );
     own.add("subnets", subnets(topology, &balancer.subnets));
     own.list("groups", balancer.groups.iter().map(|id| text(&topology[*id].name)));
+    own.list("attached-groups", balancer.attached_groups.iter().map(text));
     own.add("scheme", known(&balancer.scheme, word));
     if balancer.kind.is_v2() || balancer.haproxy.is_some() {
         own.add("drain-timeout", known(&balancer.drain_timeout, text));

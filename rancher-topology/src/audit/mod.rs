@@ -4,6 +4,7 @@
 //! decides how severe a difference is.
 
 mod containers;
+mod described;
 mod essential;
 mod groups;
 mod host;
@@ -15,6 +16,7 @@ mod units;
 pub use containers::{
     ContainerDifference, LiveContainer, LiveNetwork, Published, containers, containers_with_exits,
 };
+pub use described::{AttributeDifference, attributes};
 pub use groups::{
     DifferentPeer, GroupDifference, GroupsAudit, LiveGroup, LivePeer, LiveRule, all_ports, groups,
 };

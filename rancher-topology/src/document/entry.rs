@@ -118,7 +118,7 @@ pub struct Listener {
     /// or `v2` for the kind `network`.
     #[serde(default)]
     pub proxy_protocol: Option<Spanned<Name>>,
-    /// The name of the Terraform variable that holds the certificate's ARN. Required if the listener terminates TLS.
+    /// The name of the Terraform variable that holds the certificate's ARN. A listener that terminates TLS needs it, or a `domain`.
     /// The kind `haproxy` reads `/etc/haproxy/certs/NAME.pem` on its nodes.
     #[serde(default)]
     pub certificate: Option<Spanned<Name>>,
@@ -141,6 +141,14 @@ pub struct Listener {
     /// Keeps the client's address as the source of the packets. Kind `network`. Default: `false`, but `true` for UDP.
     #[serde(default)]
     pub preserve_client_address: Option<Spanned<bool>>,
+    /// Public host names on AWS: `shop.example.com`. Each gets a DNS record. If the listener terminates TLS and has no
+    /// `certificate`, each also gets a certificate from ACM.
+    #[serde(default)]
+    pub domain: OneOrMany<Spanned<crate::scalar::DnsName>>,
+    /// The existing public zone of `domain` in Route 53: `example.com`. Default: the domain without its first label, or a
+    /// domain of two labels itself.
+    #[serde(default)]
+    pub zone: Option<Spanned<crate::scalar::DnsName>>,
     /// Accepted findings, as `LINT: REASON`.
     #[serde(default)]
     pub allow: Allow,

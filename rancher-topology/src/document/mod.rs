@@ -51,7 +51,7 @@ pub use needs::{
     ProductReady, SettingPlace,
 };
 pub use network::{Bridge, Network, Overlay, Provider, Subnet};
-pub use nodes::Pool;
+pub use nodes::{DataDisk, Pool};
 pub use one_or_many::OneOrMany;
 pub use products::{PortRisk, Product, ProductData, ProductPort, ProductSizes};
 pub use rancher::Rancher1;

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Allow, Named, Nat, OneOrMany, Spanned, VpcEndpoint};
-use crate::scalar::{Name, Text};
+use crate::scalar::{Name, ResourceId, Text};
 
 /// The cluster's network. On AWS, it is a VPC.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -47,6 +47,9 @@ pub struct Network {
     /// The services of AWS that nodes reach without the internet: `[s3, systems-manager, ecr]`.
     #[serde(default)]
     pub vpc_endpoints: OneOrMany<Spanned<VpcEndpoint>>,
+    /// The id of an existing VPC. Terraform then only reads the network, and `nat` and `vpc-endpoints` describe what it has.
+    #[serde(default)]
+    pub id: Option<Spanned<ResourceId>>,
 }
 
 /// The infrastructure provider of a network.
@@ -94,6 +97,9 @@ pub struct Subnet {
     /// Former names, oldest first. Terraform keeps the subnet and its nodes.
     #[serde(default)]
     pub renamed_from: OneOrMany<Spanned<Name>>,
+    /// The subnet's id in an existing VPC.
+    #[serde(default)]
+    pub id: Option<Spanned<ResourceId>>,
 }
 
 /// A network that connects containers on different nodes.

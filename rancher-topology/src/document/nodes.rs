@@ -86,4 +86,25 @@ pub struct Pool {
     /// Former names of the pool, oldest first, or of single nodes: `{app-1: web-3}`. Terraform keeps the machines.
     #[serde(default)]
     pub renamed_from: Option<Spanned<RenamedFrom>>,
+    /// Gives each node on AWS a disk that stays when the node is replaced: `{size: 100, mount: /srv}`.
+    #[serde(default)]
+    pub data_disk: Option<Spanned<DataDisk>>,
+    /// Tags on AWS for the nodes and their disks: `{Team: shop}`.
+    #[serde(default)]
+    pub tags: IndexMap<Spanned<Key>, Spanned<String>>,
+}
+
+/// An encrypted EBS volume for each node of a pool.
+#[derive(Debug, Clone, Deserialize, serde::Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct DataDisk {
+    /// The size in GiB. It can grow, and cannot shrink.
+    pub size: Spanned<u32>,
+    /// The folder where the node mounts the disk before its services start: `/srv`. For Docker's named volumes, write
+    /// `/var/lib/docker/volumes`.
+    pub mount: Spanned<String>,
+    /// The number of daily snapshots that AWS keeps, or 0 for none. Default: 7.
+    #[serde(default)]
+    pub snapshots: Option<Spanned<u32>>,
 }

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Allow, OneOrMany, Spanned};
-use crate::scalar::{Name, Peer, Text, Traffic};
+use crate::scalar::{Name, Peer, ResourceId, Text, Traffic};
 
 /// A security group: the inbound and outbound rules for its members.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -26,6 +26,9 @@ pub struct SecurityGroup {
     /// Former names, oldest first. Terraform keeps the group and its rules.
     #[serde(default)]
     pub renamed_from: OneOrMany<Spanned<Name>>,
+    /// The id of a group in an existing VPC. Its rules in this file then only describe it, and Terraform creates none.
+    #[serde(default)]
+    pub id: Option<Spanned<ResourceId>>,
 }
 
 /// A rule that allows inbound connections.

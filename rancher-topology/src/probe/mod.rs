@@ -248,8 +248,10 @@ fn node_of(whom: &ReachEndpoint) -> Option<NodeId> {
 /// Returns the question for the server behind a listener, unless the listener terminates TLS.
 fn question_behind(topology: &Topology, id: LoadBalancerId, port: u16) -> Option<Question> {
     let balancer = &topology[id];
-    let listener =
-        balancer.listeners.iter().find(|own| own.listen.port == port && own.certificate.is_none())?;
+    let listener = balancer
+        .listeners
+        .iter()
+        .find(|own| own.listen.port == port && !own.listen.protocol.needs_certificate())?;
     let bindings =
         services_at(topology, |node| balancer.targets.contains(&node), Ports::tcp(listener.forward.port)?);
     match bindings.first()?.by {

@@ -49,6 +49,9 @@ impl Reach<'_> {
         if let (true, true, Some(node)) = (has_gateway, outside(server), here) {
             let (kind, source) = match topology.nat_zone(topology[node].subnet) {
                 Some(zone) => (HopKind::Nat, format!("NAT address of {zone}")),
+                None if topology.network.id.is_some() && topology.is_private(topology[node].pool) => {
+                    (HopKind::Nat, "NAT address of the existing VPC".to_owned())
+                }
                 None => (HopKind::Gateway, public(node)),
             };
             path = path.from(kind, source, destination, ports.range);

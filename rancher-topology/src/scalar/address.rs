@@ -69,7 +69,7 @@ super::one_word!(
 );
 
 /// A host name in lower case, without a final dot. Source: RFC 1123, section 2.1.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DnsName(String);
 
 impl DnsName {

@@ -8,7 +8,9 @@ use super::host_names::domain;
 use super::{GroupId, Known, ListenerRule, NodeId, PoolId, ServiceId, SubnetId, TargetGroup};
 use crate::diagnostic::Span;
 use crate::document::{LoadBalancerKind, Provider, Scheme};
-use crate::scalar::{DatabaseEngine, Duration, HealthTarget, ListenerPort, Name, Peer, Text, Traffic};
+use crate::scalar::{
+    DatabaseEngine, Duration, HealthTarget, ListenerPort, Name, Peer, ResourceId, Text, Traffic,
+};
 
 /// The cluster's network.
 #[derive(Debug, Clone)]
@@ -34,6 +36,8 @@ pub struct Network {
     pub nat: Known<crate::document::Nat>,
     /// The services of AWS that have endpoints in the network, sorted.
     pub vpc_endpoints: Vec<crate::document::VpcEndpoint>,
+    /// The id of an existing VPC, which Terraform only reads.
+    pub id: Option<ResourceId>,
 }
 
 impl Network {
@@ -57,6 +61,8 @@ pub struct Subnet {
     pub cidr: Ipv4Net,
     /// The availability zone, rack or site.
     pub zone: Option<Name>,
+    /// The id in an existing VPC.
+    pub id: Option<ResourceId>,
     /// True if the subnet has no route to the internet gateway.
     pub private: bool,
     /// The public subnet with the NAT gateway that this private subnet uses.
@@ -115,6 +121,8 @@ pub struct SecurityGroup {
     pub name: Name,
     /// A short description.
     pub title: Option<Text>,
+    /// The id of an existing group. Terraform creates neither the group nor its rules.
+    pub id: Option<ResourceId>,
     /// The inbound rules.
     pub inbound: Vec<SecurityRule>,
     /// The outbound rules. `None` if the file sets none, so that they are derived from the members' flows.
@@ -163,6 +171,8 @@ pub struct LoadBalancer {
     pub subnets: Known<Vec<SubnetId>>,
     /// The declared security groups. If empty, the policy generates one.
     pub groups: Vec<GroupId>,
+    /// The existing groups that it has in addition. Their rules are unknown.
+    pub attached_groups: Vec<ResourceId>,
     /// Internet-facing or internal.
     pub scheme: Known<Scheme>,
     /// The health check for the targets.
@@ -191,7 +201,9 @@ pub struct Listener {
     pub health_check: Known<HealthTarget>,
     /// The policy that sends a PROXY protocol header on each connection.
     pub proxy_protocol: Option<Name>,
-    /// The name of the certificate, if the listener terminates TLS.
+    /// The public host names, in file order.
+    pub domains: Vec<super::Domain>,
+    /// The name of the certificate, if the listener terminates TLS with one that the user provides.
     pub certificate: Option<Name>,
     /// The names of more certificates, chosen by the requested host name.
     pub extra_certificates: Vec<Name>,
@@ -227,6 +239,8 @@ pub struct Database {
     pub subnets: Known<Vec<SubnetId>>,
     /// The declared security groups. If empty, the policy generates one.
     pub groups: Vec<GroupId>,
+    /// The existing groups that it has in addition. Their rules are unknown.
+    pub attached_groups: Vec<ResourceId>,
     /// The RDS instance class.
     pub instance_type: Known<Name>,
     /// Storage in GiB. See [`Self::disk`].

@@ -27,6 +27,12 @@ pub struct Pool {
     pub engine: Engine,
     /// The security groups that the nodes are in.
     pub groups: Vec<GroupId>,
+    /// The existing groups that the nodes have in addition. Their rules are unknown.
+    pub attached_groups: Vec<crate::scalar::ResourceId>,
+    /// The disk of each node that outlasts its machine.
+    pub data_disk: Option<super::DataDisk>,
+    /// The user's tags on AWS, in file order.
+    pub tags: Vec<(Key, String)>,
     /// The named external interfaces. [`Self::interface_patterns`] also covers the defaults without a name.
     pub interfaces: Known<Vec<Name>>,
     /// The prefixes of the external interfaces, if the instance type decides their names.

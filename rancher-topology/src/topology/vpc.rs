@@ -31,7 +31,10 @@ impl Topology {
     #[must_use]
     pub fn has_internet_route(&self, pool: PoolId) -> bool {
         let has_nat = |node: &NodeId| self[self[*node].subnet].nat.is_some();
-        *self[pool].public_address || self[pool].nodes.first().is_some_and(has_nat)
+        let has_own_route = self.network.id.is_some() && *self.network.nat != crate::document::Nat::None;
+        *self[pool].public_address
+            || (has_own_route && self.is_private(pool))
+            || self[pool].nodes.first().is_some_and(has_nat)
     }
 
     /// Returns the services that have a VPC endpoint, such as `ecr.api`.

@@ -15,6 +15,7 @@ use crate::cases::cases;
 
 /// Lints whose findings have no edit, each with the reason.
 const BY_HAND: &[(&str, &[&str])] = &[
+    ("the data has to be copied to its new place", &["aws-data-outside-disk"]),
     ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (

@@ -48,8 +48,10 @@ def correct_mock():
     from moto.ec2.models.instances import Instance, InstanceBackend
     from moto.ec2.models.security_groups import SecurityGroupRule
     from moto.elb.models import FakeListener, LoadBalancer
+    from moto.iam.access_control import PermissionResult
     from moto.rds.models import DBInstance, DBParameterGroup
     from moto.route53.responses import Route53
+    from moto.s3.models import FakeBucket
     from moto.s3.responses import S3Response
 
     LoadBalancer.canonical_hosted_zone_name_id = "ZMOCK"
@@ -59,9 +61,10 @@ def correct_mock():
     # The provider takes even an empty association for a public address.
     association = NetworkInterface.association.fget
     NetworkInterface.association = property(lambda own: association(own) if own.public_ip else None)
-    # A zone with a VPC is private, and all rendered zones have one.
+    # A zone with a VPC is private.
     flag = Route53._get_bool_param
-    Route53._get_bool_param = lambda own, name, *rest, **named: name.endswith("PrivateZone") or flag(own, name, *rest, **named)
+    Route53._get_bool_param = lambda own, name, *rest, **named: (
+        "<VPC>" in str(own.body) if name.endswith("PrivateZone") else flag(own, name, *rest, **named))
 
     @after(InstanceBackend, "run_instances")
     def report_groups(_backend, reservation, *_, **__):
@@ -79,6 +82,9 @@ def correct_mock():
             tags = ElementTree.fromstring(response.body).findall("{*}Tags/{*}Tag")
             response.backend.put_bucket_tagging(response.bucket_name, {tag.findtext("{*}Key"): tag.findtext("{*}Value") for tag in tags})
 
+    # The mock has no TLS, which the bucket's policy requires.
+    FakeBucket.get_permission = lambda *_: PermissionResult.NEUTRAL
+
     @after(DBInstance, "__init__")
     def assign_own_id(database, *_, **__):
         database.dbi_resource_id = "db-" + uuid.uuid4().hex[:26].upper()
@@ -89,15 +95,30 @@ def correct_mock():
             parameter["Source"] = "user"
 
 
+def record_calls(path):
+    """Writes the IAM action of each call into a file. The names of REST calls, such as those of S3, are not in the request."""
+    from moto.core.responses import BaseResponse
+
+    @after(BaseResponse, "setup_class")
+    def record(response, *_, **__):
+        scope = response.headers.get("Authorization", "").split("/")
+        action = response.querystring.get("Action", [response.headers.get("X-Amz-Target", "").rpartition(".")[2]])[0]
+        if action and len(scope) > 3:
+            with open(path, "a") as calls:
+                print(f"{scope[3]}:{action}", file=calls)
+
+
 def serve(provider, folder):
     images = os.path.join(folder, "images.json")
     with open(images, "w") as file:
         json.dump([image(number, *row) for number, row in enumerate(IMAGES)], file)
     # moto reads these when it is imported.
-    os.environ.update(MOTO_AMIS_PATH=images, MOTO_IAM_LOAD_MANAGED_POLICIES="true", AWS_EC2_METADATA_DISABLED="true")
+    os.environ.update(MOTO_AMIS_PATH=images, MOTO_IAM_LOAD_MANAGED_POLICIES="true", AWS_EC2_METADATA_DISABLED="true",
+                      MOTO_ACM_VALIDATION_WAIT="0")
     from moto.server import ThreadedMotoServer
 
     correct_mock()
+    record_calls(os.path.join(folder, "calls"))
     logging.getLogger("werkzeug").setLevel(logging.ERROR)
     server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)
     server.start()
@@ -106,6 +127,7 @@ def serve(provider, folder):
     environment = {
         "AWS_ENDPOINT_URL": url, "HTTP_PROXY": url, "HTTPS_PROXY": url, "NO_PROXY": "127.0.0.1", "HOME": folder,
         "AWS_EC2_METADATA_DISABLED": "true", "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_MAX_ATTEMPTS": "2",
+        "CALLS": os.path.join(folder, "calls"),
     }
     quiet = {name: "off" for name in ("TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_PROVIDER_AWS")}
     process = subprocess.Popen([provider, "-debug"], env=environment | quiet | {"TMPDIR": folder}, text=True,

@@ -4,6 +4,7 @@
 
 mod account;
 mod applied;
+mod company;
 mod module;
 mod private;
 mod project;

@@ -258,6 +258,43 @@ download() { # URL FILE
     exit 1
 }
 
+# The public key of the AWS CLI Team: FB5D B77F D5C1 18B8 0511 ADA8 A631 0ACC 4672 475C.
+CLI_KEY='
+mQINBF2Cr7UBEADJZHcgusOJl7ENSyumXh85z0TRV0xJorM2B/JL0kHOyigQluUG
+ZMLhENaG0bYatdrKP+3H91lvK050pXwnO/R7fB/FSTouki4ciIx5OuLlnJZIxSzx
+PqGl0mkxImLNbGWoi6Lto0LYxqHN2iQtzlwTVmq9733zd3XfcXrZ3+LblHAgEt5G
+TfNxEKJ8soPLyWmwDH6HWCnjZ/aIQRBTIQ05uVeEoYxSh6wOai7ss/KveoSNBbYz
+gbdzoqI2Y8cgH2nbfgp3DSasaLZEdCSsIsK1u05CinE7k2qZ7KgKAUIcT/cR/grk
+C6VwsnDU0OUCideXcQ8WeHutqvgZH1JgKDbznoIzeQHJD238GEu+eKhRHcz8/jeG
+94zkcgJOz3KbZGYMiTh277Fvj9zzvZsbMBCedV1BTg3TqgvdX4bdkhf5cH+7NtWO
+lrFj6UwAsGukBTAOxC0l/dnSmZhJ7Z1KmEWilro/gOrjtOxqRQutlIqG22TaqoPG
+fYVN+en3Zwbt97kcgZDwqbuykNt64oZWc4XKCa3mprEGC3IbJTBFqglXmZ7l9ywG
+EEUJYOlb2XrSuPWml39beWdKM8kzr1OjnlOm6+lpTRCBfo0wa9F8YZRhHPAkwKkX
+XDeOGpWRj4ohOx0d2GWkyV5xyN14p2tQOCdOODmz80yUTgRpPVQUtOEhXQARAQAB
+tCFBV1MgQ0xJIFRlYW0gPGF3cy1jbGlAYW1hem9uLmNvbT6JAlQEEwEIAD4CGwMF
+CwkIBwIGFQoJCAsCBBYCAwECHgECF4AWIQT7Xbd/1cEYuAURraimMQrMRnJHXAUC
+aGveYQUJDMpiLAAKCRCmMQrMRnJHXKBYD/9Ab0qQdGiO5hObchG8xh8Rpb4Mjyf6
+0JrVo6m8GNjNj6BHkSc8fuTQJ/FaEhaQxj3pjZ3GXPrXjIIVChmICLlFuRXYzrXc
+Pw0lniybypsZEVai5kO0tCNBCCFuMN9RsmmRG8mf7lC4FSTbUDmxG/QlYK+0IV/l
+uJkzxWa+rySkdpm0JdqumjegNRgObdXHAQDWlubWQHWyZyIQ2B4U7AxqSpcdJp6I
+S4Zds4wVLd1WE5pquYQ8vS2cNlDm4QNg8wTj58e3lKN47hXHMIb6CHxRnb947oJa
+pg189LLPR5koh+EorNkA1wu5mAJtJvy5YMsppy2y/kIjp3lyY6AmPT1posgGk70Z
+CmToEZ5rbd7ARExtlh76A0cabMDFlEHDIK8RNUOSRr7L64+KxOUegKBfQHb9dADY
+qqiKqpCbKgvtWlds909Ms74JBgr2KwZCSY1HaOxnIr4CY43QRqAq5YHOay/mU+6w
+hhmdF18vpyK0vfkvvGresWtSXbag7Hkt3XjaEw76BzxQH21EBDqU8WJVjHgU6ru+
+DJTs+SxgJbaT3hb/vyjlw0lK+hFfhWKRwgOXH8vqducF95NRSUxtS4fpqxWVaw3Q
+V2OWSjbne99A5EPEySzryFTKbMGwaTlAwMCwYevt4YT6eb7NmFhTx0Fis4TalUs+
+j+c7Kg92pDx2uQ==
+'
+
+# AWS extends the key's expiry date from time to time, and gpgv ignores that date.
+check_signature() { # FILE, with its signature in FILE.sig
+    base64 -d <<<"$CLI_KEY" >"$1.gpg"
+    gpgv --keyring "$1.gpg" "$1.sig" "$1" && return
+    echo "the AWS CLI does not have the signature of AWS, so it was not installed. If AWS has a new key, update rancher-gen" >&2
+    exit 1
+}
+
 # Ubuntu has the agent as a snap. An agent that cannot reach AWS at its start sleeps for up to an hour, unless it restarts.
 agent=$(systemctl list-unit-files | grep -o '^[^ ]*amazon-ssm-agent\.service' | sed -n 1p) || true
 if [ -z "$agent" ]; then
@@ -272,7 +309,9 @@ systemctl start "$agent"
 
 if ! has aws; then
     need unzip
-    download "https://awscli.amazonaws.com/awscli-exe-linux-$(uname -m).zip" "$work/aws.zip"
+    has gpgv || if has apt-get; then install_package gpgv; else install_package gnupg2; fi
+    for ending in zip zip.sig; do download "https://awscli.amazonaws.com/awscli-exe-linux-$(uname -m).$ending" "$work/aws.$ending"; done
+    check_signature "$work/aws.zip"
     unzip -q "$work/aws.zip" -d "$work"
     "$work/aws/install" --update
 fi

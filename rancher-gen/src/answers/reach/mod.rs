@@ -31,6 +31,9 @@ pub struct Reached {
     pub verdict: Said,
     /// The answers, with equal ones grouped.
     pub answers: Vec<Group>,
+    /// The assumptions about routes and rules that another configuration owns. Absent without an existing VPC.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub assumes: Vec<String>,
     /// A remark on the whole answer.
     #[serde(skip)]
     pub note: Option<&'static str>,
@@ -238,6 +241,7 @@ pub fn ask(
         port: answer.asked.map(|ports| ports.to_string()),
         verdict: Said::of(answer.verdict()),
         answers: answer.alike.iter().map(|alike| group(analysis, alike)).collect(),
+        assumes: topology.assumptions_about_network(),
         note: is_not_enforced.then_some(
             "the rendered host firewalls filter inbound traffic only. On plain\n\
              machines, a missing outbound rule does not block the connection.",

@@ -27,6 +27,7 @@ pub(super) fn commands(
     }
     // No order helps while the topology file itself has to change.
     let has_order = found.renames.is_empty()
+        && found.described.iter().all(|change| !matches!(change.effect, Effect::Refused | Effect::Replaced))
         && found.changes.iter().all(|change| {
             change.effect != Effect::Refused && !matches!(change.cause, Cause::Network | Cause::Subnet(_))
         });
@@ -158,6 +159,12 @@ fn nodes(old: &Topology, new: &Topology, found: &ResourceChanges, terraform: &st
         let mut targets = vec![address.clone()];
         if new.pools.iter().any(|pool| pool.elastic_ip && pool.name == name.pool) {
             targets.push(address.replacen("aws_instance", "aws_eip_association", 1));
+        }
+        if new.pools.iter().any(|pool| pool.data_disk.is_some() && pool.name == name.pool) {
+            targets.extend(
+                ["aws_ebs_volume", "aws_volume_attachment"]
+                    .map(|own| address.replacen("aws_instance", own, 1)),
+            );
         }
         let is_forced = other_system.contains(&address);
         let replace = if is_forced { format!(" -replace='{address}'") } else { String::new() };

@@ -1,6 +1,7 @@
 //! The effects of `terraform apply` on existing resources, as `diff`, `plan` and `render` print them.
 
 mod commands;
+mod described;
 mod module;
 mod words;
 
@@ -55,11 +56,11 @@ pub(super) struct Printed {
 #[serde(rename_all = "kebab-case")]
 struct AffectedResource {
     /// `node`, `database`, `load balancer`, `listener`, `network`, `subnet`, `internet gateway`, `NAT gateway`, `Elastic IP`,
-    /// `VPC endpoint`, `role`, `security group`, `rule`, `node setup` or
-    /// `host name`.
+    /// `VPC endpoint`, `role`, `security group`, `rule`, `node setup`, `host name`, `DNS record`, `certificate`,
+    /// `data disk`, `disk attachment`, `snapshot schedule` or `cluster`.
     kind: &'static str,
     name: String,
-    /// The address in Terraform.
+    /// The address in Terraform. Empty if the resource has none.
     address: String,
     /// `deleted`, `replaced`, `refused` (by AWS), `endangered` (unless the nodes are prepared),
     /// `interrupted`, `deferred` (to the maintenance window) or `ignored`.
@@ -93,6 +94,7 @@ impl Apply {
     pub(super) fn is_disruptive(&self) -> bool {
         let mut changes = self.found.changes.iter();
         !self.moved.is_empty()
+            || self.found.described.iter().any(|change| change.effect <= Effect::Interrupted)
             || changes.any(|change| change.effect <= Effect::Interrupted || commands::changes_system(change))
     }
 
@@ -115,11 +117,17 @@ impl Apply {
         for Rename { place, line } in self.found.renames.iter().map(rename) {
             let _ = writeln!(text, "    under {place}:  {line}");
         }
+        text += &described::text(&self.found.described);
         let mut groups: IndexMap<_, Vec<&ResourceChange>> = IndexMap::new();
         let mut changes: Vec<_> = self.found.changes.iter().collect();
         changes.sort_by_key(|change| !matches!(change.cause, Cause::LockedOut(_)));
         for change in changes {
-            let key = (words::named(&change.resource).0, change.effect, words::remedy(change));
+            let key = (
+                words::named(&change.resource).0,
+                change.effect,
+                change.keeps_data_disk,
+                words::remedy(change),
+            );
             groups.entry(key).or_default().push(change);
         }
         for ((.., remedy), changes) in groups {
@@ -127,7 +135,6 @@ impl Apply {
             let names: IndexSet<String> =
                 changes.iter().map(|change| words::named(&change.resource).1).collect();
             let title = format!("{}: {}", words::title(first, names.len()), limited(names).join(", "));
-            let _ = writeln!(text, "  {}", wrapped(&title, WIDTH).replace('\n', "\n      "));
             let reasons: IndexSet<String> =
                 changes.iter().map(|change| format!("why: {}", words::reason(change))).collect();
             let data: IndexSet<_> = changes.iter().flat_map(|change| &change.lost_data).collect();
@@ -137,11 +144,8 @@ impl Apply {
                     joined(data)
                 )
             });
-            for line in
-                limited(reasons).into_iter().chain(data).chain(remedy.map(|text| format!("help: {text}")))
-            {
-                let _ = writeln!(text, "    {}", wrapped(&line, WIDTH).replace('\n', "\n      "));
-            }
+            let help = remedy.map(|text| format!("help: {text}"));
+            text += &paragraph(&title, limited(reasons).into_iter().chain(data).chain(help));
         }
         text + &module::text(&self.moved)
     }
@@ -181,10 +185,21 @@ impl Apply {
         Printed {
             needs_preparation: self.found.needs_preparation() || !self.moved.is_empty(),
             moved: self.moved.clone(),
-            changes: self.found.changes.iter().map(change).collect(),
+            changes: (self.found.changes.iter().map(change))
+                .chain(self.found.described.iter().map(described::printed))
+                .collect(),
             renames: self.found.renames.iter().map(rename).collect(),
         }
     }
+}
+
+/// Returns a title with indented lines below it.
+fn paragraph(title: &str, lines: impl Iterator<Item = String>) -> String {
+    let mut text = format!("  {}\n", wrapped(title, WIDTH).replace('\n', "\n      "));
+    for line in lines {
+        let _ = writeln!(text, "    {}", wrapped(&line, WIDTH).replace('\n', "\n      "));
+    }
+    text
 }
 
 fn rename(missing: &MissingRename) -> Rename {

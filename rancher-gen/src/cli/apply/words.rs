@@ -72,6 +72,9 @@ pub(super) fn title(change: &ResourceChange, count: usize) -> String {
             format!("{subject} can fail until {its} new targets are healthy")
         }
         (Effect::Interrupted, _) => format!("{subject} {is} stopped and started again"),
+        (_, Resource::Node(_)) if change.keeps_data_disk => {
+            format!("{subject} {is} {effect}, with {its} root volume{s} and without {its} data disk{s}")
+        }
         (_, Resource::Node(_)) => format!("{subject} {is} {effect}, with {its} disk{s}"),
         (_, Resource::Database(_) | Resource::Cache(_)) => {
             format!("{subject} {is} {effect}, with {its} data")

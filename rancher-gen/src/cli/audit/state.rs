@@ -1,9 +1,10 @@
 //! Compares the security groups and other resources in a Terraform state with the topology.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use rancher_gen::exit::Exit;
+use rancher_gen::output::terraform::described_address;
 use rancher_gen::read::terraform;
 use rancher_gen::report::Source;
 use rancher_topology::Topology;
@@ -13,6 +14,7 @@ use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::SecurityPolicy;
 use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::Value;
 
 use super::{Answer, groups};
 use crate::cli::{Compared, Failure, input};
@@ -42,7 +44,8 @@ pub(super) struct Printed {
 struct Resource {
     /// `missing`, `unknown` or `differs`.
     kind: &'static str,
-    /// `network`, `subnet`, `NAT gateway`, `VPC endpoint`, `role`, `instance`, `load balancer`, `database` or `host name`.
+    /// `network`, `subnet`, `NAT gateway`, `VPC endpoint`, `role`, `instance`, `load balancer`, `database`, `host name`,
+    /// `certificate`, `data disk`, `disk attachment` or `snapshot schedule`.
     resource: &'static str,
     /// The name in the topology, or else in the state.
     name: String,
@@ -69,16 +72,16 @@ enum Data {
 }
 
 pub(super) fn audit(topology: &Topology, live: &Source) -> Result<Answer, Failure> {
-    let read = input::parsed(live, terraform::read)?;
+    let mut read = input::parsed(live, terraform::read)?;
     if *topology.network.provider != Provider::Aws {
         let message =
             format!("{}: cannot compare a Terraform state with a topology that is not on AWS", live.name);
         return Err(Failure::said(Exit::Usage, message)
             .and("audit the nodes' rule sets and containers instead, or set `provider: aws` if the network is a VPC"));
     }
-    if let Some(owner) =
-        terraform::environment(&live.text).filter(|own| topology.environment.as_deref() != Some(own))
-    {
+    let managed = terraform::managed(&live.text);
+    let owner = managed.get("terraform_data.environment").and_then(|(_, values)| values["input"].as_str());
+    if let Some(owner) = owner.filter(|&own| topology.environment.as_deref() != Some(own)) {
         return Err(Failure::said(
             Exit::Usage,
             format!("{}: this is the state of the environment {owner}", live.name),
@@ -88,10 +91,12 @@ pub(super) fn audit(topology: &Topology, live: &Source) -> Result<Answer, Failur
     let policy = SecurityPolicy::of(topology, &FlowGraph::of(topology));
     let compared = audit::groups(&policy, &read.groups);
     let resources = audit::resources(topology, &policy, &read.resources);
-    let partly = compared.partly.iter();
+    let existing = topology.existing_groups();
+    let partly = compared.partly.iter().filter(|name| !existing.contains_key(*name));
     let partly = partly.map(|name| format!("the group {name} is a data source, so it may have more rules"));
     let notes: Vec<String> = read.notes.into_iter().chain(resources.unclear).chain(partly).collect();
-    let resources = resources.differences;
+    let mut resources: Vec<Resource> = resources.differences.iter().map(resource).collect();
+    resources.extend(described(topology, &managed, &mut read.aside));
     let exit = match (compared.is_equal() && resources.is_empty(), notes.is_empty()) {
         (false, _) => Exit::No,
         (true, true) => Exit::Done,
@@ -108,11 +113,18 @@ pub(super) fn audit(topology: &Topology, live: &Source) -> Result<Answer, Failur
         human.push('\n');
     }
     for one in &resources {
-        let _ = writeln!(human, "{}", words(one).1);
+        let _ = writeln!(human, "{}", one.message);
     }
     if !read.aside.is_empty() {
         let aside = read.aside.join(", ");
         let _ = writeln!(human, "\nnot compared, because they do not affect traffic: {aside}");
+    }
+    if let Some(vpc) = &topology.network.id {
+        let groups = existing.values().map(|id| format!("the rules of {id}"));
+        let others: Vec<String> = std::iter::once(format!("the routes of {vpc}")).chain(groups).collect();
+        let _ =
+            writeln!(human, "\nnot compared, because another configuration owns them: {}", others.join(", "));
+        read.aside.extend(others);
     }
     let messages = notes.iter().map(|note| format!("{}: not understood: {note}", live.name)).collect();
     let printed = Printed {
@@ -121,11 +133,54 @@ pub(super) fn audit(topology: &Topology, live: &Source) -> Result<Answer, Failur
         missing_groups: compared.missing,
         unknown_groups: compared.unknown,
         differences: compared.differences.iter().map(groups::printed).collect(),
-        resources: resources.iter().map(resource).collect(),
+        resources,
         notes,
         not_compared: read.aside,
     };
     Ok(Answer { human, notes: messages, printed: super::Printed::State(printed), exit })
+}
+
+/// Compares the resources that are described by rows, and takes them off the list `aside`.
+fn described(
+    topology: &Topology,
+    managed: &BTreeMap<String, (String, Value)>,
+    aside: &mut Vec<String>,
+) -> Vec<Resource> {
+    let (mut found, mut compared) = (Vec::new(), BTreeSet::new());
+    // A record is compared as a host name.
+    for own in topology.described().iter().filter(|own| own.address.resource != "aws_route53_record") {
+        let (resource, name) = (own.kind, &own.name);
+        let missing = || Resource {
+            kind: "missing",
+            resource,
+            name: name.clone(),
+            what: None,
+            live: None,
+            model: None,
+            assumed: false,
+            place: None,
+            message: format!("the {resource} {name} is missing from this state"),
+        };
+        let Some((place, values)) = managed.get(&described_address(&own.address)) else {
+            found.push(missing());
+            continue;
+        };
+        compared.insert(place);
+        found.extend(audit::attributes(own, values).into_iter().map(|one| Resource {
+            kind: "differs",
+            message: format!(
+                "{resource} {name}: {}: {}, expected {} ({place})",
+                one.title, one.live, one.model
+            ),
+            what: Some(one.title),
+            live: Some(Data::Word(one.live)),
+            model: Some(Data::Word(one.model)),
+            place: Some(place.clone()),
+            ..missing()
+        }));
+    }
+    aside.retain(|place| !compared.contains(place));
+    found
 }
 
 /// Returns the kind of a difference and its description.

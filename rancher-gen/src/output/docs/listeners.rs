@@ -43,8 +43,8 @@ pub(super) fn of(topology: &Topology, balancer: &LoadBalancer) -> Listeners {
             to: group.map_or(own.forward, |group| group.forward).to_string(),
             group: group.map(|group| (targets(topology, &group.targets), group.health_check.to_string())),
         }));
-        let names: Vec<_> =
-            own.certificate.iter().chain(&own.extra_certificates).map(ToString::to_string).collect();
+        let named = own.certificate.iter().chain(&own.extra_certificates).map(ToString::to_string);
+        let names: Vec<_> = own.issued().iter().map(|domain| domain.name.to_string()).chain(named).collect();
         all.tls
             .extend(own.tls_policy.as_deref().map(|policy| (listen(), names.join(", "), policy.to_string())));
         all.preserving.extend(own.preserve_client_address.then(listen));

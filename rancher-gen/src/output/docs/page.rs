@@ -68,6 +68,7 @@ struct Subnet {
     assumed: Option<String>,
     private: bool,
     /// The subnet of its NAT gateway.
+    id: Option<String>,
     nat: Option<String>,
 }
 
@@ -252,6 +253,7 @@ fn network(topology: &Topology) -> Network {
                 },
                 cidr: Raw::number(subnet.cidr),
                 private: subnet.private,
+                id: subnet.id.as_ref().map(ToString::to_string),
                 nat: subnet.nat.map(|id| topology[id].name.to_string()),
                 zone: subnet.zone.as_ref().map(ToString::to_string),
                 assumed: subnet.assumed.as_ref().map(ToString::to_string),
@@ -385,15 +387,12 @@ fn balancer(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: LoadBala
                 port: listener.listen.port,
                 instance_protocol: upper(listener.forward.protocol),
                 instance_port: listener.forward.port,
-                cipher: if listener.certificate.is_some() {
+                cipher: if listener.listen.protocol.needs_certificate() {
                     Raw::word("the provider's default")
                 } else {
                     Raw::word(none)
                 },
-                certificate: listener
-                    .certificate
-                    .as_ref()
-                    .map_or_else(|| none.to_owned(), ToString::to_string),
+                certificate: listener.certificate_name().unwrap_or_else(|| none.to_owned()),
             })
             .collect(),
         dead,

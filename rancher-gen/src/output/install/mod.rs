@@ -4,6 +4,7 @@
 
 mod certificates;
 mod claims;
+mod disk;
 mod engine;
 mod process;
 
@@ -170,6 +171,7 @@ impl Output for Install {
             let text: String = std::iter::once(SYSCTL_HEADING.to_owned()).chain(lines).collect();
             out.file(&format!("{folder}/sysctl.conf"), text, Mode::Plain)?;
         }
+        disk::render(cx, node, out)?;
         certificates::render_list(topology, node, out)?;
         jobs::render_lists(topology, node, out)?;
         let data: String = data(topology, node).map(|line| line + "\n").collect();

@@ -2,7 +2,7 @@
 
 use rancher_topology::change::resources::Resource;
 use rancher_topology::policy::Direction;
-use rancher_topology::topology::{LoadBalancer, TargetGroup};
+use rancher_topology::topology::{Address, LoadBalancer, TargetGroup};
 
 use super::group::{EGRESS, INGRESS};
 use super::label::address;
@@ -39,4 +39,11 @@ pub fn address_of(resource: &Resource) -> String {
 #[must_use]
 pub fn target_group_address(balancer: &LoadBalancer, group: &TargetGroup) -> String {
     address("aws_lb_target_group", &balancer.name, Some(&group.key()))
+}
+
+/// Returns the address of a resource that is described by rows.
+#[must_use]
+pub fn described_address(Address { resource, pool, key, .. }: &Address) -> String {
+    pool.as_ref()
+        .map_or_else(|| format!("{resource}._domain[\"{key}\"]"), |pool| address(resource, pool, Some(key)))
 }

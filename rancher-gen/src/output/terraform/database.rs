@@ -42,6 +42,7 @@ pub(super) struct Database {
     standby: bool,
     subnets: Vec<String>,
     groups: Vec<Raw>,
+    existing_groups: Vec<String>,
     assumed: Vec<Assumed>,
 }
 
@@ -90,6 +91,7 @@ pub(super) fn view(cx: &Context<'_>, id: DatabaseId) -> Database {
         standby: *database.standby,
         subnets: names_of(topology, &database.subnets),
         groups: groups_of(cx, Member::Database(id)),
+        existing_groups: super::existing::groups_of(cx, Member::Database(id)),
         assumed: assumed([
             // The version is not a default if RDS still offers the requested one.
             (

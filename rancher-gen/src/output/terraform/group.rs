@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 use ipnet::IpNet;
-use rancher_topology::policy::{EffectiveGroup, EffectiveRule, GroupRef, RulePeer, SecurityPolicy};
+use rancher_topology::policy::{EffectiveGroup, EffectiveRule, GroupRef, RulePeer};
 use rancher_topology::scalar::Traffic;
 use rancher_topology::topology::Origin;
 use serde::Serialize;
@@ -48,6 +48,8 @@ struct Row {
     ports: Option<(Raw, Raw)>,
     network: Option<(Raw, String)>,
     group: Option<Raw>,
+    /// The key of the peer, if it is an existing group.
+    existing_group: Option<String>,
     description: String,
     /// The rule's purpose, if the description cannot hold it unchanged.
     purpose: Option<String>,
@@ -71,7 +73,7 @@ pub(super) fn view(cx: &Context<'_>, id: GroupRef) -> Result<Group, Unquotable> 
         prefix: format!("{}-", group.name),
         description: format!("{} of {}", group.name, cx.topology.name),
         rules: rules
-            .map(|(resource, word, rules)| directed(cx.policy, Raw::word(resource), word, rules))
+            .map(|(resource, word, rules)| directed(cx, Raw::word(resource), word, rules))
             .collect::<Result<_, _>>()?,
     })
 }
@@ -90,7 +92,7 @@ fn reason(origin: Origin) -> Option<&'static str> {
 
 /// Merges the rules of one direction by traffic and peer. AWS rejects duplicates even if their descriptions differ.
 fn directed(
-    policy: &SecurityPolicy,
+    cx: &Context<'_>,
     resource: Raw,
     word: &str,
     rules: &[EffectiveRule],
@@ -101,7 +103,7 @@ fn directed(
     }
     let name = |peer: &RulePeer| match peer {
         RulePeer::Network(network) => network.to_string(),
-        RulePeer::Group(group) => policy[*group].name.to_string(),
+        RulePeer::Group(group) => cx.policy[*group].name.to_string(),
     };
     let keys: Vec<String> =
         kinds.keys().map(|(traffic, peer)| format!("{traffic} {word} {}", name(peer))).collect();
@@ -112,12 +114,12 @@ fn directed(
         rows: keys
             .into_iter()
             .zip(&kinds)
-            .map(|(key, ((traffic, peer), rules))| row(policy, key, *traffic, *peer, rules))
+            .map(|(key, ((traffic, peer), rules))| row(cx, key, *traffic, *peer, rules))
             .collect(),
     })
 }
 
-fn row(policy: &SecurityPolicy, key: Raw, traffic: Traffic, peer: RulePeer, rules: &[&EffectiveRule]) -> Row {
+fn row(cx: &Context<'_>, key: Raw, traffic: Traffic, peer: RulePeer, rules: &[&EffectiveRule]) -> Row {
     let is_v6 = matches!(peer, RulePeer::Network(IpNet::V6(_)));
     // Sources: EC2 API Reference, IpPermission: `-1` is every protocol, and every type of ICMP.
     let all_types = || Some((Raw::word("-1"), Raw::word("-1")));
@@ -132,8 +134,14 @@ fn row(policy: &SecurityPolicy, key: Raw, traffic: Traffic, peer: RulePeer, rule
             Some((Raw::number(ports.range.first()), Raw::number(ports.range.last()))),
         ),
     };
+    let existing_group = match peer {
+        RulePeer::Group(group) => {
+            cx.topology.existing_group(group).map(|_| cx.policy[group].name.to_string())
+        }
+        RulePeer::Network(_) => None,
+    };
     let (network, group) = match peer {
-        RulePeer::Group(group) => (None, Some(label(&policy[group].name))),
+        RulePeer::Group(group) => (None, existing_group.is_none().then(|| label(&cx.policy[group].name))),
         RulePeer::Network(network) => {
             let argument = if is_v6 { "cidr_ipv6" } else { "cidr_ipv4" };
             (Some((Raw::word(argument), network.to_string())), None)
@@ -148,7 +156,7 @@ fn row(policy: &SecurityPolicy, key: Raw, traffic: Traffic, peer: RulePeer, rule
     let whole = purposes.join("; ");
     let description = description(&whole);
     let purpose = (description != whole).then(|| cut(&whole, TAG));
-    Row { key, protocol, ports, network, group, description, purpose }
+    Row { key, protocol, ports, network, group, existing_group, description, purpose }
 }
 
 fn purpose(rule: &EffectiveRule) -> String {

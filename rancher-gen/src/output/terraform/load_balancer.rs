@@ -11,11 +11,11 @@ use rancher_topology::topology::{self, LoadBalancerId, NodeId, PoolId};
 use serde::Serialize;
 
 use super::assumed::{Assumed, assumed};
-use super::label::{aligned, label, variable};
+use super::label::{address, aligned, label, variable};
 use super::{groups_of, heading, load_balancer_v2, names_of};
 use crate::output::Context;
-use crate::quote::Unquotable;
-use crate::template::Raw;
+use crate::quote::{Format, Unquotable};
+use crate::template::{Piece, Raw};
 
 /// The TLS policy of every listener that terminates TLS: TLS 1.2 only, without the ciphers of older versions.
 ///
@@ -37,6 +37,7 @@ pub(super) struct LoadBalancer {
     internal: bool,
     subnets: Vec<String>,
     groups: Vec<Raw>,
+    existing_groups: Vec<String>,
     health_check: String,
     idle_timeout: u64,
     listeners: Vec<Listener>,
@@ -58,6 +59,8 @@ struct Listener {
     instance_port: u16,
     instance_protocol: &'static str,
     certificate: Option<Raw>,
+    /// The domain of a certificate that Terraform requests.
+    domain: Option<String>,
 }
 
 /// All nodes of a pool, or one of them.
@@ -103,11 +106,11 @@ pub(super) fn view(cx: &Context<'_>, id: LoadBalancerId) -> Result<LoadBalancer,
     let keys: Vec<String> = ports.keys().map(ToString::to_string).collect();
     let keys = aligned(keys.iter().map(String::as_str))?;
     let listeners: Vec<Listener> = balancer.listeners.iter().map(listener).collect();
-    let tls = listeners.iter().filter(|listener| listener.certificate.is_some());
+    let tls = listeners.iter().filter(|listener| listener.certificate.is_some() || listener.domain.is_some());
     let tls_ports: Vec<String> = tls.clone().map(|listener| listener.lb_port.to_string()).collect();
     let tls_ports = aligned(tls_ports.iter().map(String::as_str))?;
     Ok(LoadBalancer {
-        resource: Raw::word(if balancer.kind.is_v2() { "aws_lb" } else { "aws_elb" }),
+        resource: Raw::word(resource(balancer)),
         v2: balancer.kind.is_v2().then(|| load_balancer_v2::parts(topology, balancer)).transpose()?,
         states_kind: !balancer.kind.is_assumed(),
         label: label(&balancer.name),
@@ -117,6 +120,7 @@ pub(super) fn view(cx: &Context<'_>, id: LoadBalancerId) -> Result<LoadBalancer,
         internal: *balancer.scheme == Scheme::Internal,
         subnets: names_of(topology, &balancer.subnets),
         groups: groups_of(cx, Member::LoadBalancer(id)),
+        existing_groups: super::existing::groups_of(cx, Member::LoadBalancer(id)),
         health_check: balancer.health_check.to_string(),
         idle_timeout: balancer.idle_timeout.milliseconds / 1_000,
         tls_policy: TLS_POLICY,
@@ -139,6 +143,20 @@ pub(super) fn view(cx: &Context<'_>, id: LoadBalancerId) -> Result<LoadBalancer,
             ("idle_timeout", balancer.idle_timeout.origin),
         ]),
     })
+}
+
+fn resource(balancer: &topology::LoadBalancer) -> &'static str {
+    if balancer.kind.is_v2() { "aws_lb" } else { "aws_elb" }
+}
+
+/// Returns the address of each domain's load balancer.
+pub(super) fn domain_targets(topology: &Topology) -> Result<Vec<(Raw, Raw)>, Unquotable> {
+    let domains = topology.domains();
+    let targets = domains.iter().map(|(name, (_, balancer))| {
+        let address = address(resource(balancer), &balancer.name, None);
+        Ok((name.as_str(), Raw::quoted(Format::Hcl, &[Piece::Checked(&address)])?))
+    });
+    super::map(targets.collect::<Result<Vec<_>, Unquotable>>()?.into_iter())
 }
 
 /// Returns one variable per certificate.
@@ -171,6 +189,7 @@ fn listener(listener: &topology::Listener) -> Listener {
         instance_port: listener.forward.port,
         instance_protocol: listener.forward.protocol.as_str(),
         certificate: listener.certificate.as_ref().map(variable),
+        domain: listener.issued().first().map(|domain| domain.name.to_string()),
     }
 }
 

@@ -24,6 +24,8 @@ pub(super) struct Parts {
     rules: Vec<Rule>,
     /// The listener and the variable of each extra certificate.
     certificates: Vec<(Raw, (String, Raw))>,
+    /// The listener and the domain of each further certificate that Terraform requests.
+    domains: Vec<(Raw, (String, String))>,
 }
 
 #[derive(Serialize)]
@@ -52,6 +54,8 @@ struct Listener {
     group: Option<String>,
     redirect: Option<(u16, &'static str)>,
     certificate: Option<Raw>,
+    /// The domain of a certificate that Terraform requests.
+    domain: Option<String>,
     tls_policy: Option<String>,
 }
 
@@ -100,7 +104,15 @@ pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Part
                 .map(|name| (format!("{port} {name}"), (port.clone(), variable(name)))),
         );
     }
+    let domains = balancer.listeners.iter().flat_map(|own| {
+        let port = own.listen.port;
+        own.issued()
+            .iter()
+            .skip(1)
+            .map(move |own| (format!("{port} for {}", own.name), (port.to_string(), own.name.to_string())))
+    });
     Ok(Parts {
+        domains: keyed(domains.collect())?,
         kind: balancer.kind.as_str(),
         prefix: balancer.name.chars().filter(char::is_ascii_alphanumeric).take(5).chain(['-']).collect(),
         drain_timeout: balancer.drain_timeout.milliseconds / 1_000,
@@ -129,6 +141,7 @@ fn listener(own: &topology::Listener) -> Listener {
         group: own.default_group().map(TargetGroup::key),
         redirect: own.redirect.map(|to| (to.port, protocol(to.protocol))),
         certificate: own.certificate.as_ref().map(variable),
+        domain: own.issued().first().map(|domain| domain.name.to_string()),
         tls_policy: own.tls_policy.as_deref().map(ToString::to_string),
     }
 }

@@ -11,6 +11,8 @@ mod addresses;
 mod assumed;
 mod database;
 mod database_clients;
+mod described;
+mod existing;
 mod group;
 mod image;
 mod label;
@@ -18,6 +20,7 @@ mod load_balancer;
 mod load_balancer_v2;
 mod moved;
 mod node;
+mod permissions;
 mod setup;
 mod vpc;
 
@@ -25,14 +28,14 @@ use rancher_topology::Topology;
 use rancher_topology::document::Provider;
 use rancher_topology::policy::{GroupRef, Member};
 use rancher_topology::scalar::{Name, Text};
-use rancher_topology::topology::{HostTarget, Subnet, SubnetId};
+use rancher_topology::topology::{Described, HostTarget, Subnet, SubnetId};
 use serde::Serialize;
 
 use super::{Context, Output, RenderError, Rendering};
 use crate::quote::Unquotable;
 use crate::template::Raw;
 use crate::tree::Mode;
-pub use addresses::{address_of, target_group_address};
+pub use addresses::{address_of, described_address, target_group_address};
 use label::{aligned, label};
 
 /// The limit for `name_prefix` if no name sets a lower one.
@@ -58,6 +61,14 @@ struct Cluster {
     installs_itself: bool,
     subnets: Vec<SubnetRow>,
     vpc: vpc::Vpc,
+    net: existing::Network,
+    existing_groups: Vec<(Raw, String)>,
+    /// The records and certificates of the listeners' domains.
+    described: described::Maps,
+    /// The address of the load balancer of each domain.
+    domain_targets: Vec<(Raw, Raw)>,
+    /// The partition, for the ARNs of AWS's own policies.
+    partition: &'static str,
     groups: Vec<group::Group>,
     databases: Vec<database::Database>,
     database_hosts: Vec<(Raw, Raw)>,
@@ -82,6 +93,7 @@ struct Cluster {
 struct SubnetRow {
     key: Raw,
     name: String,
+    id: Option<String>,
     cidr: String,
     zone: String,
     tags: Vec<(Raw, String)>,
@@ -104,7 +116,9 @@ impl Output for Terraform {
         let (Provider::Aws, Some(region)) = (*topology.network.provider, topology.region()) else {
             return Ok(());
         };
-        let view = cluster(cx, region)?;
+        let described = topology.described();
+        let view = cluster(cx, region, &described)?;
+        let is_ours = topology.network.id.is_none();
         let named = !view.databases.is_empty() || !view.load_balancers.is_empty();
         // `--templates` may have older copies: a versions.tf with the provider, and a variables.tf without the common variables.
         let text = |template| cx.templates.render(template, &view);
@@ -117,15 +131,18 @@ impl Output for Terraform {
             ("provider.tf", !has_provider && !topology.network.terraform_module),
             ("environment.tf", view.environment.is_some()),
             ("moved.tf", !view.moves.is_empty()),
-            ("network.tf", true),
-            ("network-addresses.tf", view.vpc.reserves_addresses),
-            ("network-private.tf", !view.vpc.zones.is_empty()),
-            ("network-endpoints.tf", !topology.network.vpc_endpoints.is_empty()),
+            ("network.tf", is_ours),
+            ("network-existing.tf", !is_ours),
+            ("network-addresses.tf", is_ours && view.vpc.reserves_addresses),
+            ("network-private.tf", is_ours && !view.vpc.zones.is_empty()),
+            ("network-endpoints.tf", is_ours && !topology.network.vpc_endpoints.is_empty()),
             ("security-groups.tf", true),
             ("databases.tf", view.has_rds),
             ("caches.tf", !view.cache_hosts.is_empty()),
             ("load-balancers.tf", !view.load_balancers.is_empty()),
             ("dns.tf", named),
+            ("domains.tf", !view.domain_targets.is_empty()),
+            ("snapshots.tf", permissions::has_snapshots(topology)),
             ("outputs.tf", true),
             ("proxy-protocol.sh", view.load_balancers.iter().any(load_balancer::LoadBalancer::has_policies)),
         ];
@@ -134,8 +151,16 @@ impl Output for Terraform {
         }
         for id in topology.pool_ids() {
             let pool = &topology[id];
-            let own = node::pool(cx, id)?;
+            let own = node::pool(cx, id, &described)?;
             out.template(cx, &format!("terraform/nodes-{}.tf", pool.name), "terraform/nodes.tf.j2", &own)?;
+            if pool.data_disk.is_some() {
+                out.template(
+                    cx,
+                    &format!("terraform/disks-{}.tf", pool.name),
+                    "terraform/disks.tf.j2",
+                    &own,
+                )?;
+            }
             if pool.platform().image.is_none() {
                 out.note(format!(
                     "terraform: `{}` has no public image; put yours into `image_ids`",
@@ -149,9 +174,13 @@ impl Output for Terraform {
                 ));
             }
         }
+        out.file("terraform/terraform-policy.json", permissions::policy(topology, region), Mode::Plain)?;
         setup::render(cx, region, out)?;
         access::render(cx, region, out)?;
         database_clients::note_endpoints(topology, out);
+        for (name, id) in topology.groups.iter().filter_map(|group| Some((&group.name, group.id.as_ref()?))) {
+            out.note(format!("terraform: `{name}` is the existing group {id}. Its owner has to give it the rules that `show` lists"));
+        }
         if view.groups.iter().any(group::Group::has_tags) {
             out.note("terraform: AWS restricts rule descriptions; the tag `Purpose` has the original text");
         }
@@ -159,8 +188,9 @@ impl Output for Terraform {
     }
 }
 
-fn cluster(cx: &Context<'_>, region: &str) -> Result<Cluster, Unquotable> {
+fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cluster, Unquotable> {
     let topology = cx.topology;
+    let own_groups = || cx.policy.group_refs().filter(|group| topology.existing_group(*group).is_none());
     let load_balancers: Vec<_> =
         topology.load_balancer_ids().map(|id| load_balancer::view(cx, id)).collect::<Result<_, _>>()?;
     let hosts = topology.host_names();
@@ -184,7 +214,12 @@ fn cluster(cx: &Context<'_>, region: &str) -> Result<Cluster, Unquotable> {
         installs_itself: setup::is_rendered(topology),
         subnets: subnets(topology)?,
         vpc: vpc::view(topology, region)?,
-        groups: cx.policy.group_refs().map(|group| group::view(cx, group)).collect::<Result<_, _>>()?,
+        net: existing::network(topology),
+        existing_groups: existing::groups(topology)?,
+        described: described::maps(described, None)?,
+        domain_targets: load_balancer::domain_targets(topology)?,
+        partition: rancher_topology::topology::partition(region).0,
+        groups: own_groups().map(|group| group::view(cx, group)).collect::<Result<_, _>>()?,
         databases: topology.database_ids().map(|id| database::view(cx, id)).collect(),
         database_hosts: database_hosts(false)?,
         cache_hosts: database_hosts(true)?,
@@ -195,9 +230,9 @@ fn cluster(cx: &Context<'_>, region: &str) -> Result<Cluster, Unquotable> {
         }))?,
         domains: topology.network.domains(),
         host_domains: map(hosts.iter().map(|host| (host.name.as_str(), host.domain.clone())))?,
-        group_labels: map(cx.policy.groups.iter().map(|group| (group.name.as_str(), label(&group.name))))?,
+        group_labels: map(own_groups().map(|id| (cx.policy[id].name.as_str(), label(&cx.policy[id].name))))?,
         longest_prefix: topology.room_for_prefix().map(|(room, _)| room).fold(LONGEST_PREFIX, usize::min),
-        moves: moved::moves(topology, cx.policy)?,
+        moves: moved::moves(topology, cx.policy, described)?,
         certificates: load_balancer::certificates(topology),
         load_balancers,
         pools: topology
@@ -220,6 +255,7 @@ fn subnets(topology: &Topology) -> Result<Vec<SubnetRow>, Unquotable> {
         SubnetRow {
             key,
             name: subnet.name.to_string(),
+            id: subnet.id.as_ref().map(ToString::to_string),
             cidr: subnet.cidr.to_string(),
             zone: subnet.zone.as_ref().map(ToString::to_string).unwrap_or_default(),
             tags: title.into_iter().chain(assumed).collect(),
@@ -228,10 +264,14 @@ fn subnets(topology: &Topology) -> Result<Vec<SubnetRow>, Unquotable> {
     Ok(keys.into_iter().zip(&topology.subnets).map(row).collect())
 }
 
-/// The labels of the groups that a member is in.
+/// The labels of the groups that a member is in, and that Terraform creates.
 fn groups_of(cx: &Context<'_>, member: Member) -> Vec<Raw> {
     let groups: &[GroupRef] = cx.policy.groups_of(member);
-    groups.iter().map(|group| label(&cx.policy[*group].name)).collect()
+    groups
+        .iter()
+        .filter(|group| cx.topology.existing_group(**group).is_none())
+        .map(|group| label(&cx.policy[*group].name))
+        .collect()
 }
 
 /// Returns the comment above a resource's blocks: its name and title.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use rancher_topology::Topology;
 use rancher_topology::policy::{GroupRef, RulePeer, SecurityPolicy};
 use rancher_topology::scalar::Name;
+use rancher_topology::topology::Described;
 use serde::Serialize;
 
 use super::group::directions;
@@ -51,9 +52,15 @@ const LOAD_BALANCER: [(&str, &str); 5] = [
     ("aws_load_balancer_backend_server_policy", ""),
 ];
 
-pub(super) fn moves(topology: &Topology, policy: &SecurityPolicy) -> Result<Vec<Move>, Unquotable> {
-    let mut chains: Vec<Chain> = Vec::new();
-    for subnet in &topology.subnets {
+pub(super) fn moves(
+    topology: &Topology,
+    policy: &SecurityPolicy,
+    described: &[Described],
+) -> Result<Vec<Move>, Unquotable> {
+    let chain =
+        |own: &Described| own.former.iter().chain([&own.address]).map(super::described_address).collect();
+    let mut chains: Vec<Chain> = described.iter().map(chain).collect();
+    for subnet in topology.subnets.iter().filter(|subnet| subnet.id.is_none()) {
         for resource in ["aws_subnet", "aws_route_table_association"] {
             let names = subnet.renamed_from.iter().chain([&subnet.name]);
             chains.push(names.map(|name| format!("{resource}.network[\"{name}\"]")).collect());
@@ -107,7 +114,7 @@ fn groups(topology: &Topology, policy: &SecurityPolicy) -> Vec<Chain> {
     let former = policy.former_names(topology);
     let names = |id: GroupRef| former[id.position()].iter().chain([&policy[id].name]);
     let mut chains: Vec<Chain> = Vec::new();
-    for id in policy.group_refs() {
+    for id in policy.group_refs().filter(|id| topology.existing_group(*id).is_none()) {
         chains.push(names(id).map(|name| address("aws_security_group", name, None)).collect());
         for (resource, word, rules) in directions(&policy[id]) {
             let distinct: BTreeSet<_> = rules.iter().map(|rule| (rule.traffic, rule.peer)).collect();

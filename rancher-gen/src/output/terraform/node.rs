@@ -1,7 +1,7 @@
 //! The nodes of a pool: one block, and a line for each node.
 
 use rancher_topology::policy::Member;
-use rancher_topology::topology::PoolId;
+use rancher_topology::topology::{Described, PoolId};
 use serde::Serialize;
 
 use super::assumed::{Assumed, assumed};
@@ -29,11 +29,16 @@ pub(super) struct Pool {
     elastic: bool,
     role: Option<super::access::Role>,
     hops: u8,
+    net: super::existing::Network,
+    /// The data disks with their attachments and snapshots.
+    described: super::described::Maps,
+    tags: Vec<(String, String)>,
     prerequisites: Vec<Raw>,
     /// True if packets are routed directly to container addresses.
     routed: bool,
     installs_itself: bool,
     groups: Vec<Raw>,
+    existing_groups: Vec<String>,
     assumed: Vec<Assumed>,
     nodes: Vec<Row>,
 }
@@ -52,7 +57,7 @@ impl Pool {
     }
 }
 
-pub(super) fn pool(cx: &Context<'_>, id: PoolId) -> Result<Pool, Unquotable> {
+pub(super) fn pool(cx: &Context<'_>, id: PoolId, described: &[Described]) -> Result<Pool, Unquotable> {
     let topology = cx.topology;
     let pool = &topology[id];
     let keys = aligned(pool.nodes.iter().map(|node| topology[*node].name.as_str()))?;
@@ -74,11 +79,15 @@ pub(super) fn pool(cx: &Context<'_>, id: PoolId) -> Result<Pool, Unquotable> {
         public: *pool.public_address,
         elastic: pool.elastic_ip,
         role: super::access::role(topology, id),
+        net: super::existing::network(topology),
+        described: super::described::maps(described, Some(&pool.name))?,
+        tags: pool.tags.iter().map(|(key, value)| (key.to_string(), value.clone())).collect(),
         hops: topology.metadata_hops(id),
         prerequisites: super::vpc::prerequisites(cx, id)?,
         routed: !pool.routed.is_empty(),
         installs_itself: super::setup::is_rendered(topology),
         groups: groups_of(cx, Member::Pool(id)),
+        existing_groups: super::existing::groups_of(cx, Member::Pool(id)),
         assumed: assumed([
             ("instance_type", pool.instance_type.origin),
             ("volume_size", pool.root_volume.origin),

@@ -25,6 +25,7 @@ struct Setup<'t> {
     topology: &'t str,
     environment: Option<&'t str>,
     region: &'t str,
+    net: super::existing::Network,
     /// The beginning of a parameter's ARN.
     parameters: String,
     nodes: Vec<Node>,
@@ -137,6 +138,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
         topology: topology.name.as_str(),
         environment: topology.environment.as_deref(),
         region,
+        net: super::existing::network(topology),
         parameters: format!("arn:{partition}:ssm:{region}:*:parameter"),
         nodes: nodes.collect(),
         readers: readers(topology, clients.policy_length(), out),

@@ -30,6 +30,8 @@ pub(super) struct Vpc {
     interfaces: Vec<(Raw, String)>,
     interface_subnets: Vec<String>,
     pub(super) reserves_addresses: bool,
+    /// The resources that keep the nodes' addresses from being taken.
+    addresses: Raw,
 }
 
 pub(super) fn view(topology: &Topology, region: &str) -> Result<Vpc, Unquotable> {
@@ -51,6 +53,7 @@ pub(super) fn view(topology: &Topology, region: &str) -> Result<Vpc, Unquotable>
         interfaces: map(services().filter(|(service, _)| *service != "s3"))?,
         interface_subnets: names_of(topology, &topology.vpc_endpoint_subnets()),
         reserves_addresses: reserves_addresses(topology),
+        addresses: Raw::quoted(Format::Hcl, &[Piece::Checked(&addresses(topology))])?,
     })
 }
 
@@ -59,9 +62,18 @@ pub(super) fn view(topology: &Topology, region: &str) -> Result<Vpc, Unquotable>
 /// Source: Amazon VPC User Guide, "Subnet CIDR reservations".
 fn reserves_addresses(topology: &Topology) -> bool {
     !topology.nodes.is_empty()
-        && (topology.subnets.iter().any(|subnet| subnet.private)
+        && (topology.network.id.is_some()
+            || topology.subnets.iter().any(|subnet| subnet.private)
             || topology.vpc_endpoint_services().any(|service| service != "s3")
             || topology.load_balancers.iter().any(|balancer| balancer.kind.is_v2()))
+}
+
+/// A subnet of an existing VPC gets no reservations, so the nodes themselves come first.
+fn addresses(topology: &Topology) -> String {
+    if topology.network.id.is_none() {
+        return "aws_ec2_subnet_cidr_reservation.nodes".to_owned();
+    }
+    topology.pools.iter().map(|pool| address("aws_instance", &pool.name, None)).collect::<Vec<_>>().join(", ")
 }
 
 /// ECR has another prefix in China. Source: AWS CDK, the tests of `InterfaceVpcEndpointAwsService`.
@@ -76,13 +88,17 @@ pub(super) fn prerequisites(cx: &Context<'_>, pool: PoolId) -> Result<Vec<Raw>, 
     if !topology.is_private(pool) {
         return Ok(Vec::new());
     }
-    let mut all = BTreeSet::from(["aws_route_table_association.network".to_owned()]);
-    all.extend(topology.has_internet_route(pool).then(|| "aws_route.nat".to_owned()));
-    let label = |service| if service == "s3" { service } else { "interface" };
-    all.extend(
-        topology.vpc_endpoint_services().map(|service| format!("aws_vpc_endpoint.{}", label(service))),
-    );
-    let groups = cx.policy.groups_of(Member::Pool(pool)).iter().map(|id| &cx.policy[*id]);
+    let mut all = BTreeSet::new();
+    if topology.network.id.is_none() {
+        all.insert("aws_route_table_association.network".to_owned());
+        all.extend(topology.has_internet_route(pool).then(|| "aws_route.nat".to_owned()));
+        let label = |service| if service == "s3" { service } else { "interface" };
+        all.extend(
+            topology.vpc_endpoint_services().map(|service| format!("aws_vpc_endpoint.{}", label(service))),
+        );
+    }
+    let groups = cx.policy.groups_of(Member::Pool(pool)).iter();
+    let groups = groups.filter(|id| topology.existing_group(**id).is_none()).map(|id| &cx.policy[*id]);
     all.extend(
         groups.filter(|group| !group.outbound.is_empty()).map(|group| address(EGRESS, &group.name, None)),
     );

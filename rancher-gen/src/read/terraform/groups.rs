@@ -13,7 +13,8 @@ impl Reader {
     /// Reads a group.
     pub(super) fn group(&mut self, resource: &Value) {
         let values = &resource["values"];
-        let name = [&values["tags"]["Name"], &values["tags_all"]["Name"], &values["name"]];
+        let key = if super::is_existing(resource) { &resource["index"] } else { &Value::Null };
+        let name = [key, &values["tags"]["Name"], &values["tags_all"]["Name"], &values["name"]];
         let mut name = name.into_iter().find_map(Value::as_str).unwrap_or_default().to_owned();
         if self.read.groups.iter().any(|group| group.name == name) {
             // A second group with the same name must not match the topology's group.

@@ -67,14 +67,22 @@ pub fn read(text: &str) -> Result<Read, Vec<Diagnostic>> {
     Ok(reader.read)
 }
 
-/// Returns the environment that a state was applied for, if the topology had `environments`.
+/// Returns the whole address and the values of each managed resource, by its address within its module.
 #[must_use]
-pub fn environment(text: &str) -> Option<String> {
-    let state: Value = serde_json::from_str(text).ok()?;
+pub fn managed(text: &str) -> BTreeMap<String, (String, Value)> {
+    let state: Value = serde_json::from_str(text).unwrap_or_default();
     let mut resources = Vec::new();
     collect(&state["values"]["root_module"], &mut resources);
-    let guard = resources.iter().find(|one| kind(one) == "terraform_data" && one["name"] == "environment")?;
-    guard["values"]["input"].as_str().map(str::to_owned)
+    let entry = |one: &Value| {
+        let key = if one["index"].is_null() { String::new() } else { format!("[{}]", one["index"]) };
+        let name = one["name"].as_str().unwrap_or_default();
+        (format!("{}.{name}{key}", kind(one)), (address(one).to_owned(), one["values"].clone()))
+    };
+    resources
+        .into_iter()
+        .filter(|one| !is_elsewhere(one) && one["deposed_key"].is_null())
+        .map(entry)
+        .collect()
 }
 
 /// Collects the resources of a module and its descendants.
@@ -102,12 +110,13 @@ struct Reader {
 }
 
 /// Type prefixes of resources that do not affect traffic.
-const ASIDE: [&str; 21] = [
+const ASIDE: [&str; 23] = [
     "aws_acm_",
     "aws_backup_",
     "aws_budgets_",
     "aws_cloudtrail",
     "aws_cloudwatch_",
+    "aws_dlm_",
     "aws_dynamodb_",
     "aws_ebs_",
     "aws_ecr_",
@@ -120,6 +129,7 @@ const ASIDE: [&str; 21] = [
     "aws_sns_",
     "aws_sqs_",
     "aws_ssm_parameter",
+    "aws_volume_attachment",
     "local_file",
     "null_resource",
     "random_",
@@ -151,6 +161,7 @@ impl Reader {
             Some("nodes") => kind.starts_with("aws_iam_"),
             Some("setup") => kind.starts_with("aws_s3_"),
             Some("bundle" | "data") => kind == "aws_s3_object",
+            Some("_domain" | "_snapshots") => true,
             Some("environment") => kind == "terraform_data",
             _ => false,
         };
@@ -168,6 +179,11 @@ impl Reader {
 /// Returns true for a data source.
 fn is_elsewhere(resource: &Value) -> bool {
     resource["mode"] == "data"
+}
+
+/// Returns true for a data source with which the rendered files read an existing network.
+fn is_existing(resource: &Value) -> bool {
+    is_elsewhere(resource) && resource["name"] == "_existing"
 }
 
 fn kind(resource: &Value) -> &str {

@@ -88,7 +88,14 @@ pub enum ResourceDifference {
 #[must_use]
 pub fn resources(topology: &Topology, policy: &SecurityPolicy, live: &[LiveResource]) -> ResourcesAudit {
     let model = of_model(topology, policy);
-    let pairs = pairs(&model, live);
+    let mut pairs = pairs(&model, live);
+    // The network and its subnets come first. If they exist, their names and tags belong to their owner.
+    let ids = std::iter::once(&topology.network.id).chain(topology.subnets.iter().map(|subnet| &subnet.id));
+    for (pair, id) in pairs.iter_mut().zip(ids) {
+        if let Some(id) = id.as_ref().map(ToString::to_string) {
+            *pair = live.iter().position(|one| one.id == id);
+        }
+    }
     let mut names: BTreeMap<&str, &str> =
         live.iter().map(|one| (one.id.as_str(), one.name.as_str())).collect();
     for (expected, at) in model.iter().zip(&pairs) {

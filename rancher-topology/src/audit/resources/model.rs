@@ -40,7 +40,7 @@ pub(super) fn known<T>(known: &Known<T>, value: impl FnOnce(&T) -> Value) -> Exp
 
 /// Returns the expected resources, in topology order.
 pub(super) fn of_model(topology: &Topology, policy: &SecurityPolicy) -> Vec<ExpectedResource> {
-    let network = ExpectedResource {
+    let mut network = ExpectedResource {
         kind: ResourceKind::Network,
         name: topology.network.name.to_string(),
         facts: [
@@ -49,6 +49,10 @@ pub(super) fn of_model(topology: &Topology, policy: &SecurityPolicy) -> Vec<Expe
         ]
         .into(),
     };
+    if topology.network.id.is_some() {
+        // `cidr` can be a secondary range. Terraform's conditions check it, and the DNS settings.
+        network.facts.clear();
+    }
     let subnets = topology.subnet_ids().map(|id| subnet(topology, id));
     let nodes = topology.node_ids().map(|id| instance(topology, policy, id));
     let balancers = topology.load_balancer_ids().map(|id| load_balancer(topology, policy, id));
@@ -64,6 +68,11 @@ pub(super) fn of_model(topology: &Topology, policy: &SecurityPolicy) -> Vec<Expe
             facts: [(Fact::LeadsTo, stated(words([target])))].into(),
         }
     });
+    let domains = topology.domains().into_iter().map(|(name, (_, balancer))| ExpectedResource {
+        kind: ResourceKind::HostName,
+        name,
+        facts: [(Fact::LeadsTo, stated(words([&balancer.name])))].into(),
+    });
     std::iter::once(network)
         .chain(subnets)
         .chain(super::vpc::resources(topology))
@@ -72,6 +81,7 @@ pub(super) fn of_model(topology: &Topology, policy: &SecurityPolicy) -> Vec<Expe
         .chain(load_balancer_v2::target_groups(topology))
         .chain(databases)
         .chain(hosts)
+        .chain(domains)
         .collect()
 }
 
@@ -112,8 +122,9 @@ pub(super) fn names_of(topology: &Topology, subnets: &[SubnetId]) -> Value {
     words(subnets.iter().map(|subnet| &topology[*subnet].name))
 }
 
-fn groups_of(policy: &SecurityPolicy, member: Member) -> ExpectedValue {
-    let value = words(policy.groups_of(member).iter().map(|group| &policy[*group].name));
+fn groups_of(topology: &Topology, policy: &SecurityPolicy, member: Member) -> ExpectedValue {
+    let named = policy.groups_of(member).iter().map(|group| policy[*group].name.to_string());
+    let value = words(named.chain(topology.attached_groups(member).iter().map(ToString::to_string)));
     ExpectedValue { value, assumed: !policy.is_in_stated_group(member) }
 }
 
@@ -124,7 +135,7 @@ fn instance(topology: &Topology, policy: &SecurityPolicy, id: NodeId) -> Expecte
         (Fact::Address, stated(Value::Address(node.address.into()))),
         (Fact::MoreAddresses, stated(Value::All(BTreeSet::new()))),
         (Fact::Subnet, stated(words([&topology[node.subnet].name]))),
-        (Fact::Groups, groups_of(policy, Member::Pool(node.pool))),
+        (Fact::Groups, groups_of(topology, policy, Member::Pool(node.pool))),
         (Fact::Machine, known(&pool.instance_type, |name| Value::Word(name.to_string()))),
         (Fact::Public, known(&pool.public_address, |public| Value::Flag(*public))),
         (Fact::SourceCheck, stated(Value::Flag(pool.routed.is_empty()))),
@@ -152,7 +163,7 @@ fn load_balancer(topology: &Topology, policy: &SecurityPolicy, id: LoadBalancerI
     let facts = [
         (Fact::Internal, known(&balancer.scheme, |scheme| Value::Flag(*scheme == Scheme::Internal))),
         (Fact::Subnets, known(&balancer.subnets, |subnets| names_of(topology, subnets))),
-        (Fact::Groups, groups_of(policy, Member::LoadBalancer(id))),
+        (Fact::Groups, groups_of(topology, policy, Member::LoadBalancer(id))),
         (Fact::Targets, stated(words(balancer.targets.iter().map(|node| &topology[*node].name)))),
         (Fact::Listeners, stated(Value::All(listeners.collect()))),
         (Fact::ProxyProtocol, stated(Value::All(policies.collect()))),
@@ -183,7 +194,7 @@ fn database(topology: &Topology, policy: &SecurityPolicy, id: DatabaseId) -> Exp
         (Fact::Tls, known(&database.tls, |tls| Value::Flag(*tls))),
         (Fact::Standby, known(&database.standby, |standby| Value::Flag(*standby))),
         (Fact::Subnets, known(&database.subnets, |subnets| names_of(topology, subnets))),
-        (Fact::Groups, groups_of(policy, Member::Database(id))),
+        (Fact::Groups, groups_of(topology, policy, Member::Database(id))),
     ];
     let on_rds = |value| (!database.create_as.is_cache()).then(|| assumed(value));
     let limit = database.connection_limit().map(|most| known(most, |most| Value::Word(most.to_string())));

@@ -12,20 +12,24 @@ pub(super) fn resources(topology: &Topology) -> impl Iterator<Item = ExpectedRes
         name: zone.to_string(),
         facts: [(Fact::Subnet, assumed(names_of(topology, &[subnet])))].into(),
     });
-    let endpoints = topology.vpc_endpoint_services().map(|service| ExpectedResource {
-        kind: ResourceKind::VpcEndpoint,
-        name: service.to_owned(),
-        facts: if service == "s3" {
-            [(Fact::Subnets, assumed(words(topology.subnets.iter().map(|subnet| &subnet.name))))].into()
-        } else {
-            [
-                (Fact::Subnets, assumed(names_of(topology, &topology.vpc_endpoint_subnets()))),
-                (Fact::Names, assumed(Value::Flag(true))),
-                (Fact::Clients, assumed(words([format!("443/tcp from {}", topology.network.cidr)]))),
-            ]
-            .into()
-        },
-    });
+    let endpoints =
+        topology.vpc_endpoint_services().filter(|_| topology.network.id.is_none()).map(|service| {
+            ExpectedResource {
+                kind: ResourceKind::VpcEndpoint,
+                name: service.to_owned(),
+                facts: if service == "s3" {
+                    [(Fact::Subnets, assumed(words(topology.subnets.iter().map(|subnet| &subnet.name))))]
+                        .into()
+                } else {
+                    [
+                        (Fact::Subnets, assumed(names_of(topology, &topology.vpc_endpoint_subnets()))),
+                        (Fact::Names, assumed(Value::Flag(true))),
+                        (Fact::Clients, assumed(words([format!("443/tcp from {}", topology.network.cidr)]))),
+                    ]
+                    .into()
+                },
+            }
+        });
     let roles = topology.pool_ids().filter(|id| topology[*id].access.is_some()).map(|id| {
         let mut allowed = Vec::new();
         for permission in topology.permissions(id) {

@@ -11,8 +11,12 @@ impl Comparison<'_> {
         let [old, new] = policies;
         let former = new.former_names(self.new);
         let pairs = by_names(
-            old.group_refs().map(|id| (&old[id].name, id)),
-            new.group_refs().map(|id| (&new[id].name, &former[id.position()], id)),
+            old.group_refs()
+                .filter(|id| self.old.existing_group(*id).is_none())
+                .map(|id| (&old[id].name, id)),
+            new.group_refs()
+                .filter(|id| self.new.existing_group(*id).is_none())
+                .map(|id| (&new[id].name, &former[id.position()], id)),
         );
         let ports =
             |group: &EffectiveGroup| group.inbound.iter().map(|rule| rule.traffic).collect::<BTreeSet<_>>();
@@ -49,7 +53,14 @@ impl Comparison<'_> {
                     let (name, now) = match peer {
                         RulePeer::Network(network) => (network.to_string(), Some(peer)),
                         RulePeer::Group(id) => {
-                            (old[id].name.to_string(), same.get(&id).copied().map(RulePeer::Group))
+                            let existing = || {
+                                let own = self.old.existing_group(id)?;
+                                new.group_refs().find(|other| self.new.existing_group(*other) == Some(own))
+                            };
+                            (
+                                old[id].name.to_string(),
+                                same.get(&id).copied().or_else(existing).map(RulePeer::Group),
+                            )
                         }
                     };
                     if now.is_none_or(|peer| !after.contains(&(traffic, peer))) {

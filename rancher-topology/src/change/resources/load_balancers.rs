@@ -82,7 +82,7 @@ pub(super) fn scheme(balancer: &LoadBalancer) -> &'static str {
 
 /// The settings for whose change the provider deletes a listener and creates it again.
 fn settings(listener: &Listener) -> String {
-    let certificate = listener.certificate.as_ref().map(|name| format!(" with certificate {name}"));
+    let certificate = listener.certificate_name().map(|name| format!(" with certificate {name}"));
     format!("{} → {}{}", listener.listen, listener.forward, certificate.unwrap_or_default())
 }
 

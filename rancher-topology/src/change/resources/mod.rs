@@ -4,6 +4,8 @@
 
 mod access;
 mod databases;
+mod described;
+mod existing;
 mod groups;
 mod load_balancers;
 mod load_balancers_v2;
@@ -18,6 +20,7 @@ mod vpc;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+pub use described::DescribedChange;
 use ipnet::IpNet;
 pub use renames::{FormerNames, MissingRename};
 
@@ -28,7 +31,7 @@ use crate::flow::FlowGraph;
 use crate::policy::Direction;
 use crate::policy::SecurityPolicy;
 use crate::scalar::Name;
-use crate::topology::{NodeId, NodeName, SubnetId, Topology};
+use crate::topology::{NodeId, NodeName, Subnet, SubnetId, Topology};
 
 /// The effects of an apply that a person should know first.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,6 +39,8 @@ use crate::topology::{NodeId, NodeName, SubnetId, Topology};
 pub struct ResourceChanges {
     /// The changes, the most severe effect first.
     pub changes: Vec<ResourceChange>,
+    /// The changes that [`Resource`] has no variant for: data disks, domains, and resources that others own.
+    pub described: Vec<DescribedChange>,
     /// Resources that look renamed and lack `renamed-from`.
     pub renames: Vec<MissingRename>,
     /// The load balancers and new nodes whose traffic the installed host firewalls block after the apply. Opening the
@@ -55,6 +60,8 @@ pub struct ResourceChange {
     pub cause: Cause,
     /// The services whose stored data is deleted with a node's disk.
     pub lost_data: Vec<Name>,
+    /// True if the node's next machine gets its data disk.
+    pub keeps_data_disk: bool,
 }
 
 /// A resource in AWS.
@@ -238,6 +245,8 @@ impl ResourceChanges {
             comparison.groups(&policies);
             comparison.targets(&policies[0]);
             comparison.setup();
+            comparison.described();
+            comparison.existing(&policies);
             comparison.logins(&policies);
         } else {
             let cause = changed(Setting::Provider, &*old.network.provider, &*new.network.provider);
@@ -252,6 +261,7 @@ impl ResourceChanges {
     #[must_use]
     pub fn needs_preparation(&self) -> bool {
         !self.renames.is_empty()
+            || self.described.iter().any(|change| change.needs_preparation)
             || self.changes.iter().any(|change| match (&change.resource, change.effect) {
                 _ if matches!(change.cause, Cause::NewSubnets(_)) => false,
                 _ if matches!(change.cause, Cause::LockedOut(_) | Cause::Changed(Setting::Os, ..)) => true,
@@ -309,9 +319,15 @@ struct Comparison<'t> {
 
 impl<'t> Comparison<'t> {
     fn new(old: &'t Topology, new: &'t Topology) -> Self {
+        // An existing subnet stays the same under any name.
+        let key =
+            |subnet: &Subnet| subnet.id.as_ref().map_or_else(|| subnet.name.to_string(), ToString::to_string);
         let subnets = by_names(
-            old.subnet_ids().map(|id| (&old[id].name, id)),
-            new.subnet_ids().map(|id| (&new[id].name, &new[id].renamed_from, id)),
+            old.subnet_ids().map(|id| (key(&old[id]), id)),
+            new.subnet_ids().map(|id| {
+                let former = new[id].renamed_from.iter().filter(move |_| new[id].id.is_none());
+                (key(&new[id]), former.map(ToString::to_string), id)
+            }),
         );
         let mut own =
             Self { old, new, subnets, kept_subnets: BTreeMap::new(), found: ResourceChanges::default() };
@@ -329,6 +345,7 @@ impl<'t> Comparison<'t> {
             effect,
             cause,
             lost_data: Vec::new(),
+            keeps_data_disk: false,
         });
         true
     }

@@ -7,6 +7,9 @@ use crate::topology::{HostName, HostTarget, SubnetId, Topology};
 impl Comparison<'_> {
     pub(super) fn network(&mut self) {
         let (old, new) = (self.old, self.new);
+        if old.network.id.is_some() {
+            return self.host_names();
+        }
         self.add(&Resource::Network(new.network.name.clone()), Effect::Replaced, self.replaces_network());
         let pairs = self.subnets.clone();
         for (before, after) in kept(&pairs) {
@@ -22,18 +25,25 @@ impl Comparison<'_> {
             let successor = successor.map(|id| (&new[id].name, &new[id].renamed_from));
             self.deleted(Resource::Subnet, &old[before].name, "network.subnets", successor);
         }
-        let unused = (old.is_public() && !new.is_public()).then_some(Cause::Removed);
+        let unused =
+            (old.is_public() && (!new.is_public() || new.network.id.is_some())).then_some(Cause::Removed);
         self.add(&Resource::Gateway(new.network.name.clone()), Effect::Deleted, unused);
         self.host_names();
     }
 
     pub(super) fn replaces_network(&self) -> Option<Cause> {
+        if self.old.network.id.is_some() || self.new.network.id.is_some() {
+            return (self.old.network.id != self.new.network.id).then_some(Cause::Network);
+        }
         changed(Setting::Region, self.old.region().unwrap_or_default(), self.new.region().unwrap_or_default())
             .or_else(|| changed(Setting::Cidr, &self.old.network.cidr, &self.new.network.cidr))
     }
 
     pub(super) fn replaces_subnet(&self, before: SubnetId, after: SubnetId) -> Option<Cause> {
         let (before, after) = (&self.old[before], &self.new[after]);
+        if before.id.is_some() {
+            return self.replaces_network();
+        }
         self.replaces_network()
             .and(Some(Cause::Network))
             .or_else(|| changed(Setting::Cidr, &before.cidr, &after.cidr))

@@ -9,7 +9,7 @@ use super::{
 use crate::product::{Kept, data_folders};
 use crate::rollout::stored_data;
 use crate::scalar::Name;
-use crate::topology::{NodeId, NodeName, PoolId, ServiceId};
+use crate::topology::{NodeId, PoolId, ServiceId};
 
 impl Comparison<'_> {
     /// Pairs the nodes as Terraform does: by names, never by addresses.
@@ -43,7 +43,7 @@ impl Comparison<'_> {
             let Some(after) = after else { continue };
             if let Some(before) = before {
                 match self.replaces_node(before, after) {
-                    Some(cause) => self.loses_disk(before, new.node_name(after), Effect::Replaced, cause),
+                    Some(cause) => self.loses_disk(before, Some(after), Effect::Replaced, cause),
                     None => self.updated_node(before, after),
                 }
             }
@@ -61,7 +61,7 @@ impl Comparison<'_> {
         }
         for before in removed {
             let cause = if renamed.contains_key(&before) { Cause::Renamed } else { Cause::Removed };
-            self.loses_disk(before, old.node_name(before), Effect::Deleted, cause);
+            self.loses_disk(before, None, Effect::Deleted, cause);
         }
         for pool in renamed.values().map(|id| new[*id].pool).collect::<BTreeSet<_>>() {
             let former = self.former_names(pool, &renamed);
@@ -69,16 +69,30 @@ impl Comparison<'_> {
         }
     }
 
-    fn loses_disk(&mut self, before: NodeId, name: NodeName, effect: Effect, cause: Cause) {
-        let old = self.old;
+    fn loses_disk(&mut self, before: NodeId, after: Option<NodeId>, effect: Effect, cause: Cause) {
+        let (old, new) = (self.old, self.new);
+        let name = after.map_or_else(|| old.node_name(before), |after| new.node_name(after));
+        let is_kept = |after: NodeId| {
+            new.pool_of(after).data_disk.is_some()
+                && new[new[after].subnet].zone == old[old[before].subnet].zone
+        };
+        let disk = old.pool_of(before).data_disk.as_ref().filter(|_| after.is_some_and(is_kept));
         let services: BTreeSet<ServiceId> =
             old.instances_on(before).iter().map(|id| old[*id].service).collect();
         let stores = |id: &ServiceId| {
             !stored_data(old, *id).is_empty()
                 || data_folders(old, *id).iter().any(|folder| folder.kept != Kept::Memory)
         };
-        let lost_data = services.into_iter().filter(stores).map(|id| old[id].name.clone()).collect();
-        self.found.changes.push(ResourceChange { resource: Resource::Node(name), effect, cause, lost_data });
+        let lost =
+            services.into_iter().filter(stores).filter(|id| !disk.is_some_and(|disk| disk.keeps(old, *id)));
+        let (lost_data, keeps_data_disk) = (lost.map(|id| old[id].name.clone()).collect(), disk.is_some());
+        self.found.changes.push(ResourceChange {
+            resource: Resource::Node(name),
+            effect,
+            cause,
+            lost_data,
+            keeps_data_disk,
+        });
     }
 
     fn updated_node(&mut self, before: NodeId, after: NodeId) {
@@ -94,7 +108,7 @@ impl Comparison<'_> {
         );
         if let Some(cause) = changed(Setting::Os, &was.os, &is.os) {
             // Terraform keeps the machine, but the new files do not fit it.
-            self.loses_disk(before, self.new.node_name(after), Effect::Ignored, cause);
+            self.loses_disk(before, Some(after), Effect::Ignored, cause);
         }
         if was.has_engine() && is.has_engine() {
             self.add(

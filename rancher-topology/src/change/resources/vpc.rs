@@ -5,10 +5,15 @@ use crate::topology::{SubnetId, Topology};
 
 impl Comparison<'_> {
     pub(super) fn vpc(&mut self) {
-        self.routes();
-        self.nat_gateways();
+        let is_ours = self.old.network.id.is_none();
+        if is_ours {
+            self.routes();
+            self.nat_gateways();
+        }
         self.elastic_ips();
-        self.vpc_endpoints();
+        if is_ours {
+            self.vpc_endpoints();
+        }
     }
 
     fn routes(&mut self) {

@@ -60,9 +60,48 @@ const TYPES: &[(&str, Rows)] = &[
     ("SecretFile", SECRET_FILE),
     ("Registry", &[("username", Key("user")), ("token", Key("password"))]),
     ("Health", HEALTH),
+    (
+        "DataDisk",
+        &[
+            ("path mount_point", Key("mount")),
+            ("iops throughput kms_key_id", OVERRIDE),
+            (
+                "type encrypted filesystem",
+                Help("remove the key: a data disk is an encrypted gp3 volume with ext4"),
+            ),
+        ],
+    ),
 ];
 
+const OWN_TERRAFORM: Foreign = Help(
+    "this is not supported: write the resource in a .tf file of your own beside the rendered ones. The outputs have the ids",
+);
+const OVERRIDE: Foreign = Help(
+    "this setting is not supported: set it in a file NAME_override.tf beside the rendered Terraform, as docs/aws.md shows",
+);
+const TAGS: Foreign =
+    Help("only pools have `tags`. The Terraform variable `tags` sets tags on all resources");
+const DOMAIN: Foreign =
+    Help("write it in a listener: `{listen: 443/https, forward: 80/http, domain: shop.example.com}`");
+
 const DOCUMENT: Rows = &[
+    ("envs stages overrides", Key("environments")),
+    (
+        "include includes import imports extends variables vars",
+        Help(
+            "includes and variables are not supported: share values with YAML anchors, and write what differs under `environments`",
+        ),
+    ),
+    ("domain domains dns route53 certificates acm", DOMAIN),
+    (
+        "buckets s3",
+        Help(
+            "creating buckets is not supported: create one yourself, and name it in a pool: `access: {write-buckets: NAME}`",
+        ),
+    ),
+    ("alarms queues sqs sns cloudfront waf efs", OWN_TERRAFORM),
+    ("backend", Help("write the backend into a file backend.tf beside the rendered Terraform")),
+    ("tags", TAGS),
     ("version", Help("remove the key: a topology file has no version")),
     ("containers workloads deployments", Key("services")),
     ("hosts machines servers instances pools node_pools", Key("nodes")),
@@ -104,6 +143,8 @@ const DOCUMENT: Rows = &[
 ];
 
 const NETWORK: Rows = &[
+    ("vpc_id vpc", Key("id")),
+    ("flow_logs ipv6 ipv6_cidr_block peering transit_gateway vpn network_acls", OWN_TERRAFORM),
     ("cidr_block address_space ip_range range subnet_cidr", Key("cidr")),
     (
         "region availability_zone availability_zones azs",
@@ -113,17 +154,17 @@ const NETWORK: Rows = &[
         "driver ipam external",
         Help("remove the key: `network` describes the network of the nodes, not a Docker network"),
     ),
-    (
-        "enable_dns_hostnames enable_dns_support tags",
-        Help("remove the key: the rendered Terraform sets this value"),
-    ),
+    ("enable_dns_hostnames enable_dns_support", Help("remove the key: the rendered Terraform enables both")),
+    ("tags", TAGS),
 ];
 
 const SUBNET: Rows = &[
     ("cidr_block address_prefix ip_range range", Key("cidr")),
     ("availability_zone az", Key("zone")),
     ("map_public_ip_on_launch", Help("set this in the pool under `nodes`: `public-address: true`")),
-    ("vpc_id tags", Help("remove the key: the rendered Terraform sets this value")),
+    ("subnet_id", Key("id")),
+    ("vpc_id", Help("write the id of an existing VPC in the network: `network: {id: vpc-…}`")),
+    ("tags", TAGS),
 ];
 
 const POOL: Rows = &[
@@ -145,9 +186,30 @@ const POOL: Rows = &[
         Help("write the first address in each subnet: `first-address: {SUBNET: 10.0.1.10}`"),
     ),
     ("network_interface nic", Key("interfaces")),
+    ("key_name key_pair", Help("set the Terraform variable `key_pair`")),
     (
-        "key_name user_data tags labels taints",
-        Help("remove the key: the rendered files set this value where it is needed"),
+        "user_data cloud_init",
+        Help(
+            "own user data is not supported: write a service with `run` and `job: true`, or use your own image in `image_ids`",
+        ),
+    ),
+    (
+        "labels taints",
+        Help("nodes have no labels: choose them with `placement` in a service. For AWS, write `tags`"),
+    ),
+    (
+        "volumes disks data_disks data_volume data_volumes ebs ebs_volumes ebs_block_device",
+        Help("a node can have one data disk: write `data-disk: {size: 100, mount: /srv}`"),
+    ),
+    (
+        "autoscaling min_size max_size min max spot",
+        Help(
+            "autoscaling and Spot Instances are not supported, because each node has a fixed address. Change `count`",
+        ),
+    ),
+    (
+        "iam_instance_profile iam_role role policies",
+        Help("write `access: {}`, and attach your policies to the role in the output `pool_roles`"),
     ),
 ];
 
@@ -161,7 +223,9 @@ const SECURITY_GROUP: Rows = &[
     ("ingress rules ingress_rules allow_in", Key("inbound")),
     ("egress egress_rules allow_out", Key("outbound")),
     ("description", Key("title")),
-    ("name vpc_id tags", Help("remove the key: a group is named after its key under `security-groups`")),
+    ("group_id security_group_id", Key("id")),
+    ("tags", TAGS),
+    ("name vpc_id", Help("remove the key: a group is named after its key under `security-groups`")),
 ];
 
 const PORTS: Foreign = Help("write ports and protocol as one value: `port: 8000-8100/tcp`");
@@ -188,6 +252,9 @@ const OUTBOUND_RULE: Rows = &[
 ];
 
 const DATABASE: Rows = &[
+    ("max_allocated_storage kms_key_id iops performance_insights_enabled monitoring_interval", OVERRIDE),
+    ("replicas read_replicas", OWN_TERRAFORM),
+    ("tags", TAGS),
     ("version engine_version image", Help("write product and version: `engine: mysql-8.4`")),
     ("instance_class node_type", Key("instance-type")),
     ("allocated_storage disk_size", Key("storage")),
@@ -207,6 +274,10 @@ const DATABASE: Rows = &[
 ];
 
 const LOAD_BALANCER: Rows = &[
+    ("domain domains zone dns certificate", DOMAIN),
+    ("access_logs stickiness ip_address_type", OVERRIDE),
+    ("waf", OWN_TERRAFORM),
+    ("tags", TAGS),
     ("type load_balancer_type", Key("kind")),
     ("deregistration_delay", Key("drain-timeout")),
     ("instances backends backend members", Key("targets")),
@@ -217,6 +288,9 @@ const LOAD_BALANCER: Rows = &[
 ];
 
 const LISTENER: Rows = &[
+    ("domains domain_name host hosts hostname", Key("domain")),
+    ("hosted_zone zone_name", Key("zone")),
+    ("zone_id", Help("write the name of the zone: `zone: example.com`")),
     ("port lb_port lb_protocol protocol", Help("write port and protocol as one value: `listen: 443/https`")),
     (
         "target_port instance_port instance_protocol backend_port",

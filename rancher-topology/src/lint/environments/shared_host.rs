@@ -45,8 +45,8 @@ fn addresses(topology: &Topology) -> impl Iterator<Item = (Vec<Ipv4Addr>, Span, 
 
 pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {
     let mut found = Vec::new();
-    let share_network = [first, second].iter().all(|own| *own.network.provider == Provider::Plain);
-    if share_network {
+    let share_vpc = first.network.id.is_some() && first.network.id == second.network.id;
+    if share_vpc || [first, second].iter().all(|own| *own.network.provider == Provider::Plain) {
         let taken: BTreeSet<Ipv4Addr> = addresses(first).flat_map(|(all, ..)| all).collect();
         for (all, span, key) in addresses(second) {
             found.extend(all.iter().find(|address| taken.contains(address)).map(|address| {
@@ -55,6 +55,25 @@ pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnost
                     .help(format!("set another `{key}` in one of the environments"))
             }));
         }
+    }
+    let has_zone = [first, second].iter().all(|own| !own.host_names().is_empty());
+    let taken = first.network.domains();
+    if let Some(name) =
+        second.network.domains().iter().find(|name| share_vpc && has_zone && taken.contains(name))
+    {
+        found.push(
+            LINT.finding(format!("{both} both have the private zone {name} in one VPC"), second.network.span)
+                .why("Route 53 allows a VPC only one zone of each name")
+                .help("set another `name` under `network` in one of the environments"),
+        );
+    }
+    let taken = first.domains();
+    for (name, (domain, _)) in second.domains().into_iter().filter(|(name, _)| taken.contains_key(name)) {
+        found.push(
+            LINT.finding(format!("{both} both have the domain {name}"), domain.span)
+                .why("a domain has one record, which leads to one environment")
+                .help("set another one in an environment: `listeners: {443/https: {domain: staging.example.com}}`"),
+        );
     }
     found
 }

@@ -52,6 +52,11 @@ impl Resolver<'_> {
                 create_as,
                 subnets: super::vpc::database_subnets(own, subnets, is_cache),
                 groups: spec.groups.as_ref().map(|names| self.group_list(names)).unwrap_or_default(),
+                attached_groups: spec
+                    .groups
+                    .as_ref()
+                    .map(|names| self.attached_groups(names))
+                    .unwrap_or_default(),
                 instance_type: Known::or(
                     spec.instance_type.as_ref().map(|kind| kind.value.clone()),
                     || word(if is_cache { "cache.t4g.small" } else { "db.t3.medium" }),

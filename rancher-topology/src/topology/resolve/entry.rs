@@ -43,6 +43,7 @@ impl Resolver<'_> {
             groups.push(SecurityGroup {
                 name: name.value.clone(),
                 title: spec.title.as_ref().map(|title| title.value.clone()),
+                id: spec.id.as_deref().cloned(),
                 inbound,
                 outbound,
                 pools: members,
@@ -115,6 +116,11 @@ impl Resolver<'_> {
                 listeners,
                 subnets: super::vpc::balancer_subnets(own, subnets, spec),
                 groups: spec.groups.as_ref().map(|names| self.group_list(names)).unwrap_or_default(),
+                attached_groups: spec
+                    .groups
+                    .as_ref()
+                    .map(|names| self.attached_groups(names))
+                    .unwrap_or_default(),
                 scheme: Known::or(
                     spec.scheme.as_ref().map(|scheme| scheme.value),
                     || Scheme::InternetFacing,
@@ -166,7 +172,8 @@ impl Resolver<'_> {
         for listener in spec {
             let needs = listener.listen.protocol.needs_certificate();
             // An invalid `certificate` value has already been dropped and reported.
-            if needs != listener.certificate.is_some() && !(needs && self.lost.values) {
+            let is_issued = !listener.domain.is_empty();
+            if needs != listener.certificate.is_some() && !(needs && (is_issued || self.lost.values)) {
                 let message = if needs {
                     "this listener terminates TLS but has no certificate"
                 } else {
@@ -175,7 +182,7 @@ impl Resolver<'_> {
                 let help = if needs && *kind(balancer) == LoadBalancerKind::Haproxy {
                     "write `certificate: NAME`, for `/etc/haproxy/certs/NAME.pem` on its nodes"
                 } else if needs {
-                    "write `certificate: NAME`, the Terraform variable that holds its ARN"
+                    "write `certificate: NAME`, the Terraform variable that holds its ARN; or `domain: shop.example.com` for a new one"
                 } else {
                     "remove `certificate`"
                 };

@@ -48,6 +48,7 @@ impl Resolver<'_> {
             forward,
             health_check: own.health_check,
             proxy_protocol: spec.proxy_protocol.as_deref().cloned(),
+            domains: self.domains(kind, spec),
             certificate: spec.certificate.as_deref().cloned(),
             extra_certificates: sorted(spec.extra_certificates.iter().map(|name| name.value.clone())),
             tls_policy: (kind.is_v2() && spec.listen.protocol.needs_certificate()).then(|| {

@@ -8,11 +8,14 @@ mod aws;
 mod bridges;
 mod carried;
 mod certificate;
+mod data_disk;
 mod database_users;
 mod databases;
 mod deploy;
+mod domains;
 mod engine_service;
 mod entry;
+mod existing;
 mod external;
 mod files;
 mod haproxy;
@@ -31,6 +34,7 @@ pub(crate) mod secret;
 mod service_network;
 mod services;
 mod system;
+mod tags;
 mod traffic;
 mod tunnels;
 mod units;
@@ -255,7 +259,8 @@ impl<'d> Resolver<'d> {
     }
 
     fn group_list(&mut self, names: &[Spanned<Name>]) -> Vec<GroupId> {
-        names.iter().filter_map(|name| self.group(name)).collect()
+        let named: Vec<_> = names.iter().filter(|name| self.attached_group(name).is_none()).collect();
+        named.into_iter().filter_map(|name| self.group(name)).collect()
     }
 
     /// Resolves pool and node names to nodes, without duplicates and in topology order.

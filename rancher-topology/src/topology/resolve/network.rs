@@ -46,6 +46,7 @@ impl Resolver<'_> {
                 cidr: own,
                 zone: subnet.zone.as_ref().map(|zone| zone.value.clone()),
                 private: super::vpc::enabled(subnet.private.as_ref()).is_some(),
+                id: subnet.id.as_deref().cloned(),
                 nat: None,
                 title: subnet.title.as_ref().map(|title| title.value.clone()),
                 assumed: subnet.assumed.as_ref().map(|why| why.value.clone()),
@@ -65,6 +66,7 @@ impl Resolver<'_> {
             renamed_from: former_names(&spec.name, &spec.renamed_from),
             terraform_module: spec.terraform_module,
             nat: self.nat(&mut subnets),
+            id: spec.id.as_deref().cloned(),
             vpc_endpoints: self.vpc_endpoints(),
         };
         (network, subnets)

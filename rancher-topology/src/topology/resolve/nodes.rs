@@ -172,7 +172,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn is_on_aws(&self) -> bool {
+    pub(super) fn is_on_aws(&self) -> bool {
         self.document.network.provider.as_ref().is_some_and(|provider| provider.value == Provider::Aws)
     }
 
@@ -210,6 +210,9 @@ impl Resolver<'_> {
             os,
             engine: spec.engine.value.clone(),
             groups: self.group_list(&spec.groups),
+            attached_groups: self.attached_groups(&spec.groups),
+            data_disk: self.data_disk(spec),
+            tags: self.tags(spec),
             interface_prefixes,
             interfaces: if let Some(first) = os.platform().interface_on_aws.filter(|_| self.is_on_aws()) {
                 Known::or(

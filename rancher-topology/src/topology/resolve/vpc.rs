@@ -60,6 +60,14 @@ impl Resolver<'_> {
 
     /// Resolves `nat`, and assigns a gateway to each private subnet.
     pub(super) fn nat(&self, subnets: &mut [Subnet]) -> Known<Nat> {
+        if self.document.network.id.is_some() {
+            let stated = self.document.network.nat.as_deref().copied();
+            return Known::or(
+                stated,
+                || Nat::PerZone,
+                "an existing VPC is assumed to route its private subnets to the internet",
+            );
+        }
         let nat = match &self.document.network.nat {
             Some(nat) => Known::stated(nat.value),
             None if self.document.nodes.values().any(|pool| self.subnet_of_kind(pool, true).is_some()) => {
@@ -120,6 +128,8 @@ impl Resolver<'_> {
         if *topology.network.provider != Provider::Aws {
             return self.keys_of_aws();
         }
+        self.existing_network();
+        self.distinct_domains(topology);
         self.pool_subnets(topology);
         self.public_clients(topology);
         // `aws-zone` reports subnets without a zone.
@@ -132,11 +142,17 @@ impl Resolver<'_> {
     fn keys_of_aws(&mut self) {
         let network = &self.document.network;
         let mut keys = vec![
+            ("id", network.id.as_ref().map(|id| id.span)),
             ("nat", network.nat.as_ref().map(|nat| nat.span)),
             ("vpc-endpoints", network.vpc_endpoints.first().map(|first| first.span)),
         ];
         keys.extend(network.subnets.values().map(|subnet| ("private", enabled(subnet.private.as_ref()))));
+        let ids = network.subnets.values().map(|subnet| &subnet.id);
+        let ids = ids.chain(self.document.security_groups.values().map(|group| &group.id));
+        keys.extend(ids.map(|id| ("id", id.as_ref().map(|id| id.span))));
         for pool in self.document.nodes.values() {
+            keys.push(("data-disk", pool.data_disk.as_ref().map(|disk| disk.span)));
+            keys.push(("tags", pool.tags.first().map(|(key, _)| key.span)));
             keys.push(("elastic-ip", enabled(pool.elastic_ip.as_ref())));
             keys.push(("access", pool.access.as_ref().map(|access| access.span)));
         }
@@ -203,7 +219,7 @@ impl Resolver<'_> {
     }
 
     fn gateways(&mut self, topology: &Topology) {
-        if *topology.network.nat == Nat::None {
+        if *topology.network.nat == Nat::None || topology.network.id.is_some() {
             return;
         }
         let used: BTreeSet<SubnetId> = topology.nodes.iter().map(|node| node.subnet).collect();

@@ -197,10 +197,14 @@ impl Reader {
         })
     }
 
-    /// Returns the targets of a DNS record, or `None` if its type does not resolve to an address.
+    /// Returns the targets of a DNS record, or `None` if it is the user's own or does not resolve to an address.
     fn host_name(&mut self, resource: &Value, all: &[&Value]) -> Option<Facts> {
         let values = &resource["values"];
-        if !matches!(values["type"].as_str(), Some("A" | "AAAA" | "CNAME")) {
+        if resource["name"] == "_validation" {
+            return None;
+        }
+        if !matches!(values["type"].as_str(), Some("A" | "AAAA" | "CNAME")) || !is_in_own_zone(resource, all)
+        {
             self.read.aside.push(address(resource).to_owned());
             return None;
         }
@@ -281,6 +285,15 @@ impl Reader {
         }
         words
     }
+}
+
+/// Returns true for the record of a listener's `domain`, and for any record in the network's private zone.
+fn is_in_own_zone(record: &Value, all: &[&Value]) -> bool {
+    let values = &record["values"];
+    let mut zones = all.iter().filter(|one| kind(one) == "aws_route53_zone" && one["name"] == "network");
+    record["name"] == "_domain"
+        || zones.any(|zone| values["zone_id"].is_string() && zone["values"]["zone_id"] == values["zone_id"])
+        || values["name"].as_str().is_some_and(|name| name.trim_end_matches('.').ends_with(".internal"))
 }
 
 /// Attributes that have different names in the data source `aws_db_instance` (Terraform Registry).

@@ -6,7 +6,7 @@ use rancher_topology::audit::{self, Destination, Fact, Item, Route, Way};
 use serde_json::Value;
 
 use super::{As, Facts, Row};
-use crate::read::terraform::{Reader, is_elsewhere, kind};
+use crate::read::terraform::{Reader, is_elsewhere, is_existing, kind};
 
 const NETWORK: &[Row] = &[(Fact::Cidr, "/cidr_block", As::Cidr)];
 
@@ -27,6 +27,9 @@ impl Reader {
 
     pub(super) fn network(&mut self, resource: &Value) -> Facts {
         let mut facts = self.facts(resource, NETWORK);
+        if is_existing(resource) {
+            return facts;
+        }
         self.v6_addresses(resource);
         let keys = ["enable_dns_support", "enable_dns_hostnames"];
         match keys.map(|key| resource["values"][key].as_bool()) {
@@ -40,6 +43,9 @@ impl Reader {
 
     pub(super) fn subnet(&mut self, resource: &Value, all: &[&Value]) -> Facts {
         let mut facts = self.facts(resource, SUBNET);
+        if is_existing(resource) {
+            return facts;
+        }
         self.v6_addresses(resource);
         match routes(resource, all) {
             Ok((routes, why)) => {

@@ -1,6 +1,7 @@
 //! Instance types and volume sizes of EC2 and RDS.
 
 mod aws_access_incomplete;
+mod aws_data_outside_disk;
 mod aws_instance_type;
 mod aws_role_exposed;
 mod aws_root_volume;
@@ -13,6 +14,7 @@ pub const FAMILY: Family = Family {
     lints: &[
         &aws_instance_type::LINT,
         &aws_root_volume::LINT,
+        &aws_data_outside_disk::LINT,
         &aws_access_incomplete::LINT,
         &aws_role_exposed::LINT,
     ],

@@ -281,7 +281,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE"/health.sh "$HERE"/job.sh "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -1729,6 +1729,7 @@ missing_packages() {
         fi
         for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
     fi
+    if lacks_nvme_tool; then echo nvme-cli; fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
         command -v iptables >/dev/null 2>&1 || echo iptables
@@ -1810,6 +1811,23 @@ install_packages() {
     plan
 }
 
+# --- the data disk --------------------------------------------------------------------------------------------------
+
+# The disk comes before the engine, the jobs and any copied data, which can all write into its folder.
+mount_disk() {
+    local told
+    if [ ! -e "$HERE/disk.sh" ]; then return; fi
+    told=$(bash "$HERE/disk.sh" check 2>&1) || die "${told#disk.sh: }"
+    # A deployment prepares such a node in a step of its own.
+    cmp -s "$HERE/disk.sh" "$ETC/disk.sh" || report pull true
+    if [ -n "$DRY" ]; then return; fi
+    if lacks_nvme_tool; then install_packages; fi
+    told=$(bash "$HERE/disk.sh" 2>&1 8>&-) || die "${told#disk.sh: }"
+    if [ -n "$told" ]; then say "  $told"; fi
+}
+
+lacks_nvme_tool() { [ -e "$HERE/disk.sh" ] && [ -e /dev/nvme0 ] && ! command -v nvme >/dev/null 2>&1; }
+
 # --- before anything is changed -----------------------------------------------------------------------------------
 
 # A unit that runs a file which was not rendered would only fail later.
@@ -1871,6 +1889,7 @@ needed() {
     files_are_there
     if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
     install_kernel_modules
+    mount_disk
     install_engine
     install_packages
     set_selinux_booleans
@@ -2001,8 +2020,8 @@ has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
     local project
-    # The engine would stop with its firewall.
-    if live && [ "$1" != rancher-gen-firewall.service ]; then
+    # The engine would stop with its firewall or its disk.
+    if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
         attempt systemctl stop "$1"
         project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
         if [ -n "$project" ]; then remove_containers "$project"; fi

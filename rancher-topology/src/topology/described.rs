@@ -1,0 +1,207 @@
+//! AWS resources that are described by rows: data disks, their snapshots, public records and certificates.
+//!
+//! A row has an attribute's value, its place in Terraform, and the effect of a change with its remedy. The Terraform output,
+//! `change::resources` and `audit` read the same row, so a new attribute needs only its row and a line in its template.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{DataDisk, Listener, NodeId, Pool, Topology};
+use crate::change::resources::Effect;
+use crate::scalar::Name;
+
+/// An effect of an apply, and the safe way.
+pub(crate) type Consequence = (Effect, &'static str);
+
+/// A resource with its attributes.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Described {
+    /// The kind, for messages: `data disk`.
+    pub kind: &'static str,
+    /// The name, for messages.
+    pub name: String,
+    /// The address in Terraform.
+    pub address: Address,
+    /// The addresses under former names, oldest first.
+    pub former: Vec<Address>,
+    /// The attributes.
+    pub attributes: Vec<Attribute>,
+    /// The consequence if the topology no longer has the resource.
+    pub(crate) removal: Option<Consequence>,
+}
+
+/// The address of a resource in Terraform.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Address {
+    /// The resource type.
+    pub resource: &'static str,
+    /// The pool that names the block. `None` for the block `_domain`.
+    pub pool: Option<Name>,
+    /// The key in `for_each`.
+    pub key: String,
+}
+
+/// An attribute of a described resource.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Attribute {
+    /// The attribute, for messages: `the size in GiB`.
+    pub title: &'static str,
+    /// The name under which the template finds the value.
+    pub argument: &'static str,
+    /// The value.
+    pub value: Value,
+    /// The JSON pointer of the value in the state, if the state has it.
+    pub(crate) pointer: Option<&'static str>,
+    /// Returns the consequence of a change from the first value to the second.
+    pub(crate) change: fn(&Value, &Value) -> Option<Consequence>,
+}
+
+impl Attribute {
+    fn new(
+        title: &'static str,
+        argument: &'static str,
+        pointer: Option<&'static str>,
+        value: impl Into<Value>,
+    ) -> Self {
+        Self { title, argument, value: value.into(), pointer, change: |_, _| None }
+    }
+
+    fn changing(self, change: fn(&Value, &Value) -> Option<Consequence>) -> Self {
+        Self { change, ..self }
+    }
+}
+
+/// Returns a value for a message.
+pub(crate) fn in_words(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+impl Topology {
+    /// Returns the resources that are described by rows.
+    #[must_use]
+    pub fn described(&self) -> Vec<Described> {
+        let mut all = Vec::new();
+        for id in self.pool_ids() {
+            let Some(disk) = &self[id].data_disk else { continue };
+            all.extend(self[id].nodes.iter().flat_map(|node| self.disk(*node, disk)));
+            all.extend(
+                (*disk.snapshots > 0).then(|| snapshots(&self[id], &self.former_pool_names(id), disk)),
+            );
+        }
+        let listeners = self.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
+        let issued: BTreeSet<_> = listeners.flat_map(Listener::issued).map(|domain| &domain.name).collect();
+        for (name, (domain, _)) in self.domains() {
+            let zone = Attribute::new("`zone`", "zone", None, domain.zone.to_string());
+            all.extend(issued.contains(&domain.name).then(|| certificate(&name, zone.clone())));
+            all.push(record(&name, zone));
+        }
+        all
+    }
+
+    fn disk(&self, node: NodeId, disk: &DataDisk) -> [Described; 2] {
+        let described = |kind, resource, attributes, removal| {
+            let address = |name: super::NodeName| Address {
+                resource,
+                pool: Some(name.pool),
+                key: name.node.to_string(),
+            };
+            let former = self[node].renamed_from.iter().cloned().map(address).collect();
+            let (name, address) = (self[node].name.to_string(), address(self.node_name(node)));
+            Described { kind, name, address, former, attributes, removal }
+        };
+        let zone = self[self[node].subnet].zone.as_deref().unwrap_or_default();
+        let volume = vec![
+            Attribute::new("the zone", "zone", Some("/availability_zone"), zone).changing(|_, _| {
+                Some((
+                    Effect::Replaced,
+                    "a disk cannot leave its zone, so `prevent_destroy` stops the plan. Keep the order of `first-address`, or add a \
+                     pool in the new zone and move the services there",
+                ))
+            }),
+            Attribute::new("the size in GiB", "size", Some("/size"), disk.size).changing(|old, new| {
+                (new.as_u64() < old.as_u64()).then_some((Effect::Refused, "a disk cannot shrink. Keep `size`"))
+            }),
+            Attribute::new("the volume type", "type", Some("/type"), "gp3"),
+            Attribute::new("the encryption", "encrypted", Some("/encrypted"), true),
+        ];
+        let attachment = vec![
+            Attribute::new("the device name", "device", Some("/device_name"), format!("/dev/{}", DataDisk::DEVICE)),
+            Attribute::new("`mount`", "mount", None, disk.mount.as_str()).changing(|_, _| {
+                Some((
+                    Effect::Endangered,
+                    "the data appears in the new folder, and leaves the old one at the next boot. Change the `volumes` of the \
+                     services in the same edit",
+                ))
+            }),
+        ];
+        let removal = "its data is lost except for a final snapshot, and its node is stopped. `prevent_destroy` stops the plan only \
+                       while the pool has a `data-disk`. First move the services, and see \"Remove a disk\" in docs/aws-disks.md";
+        [
+            described("data disk", "aws_ebs_volume", volume, Some((Effect::Deleted, removal))),
+            described("disk attachment", "aws_volume_attachment", attachment, None),
+        ]
+    }
+}
+
+fn snapshots(pool: &Pool, former: &[&Name], disk: &DataDisk) -> Described {
+    let address = |pool: &Name| Address {
+        resource: "aws_dlm_lifecycle_policy",
+        pool: Some(pool.clone()),
+        key: "daily".to_owned(),
+    };
+    let count = Some("/policy_details/0/schedule/0/retain_rule/0/count");
+    Described {
+        kind: "snapshot schedule",
+        name: pool.name.to_string(),
+        address: address(&pool.name),
+        former: former.iter().copied().map(address).collect(),
+        attributes: vec![
+            Attribute::new("`snapshots`", "count", count, *disk.snapshots).changing(|old, new| {
+                let remedy = "AWS deletes the older snapshots. To keep one, copy it first";
+                (new.as_u64() < old.as_u64()).then_some((Effect::Endangered, remedy))
+            }),
+            Attribute::new("the state", "state", Some("/state"), "ENABLED"),
+        ],
+        removal: Some((
+            Effect::Deleted,
+            "no more snapshots are taken. The present ones stay until you delete them",
+        )),
+    }
+}
+
+fn of_domain(
+    kind: &'static str,
+    resource: &'static str,
+    name: &str,
+    attributes: Vec<Attribute>,
+) -> Described {
+    let address = Address { resource, pool: None, key: name.to_owned() };
+    Described { kind, name: name.to_owned(), address, former: Vec::new(), attributes, removal: None }
+}
+
+fn certificate(name: &str, zone: Attribute) -> Described {
+    let status = Attribute::new("the status", "status", Some("/status"), "ISSUED");
+    let remedy = "AWS deletes no certificate that is in use. First remove it from resources of your own";
+    Described {
+        removal: Some((Effect::Deleted, remedy)),
+        ..of_domain("certificate", "aws_acm_certificate", name, vec![zone, status])
+    }
+}
+
+fn record(name: &str, zone: Attribute) -> Described {
+    let zone = zone.changing(|_, _| {
+        Some((
+            Effect::Replaced,
+            "the name resolves again only if the new zone is delegated. Check its NS records first",
+        ))
+    });
+    let remedy = "the name stops resolving at once. To change a name, list both in `domain` until all clients have moved";
+    Described {
+        removal: Some((Effect::Deleted, remedy)),
+        ..of_domain("DNS record", "aws_route53_record", name, vec![zone])
+    }
+}

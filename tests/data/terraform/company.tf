@@ -1,0 +1,39 @@
+# The network, the groups and the DNS zone of company.yaml, as their owner manages them.
+provider "aws" {
+  region = "eu-west-1"
+}
+
+resource "aws_vpc" "company" {
+  cidr_block           = "10.40.0.0/16"
+  enable_dns_hostnames = true
+  tags                 = { Name = "company" }
+}
+
+resource "aws_subnet" "company" {
+  count = 3
+
+  vpc_id            = aws_vpc.company.id
+  cidr_block        = "10.40.${count.index}.0/24"
+  availability_zone = count.index == 1 ? "eu-west-1b" : "eu-west-1a"
+  tags              = { Name = "inner" }
+}
+
+resource "aws_security_group" "company" {
+  count = 2
+
+  vpc_id  = aws_vpc.company.id
+  ingress = []
+  egress  = []
+}
+
+resource "aws_route53_zone" "company" {
+  name = "example.com"
+}
+
+output "ids" {
+  value = merge(
+    { vpc-00000001 = aws_vpc.company.id },
+    { for index, subnet in aws_subnet.company : "subnet-0000000${index + 1}" => subnet.id },
+    { for index, group in aws_security_group.company : "sg-0000000${index + 1}" => group.id },
+  )
+}

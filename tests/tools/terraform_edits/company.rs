@@ -1,0 +1,118 @@
+//! Two environments in a VPC that another configuration owns, with domains and data disks.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use serde_json::Value;
+
+use super::account::Account;
+use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::fixtures::terraform_edits::{Project, edited};
+use crate::support::terraform_state::{data, values};
+use crate::support::tools::run;
+
+/// Prints the calls of the provider that the rendered policy does not allow.
+const UNALLOWED_CALLS: &str = r#"python -c 'if True:
+    import fnmatch, json, os
+    statements = json.load(open("production/terraform/terraform-policy.json"))["Statement"]
+    allowed = [action for one in statements for action in one["Action"]] + ["sts:GetCallerIdentity", "iam:GetUser"]
+    calls = set(open(os.environ["CALLS"]).read().split())
+    assert "ec2:AttachVolume" in calls
+    print(*(call for call in calls if not any(fnmatch.fnmatch(call, one) for one in allowed)), end="")'"#;
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
+    let project = Project::new();
+    let account = Account::start(&project);
+    let shell = |script: &str| run(&mut account.shell(script));
+    let refused = |script: &str| String::from_utf8(account.shell(script).output().unwrap().stderr).unwrap();
+    fs::copy(data("company.tf"), project.path().join("company.tf")).unwrap();
+    let ids = shell("terraform apply >&2; : >\"$CALLS\"; terraform output -json ids");
+    let ids: BTreeMap<String, String> = serde_json::from_str(&ids).unwrap();
+    let ids: Vec<(&str, &str)> = ids.iter().map(|(from, to)| (from.as_str(), to.as_str())).collect();
+    let text = edited(&fs::read_to_string(data("company.yaml")).unwrap(), &ids);
+    let command = |text: &str, words: &str| {
+        fs::write(project.path().join("shop.yaml"), text).unwrap();
+        rancher_gen(project.path(), &words.split(' ').collect::<Vec<_>>())
+    };
+    let render = |text: &str, name: &str| {
+        let ran = command(text, &format!("render shop.yaml --environment {name} --out {name}"));
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+    };
+    let (production, staging) =
+        ("terraform -chdir=production/terraform", "terraform -chdir=staging/terraform");
+    let state = || {
+        serde_json::from_str::<Value>(&shell(&format!("{production} show -json | tee state.json"))).unwrap()
+    };
+
+    render(&text, "production");
+    render(&text, "staging");
+    shell(&format!("terraform fmt -check -diff -recursive; {staging} apply & {production} apply && wait $!"));
+    let before = state();
+    let certificate = &values(&before, r#"aws_acm_certificate._domain["shop.example.com"]"#)["arn"];
+    assert_eq!(&values(&before, r#"aws_lb_listener.front["443"]"#)["certificate_arn"], certificate);
+
+    // These are the targets that `plan` prints.
+    let [node, disk, attachment] = ["aws_instance", "aws_ebs_volume", "aws_volume_attachment"]
+        .map(|kind| format!(r#"{kind}.web["web-1"]"#));
+    shell(&format!(
+        "{production} apply -replace='{node}' -target='{node}' -target='{disk}' -target='{attachment}'"
+    ));
+    let after = state();
+    assert_ne!(values(&after, &node)["id"], values(&before, &node)["id"]);
+    assert_eq!(values(&after, &attachment)["instance_id"], values(&after, &node)["id"]);
+    assert_eq!(values(&after, &attachment)["volume_id"], values(&before, &disk)["id"]);
+
+    shell(&format!("{production} apply; {production} plan -detailed-exitcode"));
+    state();
+    for (edits, code, expected) in [
+        (&[][..], 0, "not compared, because another configuration owns them: the routes of vpc-"),
+        (&[("size: 100", "size: 200")], 1, "data disk web-2: the size in GiB: 100, expected 200"),
+        (&[("[shop.", "[www.")], 1, "the host name shop.example.com is not in the topology"),
+        (&[("snapshots: 0", "snapshots: 3")], 1, "the snapshot schedule web is missing"),
+    ] {
+        let ran = command(&edited(&text, edits), "audit shop.yaml state.json --environment production");
+        assert!(ran.code == Some(code) && ran.out.contains(expected), "{ran:?}");
+    }
+    assert_says(
+        &command(&text, "audit shop.yaml state.json --environment staging").err,
+        "of the environment production",
+    );
+
+    // The mock has no Data Lifecycle Manager, so the schedule is only planned.
+    render(
+        &edited(
+            &text,
+            &[
+                (", snapshots: 0}", "}\n    renamed-from: web"),
+                ("web:\n", "app:\n"),
+                ("targets: web", "targets: app"),
+                ("placement: web", "placement: app"),
+                ("{web:", "{app:"),
+            ],
+        ),
+        "production",
+    );
+    let plan = shell(&format!("{production} plan -no-color -refresh=false"));
+    assert!(plan.contains(r#"aws_dlm_lifecycle_policy.app["daily"] will be created"#), "{plan}");
+    assert!(!plan.contains("must be replaced") && plan.contains(" 0 to destroy"), "{plan}");
+
+    render(&text.replace("10.40.1.0/24", "10.40.9.0/24"), "production");
+    let told = refused(&format!(
+        "{production} plan -no-color -refresh=false -state=../../staging/terraform/terraform.tfstate"
+    ));
+    assert_says(&told, "This state belongs to the environment staging");
+    assert_says(&told, "The topology has the subnet outer-b as 10.40.9.0/24 in eu-west-1b");
+
+    let guards = ["aws_lb\" \"front", "aws_ebs_volume\" \"web"];
+    let guards = guards
+        .map(|block| format!("resource \"{block}\" {{\n  lifecycle {{ prevent_destroy = false }}\n}}\n"));
+    fs::write(project.path().join("staging/terraform/destroy_override.tf"), guards.concat()).unwrap();
+    let unprotected = r#"-var 'unprotected_load_balancers=["front"]'"#;
+    shell(&format!(
+        "{staging} apply {unprotected} -target=aws_lb.front; {staging} destroy -auto-approve {unprotected}"
+    ));
+    assert_eq!(shell(UNALLOWED_CALLS), "");
+    shell("terraform plan -detailed-exitcode");
+}
