@@ -3689,7 +3689,9 @@ install_all() {
     remove_secret_files
     restart_broken
     # shellcheck disable=SC2086
-    { wait_until_healthy $PROCESSES $names; after=$(snapshot $names); }
+    wait_until_healthy $PROCESSES $names
+    # shellcheck disable=SC2086
+    after=$(snapshot $names)
     if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
     # With earlier configuration files, containers say nothing about this version.
     if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
