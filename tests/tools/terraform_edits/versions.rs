@@ -23,10 +23,16 @@ const CERTIFICATES: [(&str, &str); 3] = [
     ("TF_VAR_other", "arn:aws:iam::123456789012:server-certificate/other"),
 ];
 
-/// Topologies without a network load balancer. Together with [`SITE`], they use every template.
+/// Topologies without a network load balancer. Together with [`SITE`] and [`company`], they use every template.
 fn topologies() -> [String; 3] {
     let renamed = Project::new().with_renames(SHOP, &edited(SHOP, &RENAMES));
     [renamed, format!("{PRIVATE}deploy: ansible\n"), web_aws()]
+}
+
+/// A topology with domains and data disks. It can be planned only in its existing VPC.
+fn company() -> String {
+    let shared = include_str!("../../data/terraform/company.yaml").split("environments:").next().unwrap();
+    edited(shared, &[("snapshots: 0", "snapshots: 7")])
 }
 
 #[test]
@@ -43,7 +49,7 @@ fn the_topologies_have_every_type_of_resource() {
         missing.extend(types(&fs::read_to_string(entry.unwrap().path()).unwrap()));
     }
     assert!(missing.contains("instance"));
-    for text in topologies().iter().map(String::as_str).chain([SITE]) {
+    for text in topologies().iter().map(String::as_str).chain([SITE, company().as_str()]) {
         for name in files(&rendered(text).tree).flat_map(|(_, contents)| types(&contents)) {
             missing.remove(&name);
         }
@@ -109,6 +115,8 @@ fn provider_plans(version: &str, constraint: &str, topologies: &[String]) {
             run(account.shell("terraform -chdir=rendered/terraform plan -no-color").envs(CERTIFICATES));
         assert!(plan.contains("# aws_vpc.network will be created"), "{plan}");
     }
+    project.render(&company(), &[]);
+    account.terraform("validate");
 }
 
 #[test]
