@@ -153,7 +153,8 @@ fn deploy_refuses_another_state_and_changes_only_the_image_of_its_environment() 
     fs::write(folder.path().join("saved.json"), saved.to_string()).unwrap();
     // Both runs end before they would start the AWS CLI.
     let deploy = |name| {
-        run(&format!("deploy shop.yaml --deployment saved.json --image web=web:2 --environment {name}")).err
+        run(&format!("deploy shop.yaml --deployment saved.json --image web=web:2 --yes --environment {name}"))
+            .err
     };
     assert_says(&deploy("production"), "the applied environment is staging");
     assert_says(&deploy("staging"), "render shop.yaml --environment staging --out rendered/staging");

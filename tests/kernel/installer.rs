@@ -744,6 +744,7 @@ fn a_node_refuses_the_files_of_another_environment() {
         ("", "--force"),
         ("ENVIRONMENT=staging", "--any-host"),
         ("ENVIRONMENT=staging", "--inspect"),
+        ("ENVIRONMENT=staging", "--status"),
         ("ENVIRONMENT=staging", "--uninstall"),
     ] {
         choose(line);

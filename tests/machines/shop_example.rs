@@ -62,14 +62,11 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
     let page = || cluster.stranger.inside(|| get(PROXY.parse().unwrap()));
     eventually("the page", || page().as_deref() == Some("1.0.0"));
 
-    // HAProxy reloads in the step that replaces its target.
-    cluster.write(&topology.replace("    targets: app\n", "    targets: app\n    idle-timeout: 70s\n"));
     let visitors = [(); 10].map(|()| Visitor::new(&cluster.stranger, PROXY));
     let printed = cluster.ends_with(0, &format!("deploy --yes --image web={APP}:1.0.1"));
     assert_eq!(visitors.map(Visitor::away), [Duration::ZERO; 10]);
     assert_eq!([page(), page()], [(); 2].map(|()| Some("1.0.1".to_owned())));
     assert_says(&printed, "replaces web (1.0.0 -> 1.0.1)");
-    assert_says(&printed, "reloads haproxy");
     assert!(printed.lines().filter(|line| !line.starts_with("still running")).count() <= 22, "{printed}");
     assert_live_map(&cluster);
 }

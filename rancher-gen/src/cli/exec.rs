@@ -6,7 +6,7 @@ use rancher_gen::exit::Exit;
 
 use super::Failure;
 use super::input::Input;
-use super::instances::{NEEDS_DOCKER, find};
+use super::instances::{NEEDS_DOCKER, environment_check, find};
 use super::remote::{ConnectionArgs, Host, SystemsManager, quoted};
 
 #[derive(Debug, clap::Args)]
@@ -58,7 +58,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         format!("docker exec {} {} {words}", if has_terminal { "-it" } else { "-i" }, quoted(&instance.name))
     };
     let check = if instance.unit.is_some() { ":" } else { NEEDS_DOCKER };
-    let script = |has_terminal| format!("{check}; exec -- {}", command(has_terminal));
+    let script =
+        |has_terminal| format!("{}; {check}; exec -- {}", environment_check(), command(has_terminal));
     let connection = args.connection.open(&topology)?;
     if let Some(manager) = connection.systems_manager() {
         let code = relay(manager, &instance.host, &script(false), &command(true))?;

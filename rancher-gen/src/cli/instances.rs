@@ -7,10 +7,19 @@ use rancher_topology::topology::Job;
 use rancher_topology::topology::ServiceId;
 
 use super::Failure;
-use super::remote::Host;
+use super::remote::{Host, quoted};
 
 /// A call of `docker` would start it again through its socket, although an administrator has stopped it.
 pub(super) const NEEDS_DOCKER: &str = "systemctl -q is-active docker || { echo 'Docker is stopped. To start it: systemctl start docker' >&2; exit 1; }";
+
+/// Returns a command that ends a script on a node of another environment. Separate networks can have the same addresses.
+pub(super) fn environment_check() -> String {
+    format!(
+        "owner=$(cat /var/lib/rancher-gen/environment 2>/dev/null); [ -z \"$owner\" ] || [ \"$owner\" = {} ] || \
+         {{ echo \"this host belongs to the environment $owner\" >&2; exit 1; }}",
+        quoted(super::environment::chosen().unwrap_or_default())
+    )
+}
 
 pub(super) struct Instance {
     pub(super) host: Host,

@@ -8,7 +8,7 @@ use rancher_topology::scalar::Duration;
 
 use super::Failure;
 use super::input::Input;
-use super::instances::{Instance, NEEDS_DOCKER, find};
+use super::instances::{Instance, NEEDS_DOCKER, environment_check, find};
 use super::remote::{Connection, ConnectionArgs, MOST_AT_ONCE, Script, on_all, quoted};
 
 #[derive(Debug, clap::Args)]
@@ -99,11 +99,15 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
 /// Returns the script that prints a log. It takes the options of `journalctl`, and translates them for Docker.
 fn command(instance: &Instance, options: &str) -> String {
+    let check = environment_check();
     if let Some(unit) = &instance.unit {
-        return format!("exec journalctl --no-pager -q -o short-iso {options} -u {} 2>&1", quoted(unit));
+        return format!(
+            "{check}; exec journalctl --no-pager -q -o short-iso {options} -u {} 2>&1",
+            quoted(unit)
+        );
     }
     let options = options.replace("-n ", "--tail ").replace('@', "");
-    format!("{NEEDS_DOCKER}; exec docker logs {options} {} 2>&1", quoted(&instance.name))
+    format!("{check}; {NEEDS_DOCKER}; exec docker logs {options} {} 2>&1", quoted(&instance.name))
 }
 
 fn read(connection: &dyn Connection, instance: &Instance, script: String) -> Result<String, String> {

@@ -170,6 +170,9 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
         let is_past =
             job.other_version && instances().any(|own| own.runs_once() && own.name.as_str() == job.name);
         let problem = match (last_run(job), job.exit_code) {
+            _ if job.paused => {
+                Some("its timer is stopped for a copy of data, until `deploy` has finished".to_owned())
+            }
             ("failed" | "interrupted", _) if job.timed_out => {
                 Some("its last run was stopped at its `time-limit`".to_owned())
             }

@@ -33,7 +33,12 @@ impl Bundle {
             Templates::embedded().render("install/install.sh.j2", &()).unwrap_or_default().into()
         });
         let name = host.name.split('@').next().unwrap_or_default();
-        let settings = format!("NODE={}\nADDRESSES={}\nMODES=managed\n", quoted(name), host.address);
+        let environment = quoted(crate::cli::environment::chosen().unwrap_or_default());
+        let settings = format!(
+            "NODE={}\nADDRESSES={}\nMODES=managed\nENVIRONMENT={environment}\n",
+            quoted(name),
+            host.address
+        );
         let mut bundle = Self::default();
         bundle.add(host, "install.sh", Arc::clone(&SCRIPT), 0o755);
         bundle.add(host, "node.conf", settings.into(), 0o644);

@@ -77,6 +77,7 @@ pub(in crate::cli) struct Reply {
 /// An installed job and its last run.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(in crate::cli) struct JobState {
     pub(in crate::cli) name: String,
     /// Empty for a host command.
@@ -89,6 +90,8 @@ pub(in crate::cli) struct JobState {
     pub(in crate::cli) other_version: bool,
     /// True if the run was stopped at its time limit.
     pub(in crate::cli) timed_out: bool,
+    /// True if its timer is stopped for a copy of data.
+    pub(in crate::cli) paused: bool,
 }
 
 /// The action that has to follow an installation.

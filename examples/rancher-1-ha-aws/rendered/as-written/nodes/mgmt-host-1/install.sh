@@ -815,8 +815,8 @@ control_users() { # start|stop NAMES
 }
 
 # Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
-pause_jobs() { # FOLDER
-    local name id until=$((SECONDS + 60))
+pause_jobs() {
+    local name until=$((SECONDS + 60))
     for name in $(installed_jobs); do
         systemctl -q is-active "rancher-gen-job@$name.timer" || continue
         echo "$name" >>"$PAUSED" || cannot_write "$PAUSED"
@@ -825,10 +825,8 @@ pause_jobs() { # FOLDER
     for name in $(installed_jobs); do
         while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
         job_is_running "$name" || continue
-        id=$(docker inspect -f '{{.Id}}' "rancher-gen-job-$name" 2>/dev/null) || id=$(job_unit "$name")
-        users_of "$1" | grep -qxF -- "$id" || continue
         resume_jobs
-        die "the job $name is running, and uses $1. Wait for its end, or run on $NODE: systemctl stop $(job_unit "$name")"
+        die "the job $name is still running, and could change the data. Wait for its end, or run on $NODE: systemctl stop $(job_unit "$name")"
     done
 }
 
@@ -848,7 +846,7 @@ send_data() { # FOLDER|VOLUME
     local path users
     path=$(path_of "$1") || exit 1
     [ -d "$path" ] || die "$path is not a folder on $NODE"
-    if [ -z "$DRY" ]; then pause_jobs "$path"; fi
+    if [ -z "$DRY" ]; then pause_jobs; fi
     users=$(users_of "$path") || exit 1
     if [ -n "$DRY" ]; then return; fi
     echo "$users" >>"$STOPPED" || cannot_write "$STOPPED"
@@ -870,7 +868,7 @@ receive_data() { # FOLDER|VOLUME
     # The folder can be a file system of its own, which has no other name.
     if [ -n "$earlier" ] && mountpoint -q "$path"; then die "$path has other data: move it away"; fi
     if [ -n "$DRY" ]; then return; fi
-    pause_jobs "$path"
+    pause_jobs
     if [ -n "$earlier" ]; then
         earlier=$path.before-$(date +%Y-%m-%d-%H%M%S)
         run mv "$path" "$earlier"
@@ -2452,8 +2450,8 @@ wait_until_healthy() { # CONTAINERS
             if [ -z "${bad[*]-}" ]; then return; fi
         fi
         if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
-        # In a new cluster, a service can crash until its server on another node runs.
-        if [ ! -e "$STATE/folder/healthy" ] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
+        # In a new cluster, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
+        if [ -z "$HOLDER" ] || [ ! -e "$STATE/folder/healthy" ] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
         if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
             echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
             break
@@ -3031,7 +3029,8 @@ drain_again() { # ADDRESS
     {
         flock 6
         targets=$(haproxy_targets)
-        for target in $(cut -d' ' -f1 <<<"$targets" | grep -xF -- "$(drained_targets "$1")"); do
+        for target in $(drained_targets "$1"); do
+            if [[ $'\n'$targets != *$'\n'"$target "* ]]; then continue; fi
             if has_other_target "$target" "$targets"; then set_target "$target" drain; else stays=yes; fi
         done
     } 6<"$DRAINED"
@@ -3531,6 +3530,7 @@ job_all() { # JOB
 
 run_now() { # JOB
     if ! live; then die "--run is for the running host, without --root"; fi
+    right_environment
     installed_jobs | grep -qxF -- "$1" || die "the job $1 is not installed on $NODE"
     if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
     if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
@@ -3593,6 +3593,7 @@ report_jobs() {
     for name in $(on_hold); do report_text held "$name"; done
     for name in $(installed_jobs); do
         fields="\"name\":\"$name\",\"image\":$(json "$(sed -n 's/^    image: //p' "$ETC/compose.job@$name.yaml" 2>/dev/null | tr -d '"')")"
+        if grep -qsxF -- "$name" "$PAUSED"; then fields+=',"paused":true'; fi
         if job_is_running "$name"; then fields+=',"running":true'; fi
         if read -r began code < <(last_run "$name"); then
             fields+=",\"started\":\"$(date -ud "@$began" '+%F %T')\"${code:+,\"exit-code\":$code}"
@@ -3947,6 +3948,8 @@ hand-back) hand_back ;;
 job) job_all "${OPERANDS[0]}" ;;
 run) run_now "${OPERANDS[0]}" ;;
 status)
+    # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
+    if [ -z "$HOLDER" ]; then right_environment; fi
     report_state
     report_details
     ;;
