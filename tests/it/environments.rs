@@ -128,6 +128,9 @@ fn a_rendered_folder_keeps_its_environment() {
     assert_eq!(run("render shop.yaml --out out").code, Some(0));
     assert_says(&run("show shop.yaml --environment production").err, "the file has no `environments`");
     fs::write(folder.path().join("shop.yaml"), SHOP.replace("mailer:1.0", "mailer:1.1")).unwrap();
+    let unclaimed = run("render shop.yaml --out out --environment staging").err;
+    assert_says(&unclaimed, "echo NAME >out/.rancher-gen/environment");
+    fs::write(folder.path().join("out/.rancher-gen/environment"), "production\n").unwrap();
     assert_says(
         &run("plan out shop.yaml --environment production").out,
         "deploy shop.yaml --environment production",

@@ -38,13 +38,28 @@ pub(super) fn load_earlier(text: &str) -> Result<Topology, Vec<Diagnostic>> {
 pub(super) fn default_folder() -> PathBuf {
     let top = PathBuf::from("rendered");
     match chosen() {
+        Some(_) if is_unclaimed(&top) => top,
         Some(name) if tree::environment(&top).ok().flatten().as_deref() != Some(name) => top.join(name),
         _ => top,
     }
 }
 
+/// Returns true for a folder that was rendered before the file had environments. It can hold the state of any of them.
+fn is_unclaimed(folder: &Path) -> bool {
+    folder.join(".rancher-gen").is_dir() && matches!(tree::environment(folder), Ok(None))
+}
+
 /// Refuses a folder that was rendered for another environment. Its Terraform state and its settings belong to that one.
 pub(super) fn check_folder(folder: &Path) -> Result<(), Failure> {
+    if chosen().is_some() && is_unclaimed(folder) {
+        let marker = folder.join(".rancher-gen/environment");
+        let message = format!(
+            "{} was rendered without an environment. Name the one that runs from it: echo NAME >{}",
+            folder.display(),
+            marker.display()
+        );
+        return Err(Failure::said(Exit::Usage, message));
+    }
     match tree::environment(folder)? {
         Some(owner) if Some(owner.as_str()) != chosen() => {
             let message = format!("{} belongs to the environment {owner}", folder.display());

@@ -30,6 +30,10 @@ attach_as /dev/sdp
 mkdir /srv/disk && touch /srv/disk/old
 refuses 'which the data disk would hide'
 rm /srv/disk/old
+# The source of this mount is /srv/disk within its file system, as for a container on a node.
+mkdir -p /srv/srv/disk /srv/container && mount --bind /srv/srv/disk /srv/container
+refuses 'a running container uses /srv/disk'
+umount /srv/container
 
 mkswap -q /dev/nvme2n1
 refuses 'neither empty nor an ext4'

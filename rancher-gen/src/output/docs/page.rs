@@ -67,8 +67,8 @@ struct Subnet {
     zone: Option<String>,
     assumed: Option<String>,
     private: bool,
-    /// The subnet of its NAT gateway.
     id: Option<String>,
+    /// The subnet of its NAT gateway.
     nat: Option<String>,
 }
 

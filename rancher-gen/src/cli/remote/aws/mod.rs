@@ -51,6 +51,7 @@ impl TerraformArgs {
 
     fn read(&self) -> Result<Applied, String> {
         let Some(file) = &self.deployment else {
+            environment::check_folder(&self.folder()).map_err(|failure| failure.message())?;
             return Applied::of_folder(&self.folder().join("terraform"));
         };
         let text = std::fs::read(file).map_err(|error| error.to_string());
