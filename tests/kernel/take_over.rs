@@ -116,6 +116,7 @@ fn conflicts_and_missing_data_stop_the_installer_before_any_change() {
     refused("shop_rows:/rows", "rows:/other", &["the volume rows does not exist", "(shop_rows)"]);
     refused("shop_rows:/rows", "/srv/no rows:/other", &["/srv/no rows does not exist"]);
     refused(", 'files:/data'", "", &["has data in an anonymous volume at /data", "add shop_db_data:/data"]);
+    refused("'shop_rows:/rows', ", "", &["the volume shop_rows, which shop_db does not mount"]);
     refused("cidr: 172.22.1.0/24", "existing: true", &["`docker network create shop`"]);
 
     let told = host.machine.done(&host.folder(NEW), &["--any-host", "--inspect", "--result"]);
@@ -180,6 +181,13 @@ fn a_project_is_taken_over_with_its_data_and_handed_back() {
         "note: shop_db needs the volume shop_rows, but the container tool",
     );
     host.engine.docker(&["rm", "-f", "tool"]);
+
+    // Without an old container there is no way back, so the node stays installed.
+    let record = machine.path("var-lib/rancher-gen/taken-over");
+    let lines = fs::read_to_string(&record).unwrap();
+    fs::write(&record, format!("{lines}container\x1fc0ffee\x1fpruned\x1falways\x1ftrue\n")).unwrap();
+    assert_says(&machine.refused(&node, &["--hand-back"]), "nothing was changed: pruned");
+    fs::write(&record, lines).unwrap();
 
     let told = machine.done("/var/lib/rancher-gen/folder".as_ref(), &["--hand-back"]);
     assert_says(&told, "Later changes are in the volume files");
