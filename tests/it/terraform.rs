@@ -97,7 +97,7 @@ fn a_plain_network_has_no_terraform() {
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_pool_has_a_file_with_one_line_per_node() {
     let setup = file(&rendered(FLEET).tree, "terraform/setup.tf").lines().count();
-    assert!((5_000..5_400).contains(&setup), "{setup} lines");
+    assert!((5_000..5_500).contains(&setup), "{setup} lines");
     let tree = rendered(&format!("{FLEET}deploy: ansible\n")).tree;
     let nodes = file(&tree, "terraform/nodes-box.tf");
     assert_eq!(nodes.matches("address = \"10.0.").count(), 5_000);

@@ -69,6 +69,8 @@ impl Folder {
             .current_dir(self.path())
             .env("TF_IN_AUTOMATION", "1")
             .env("TF_INPUT", "0")
+            // `put` writes only the folder `terraform`.
+            .env("TF_VAR_allow_missing_nodes", "true")
             .env("TF_CLI_ARGS", "-no-color")
             .env("CHECKPOINT_DISABLE", "1")
             .env_remove("TF_CLI_CONFIG_FILE")

@@ -11,6 +11,11 @@ use crate::support::tools::{feed, program, run};
 #[test]
 fn ansible_switches_it_off_and_restarts_no_node() {
     let folder = Folder::new(&rendered(SITE).tree);
+    let refused = folder.terraform(&[("TF_VAR_allow_missing_nodes", "false")], "plan").output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&refused.stderr).contains("The files of some nodes are missing"),
+        "{refused:?}"
+    );
     let state = folder.applied(&[]);
     assert!(resources(&state, "aws_instance").all(|node| node["values"]["user_data"].is_string()));
     let next = &state["values"]["outputs"]["next_step"]["value"];

@@ -74,6 +74,18 @@ class Mock:
             key.title().replace("_", ""): v[key] for key in keys})
         return {}
 
+    def aws_s3_bucket_versioning(self, v):
+        self.s3.put_bucket_versioning(Bucket=v["bucket"], VersioningConfiguration={"Status": v["versioning_configuration"][0]["status"]})
+        return {}
+
+    def aws_s3_bucket_policy(self, v):
+        """Left out: the policy refuses requests without TLS, and the mock has none."""
+        return {}
+
+    def aws_s3_bucket_lifecycle_configuration(self, v):
+        """Left out: nothing expires in the mock."""
+        return {}
+
     def aws_s3_object(self, v):
         self.s3.put_object(Bucket=v["bucket"], Key=v["key"], Body=v["content_base64"] or v["content"])
         return {}

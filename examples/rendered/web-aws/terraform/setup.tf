@@ -12,6 +12,13 @@ variable "secrets_path" {
   }
 }
 
+variable "allow_missing_nodes" {
+  type        = bool
+  default     = false
+  nullable    = false
+  description = "Applies although the rendered folder `nodes` is not beside this one. Those nodes get no files, and their bundles are deleted."
+}
+
 locals {
   secrets_path = coalesce(var.secrets_path, join("", ["/rancher-gen/", var.name_prefix, "links"]))
 
@@ -53,6 +60,69 @@ resource "aws_s3_bucket_public_access_block" "setup" {
   block_public_policy     = true
   ignore_public_acls      = true
   restrict_public_buckets = true
+}
+
+# Nodes run these objects as root, so each change stays visible.
+resource "aws_s3_bucket_versioning" "setup" {
+  bucket = aws_s3_bucket.setup.id
+
+  versioning_configuration {
+    status = "Enabled"
+  }
+}
+
+resource "aws_s3_bucket_policy" "setup" {
+  bucket = aws_s3_bucket_public_access_block.setup.bucket
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [{
+      Effect    = "Deny"
+      Principal = "*"
+      Action    = "s3:*"
+      Resource  = [aws_s3_bucket.setup.arn, "${aws_s3_bucket.setup.arn}/*"]
+      Condition = { Bool = { "aws:SecureTransport" = "false" } }
+    }]
+  })
+}
+
+resource "aws_s3_bucket_lifecycle_configuration" "setup" {
+  bucket = aws_s3_bucket_versioning.setup.bucket
+
+  # Data on its way between nodes, and the input and output of commands.
+  rule {
+    id     = "moves"
+    status = "Enabled"
+
+    filter {
+      prefix = "moves/"
+    }
+
+    expiration {
+      days = 7
+    }
+
+    noncurrent_version_expiration {
+      noncurrent_days = 1
+    }
+
+    abort_incomplete_multipart_upload {
+      days_after_initiation = 7
+    }
+  }
+
+  rule {
+    id     = "nodes"
+    status = "Enabled"
+
+    filter {
+      prefix = "nodes/"
+    }
+
+    noncurrent_version_expiration {
+      noncurrent_days = 90
+    }
+  }
 }
 
 # A bundle is a script that writes a node's files into a folder. It is one object, so a node never reads half a version.
@@ -97,12 +167,19 @@ resource "aws_s3_object" "data" {
 
   lifecycle {
     ignore_changes = [content]
+
+    precondition {
+      condition     = var.allow_missing_nodes || length(local.setup_files) == length(local.setup_nodes)
+      error_message = "The files of some nodes are missing, so this apply would delete their bundles. Keep the rendered folders `nodes` and `cluster` beside this folder, also on a CI runner, and render without --only."
+    }
   }
 }
 
 resource "aws_iam_role" "nodes" {
   name_prefix = "rancher-gen-"
   tags        = local.topology_tags
+
+  permissions_boundary = var.permissions_boundary
 
   assume_role_policy = jsonencode({
     Version   = "2012-10-17"

@@ -6,14 +6,16 @@ use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
 /// The variables that every rendered configuration may have.
-pub(super) const VARIABLES: [&str; 10] = [
+pub(super) const VARIABLES: [&str; 12] = [
     "allow_major_version_upgrade",
+    "allow_missing_nodes",
     "apply_immediately",
     "deletion_protection",
     "final_snapshot",
     "image_ids",
     "key_pair",
     "name_prefix",
+    "permissions_boundary",
     "secrets_path",
     "tags",
     "unprotected_load_balancers",

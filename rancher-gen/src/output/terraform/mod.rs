@@ -47,6 +47,7 @@ pub struct Terraform;
 
 /// The variables of the cluster-wide templates.
 #[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent conditions of a template")]
 struct Cluster {
     topology: String,
     environment: Option<String>,
@@ -74,6 +75,7 @@ struct Cluster {
     database_hosts: Vec<(Raw, Raw)>,
     cache_hosts: Vec<(Raw, Raw)>,
     has_rds: bool,
+    has_roles: bool,
     load_balancers: Vec<load_balancer::LoadBalancer>,
     load_balancer_hosts: Vec<(Raw, Raw)>,
     certificates: Vec<load_balancer::Certificate>,
@@ -143,6 +145,7 @@ impl Output for Terraform {
             ("dns.tf", named),
             ("domains.tf", !view.domain_targets.is_empty()),
             ("snapshots.tf", permissions::has_snapshots(topology)),
+            ("deploy-policy.tf", view.installs_itself),
             ("outputs.tf", true),
             ("proxy-protocol.sh", view.load_balancers.iter().any(load_balancer::LoadBalancer::has_policies)),
         ];
@@ -223,6 +226,7 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
         databases: topology.database_ids().map(|id| database::view(cx, id)).collect(),
         database_hosts: database_hosts(false)?,
         cache_hosts: database_hosts(true)?,
+        has_roles: permissions::has_roles(topology),
         has_rds: topology.databases.iter().any(|own| !own.create_as.is_cache()),
         load_balancer_hosts: map(hosts.iter().filter_map(|host| match host.target {
             HostTarget::LoadBalancer(id) => Some((host.name.as_str(), label(&topology[id].name))),

@@ -61,6 +61,12 @@ variable "name_prefix" {
   }
 }
 
+variable "permissions_boundary" {
+  type        = string
+  default     = null
+  description = "The ARN of a managed policy that limits every IAM role of this topology."
+}
+
 variable "tags" {
   type        = map(string)
   default     = {}
