@@ -18,6 +18,8 @@ const field = (form, name) => /** @type {HTMLInputElement | null} */ (byId(form)
 /** @param {string} selector */
 const onMap = (selector) => [...byId("map").querySelectorAll(selector)];
 
+const IGNORES_FAILURES = "This answer is about routes and rules. It ignores what is switched off on the map.";
+
 /** @type {Data} */
 let data = JSON.parse(byId("data").textContent ?? "");
 
@@ -46,10 +48,10 @@ const switchedOff = () => (selection().get("fail") ?? "").split(",").filter(Bool
 const question = (parts) =>
   Object.entries(parts).flatMap(([key, value]) => (value ? `${key}=${value}` : [])).join("&");
 
-/** Returns the link to a question. Details keep the failures that are switched on the map. @param {string} asked */
+/** Returns the link to a question. Details and paths keep the failures that are switched on the map. @param {string} asked */
 function link(asked) {
   const fail = switchedOff().join(",");
-  const whole = asked.startsWith("about=") && fail ? `${asked}&fail=${fail}` : asked;
+  const whole = /^(about|from)=/.test(asked) && fail ? `${asked}&fail=${fail}` : asked;
   return `#${encodeURI(whole).replaceAll("+", "%2B")}`;
 }
 
@@ -80,7 +82,7 @@ async function answer(asked) {
 
 /** Returns the command that answers a question. @param {string} asked */
 function command(asked) {
-  const { about, fail, from, to, port, tab } = Object.fromEntries(asked.split("&").map((part) => part.split("=")));
+  const { about, fail, from, to, port, tab } = Object.fromEntries(asked.split("&").map((part) => part.split(/=(.*)/s)));
   /** @param {string} word */
   const quoted = (word = "") => (/^[\w.,:/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
   const file = (data.served?.file ?? "FILE") + (data.environment ? ` --environment ${data.environment}` : "");
@@ -112,8 +114,9 @@ function table({ form, heading, columns = [], rows }) {
   const hasRowHeadings = form === "grid" || !columns.length;
   /** @param {Cell} one @param {number} at */
   const entry = (one, at) => {
+    const isShort = typeof one === "string" && one.length < 12;
     const content = Array.isArray(one) && form === "grid" ? one.map((part) => element("span", {}, cell(part))) : [cell(one)];
-    return at === 0 && hasRowHeadings ? element("th", { scope: "row" }, ...content) : element("td", {}, ...content);
+    return at === 0 && hasRowHeadings ? element("th", { scope: "row" }, ...content) : element("td", isShort ? { class: "short" } : {}, ...content);
   };
   const head = element("thead", {}, element("tr", {}, ...columns.map((name) => element("th", { scope: "col" }, name))));
   const body = element("tbody", {}, ...rows.map((row) => element("tr", {}, ...row.map(entry))));
@@ -170,6 +173,7 @@ function article(asked, panel) {
     element("h2", { class: tone }, title),
     ...(subtitle ? [element("p", { class: "subtitle" }, subtitle)] : []),
     ...(panel ? [] : [element("p", {}, cell({ message: advice }))]),
+    ...(asked.startsWith("from=") && switchedOff().length ? [element("p", { class: "card doubt" }, IGNORES_FAILURES)] : []),
     ...blocks.map(block),
     commandLine(command(asked)),
   );
@@ -214,6 +218,8 @@ function mark(panels) {
       change(own, "href", isOff ? "#failed" : "#lost");
     }
   }
+  // Arrows share their lines. A line that a working flow uses must not look lost, so the lost ones go below.
+  for (const own of onMap(".arrow.cut")) onMap(".arrow")[0].before(own);
   const off = switchedOff();
   for (const own of onMap(".switch")) own.setAttribute("aria-checked", `${!off.includes(own.getAttribute("data-failure") ?? "")}`);
   if (off.length) for (const own of onMap("a")) change(own, "href", link((own.getAttribute("href") ?? "").slice(1)));
@@ -274,7 +280,7 @@ async function show(isNew) {
 /** Lists the rows and nodes that contain the text of the search field, and dims the others. */
 function search() {
   const text = (field("search", "text")?.value ?? "").trim().toLowerCase();
-  const found = data.items.filter(([name, detail]) => `${name} ${detail}`.toLowerCase().includes(text));
+  const found = data.items.filter(([name, detail, , , more]) => `${name} ${detail} ${more}`.toLowerCase().includes(text));
   const ids = new Set(found.map(([, , id]) => id));
   onMap(".row").concat(onMap(".column")).forEach((own, at) => own.classList.toggle("dim", !ids.has(data.items[at][2])));
   if (!text) return void show(false);
@@ -305,12 +311,12 @@ function prepare() {
   for (const name of ["width", "height"]) byId("scroller").style.setProperty(`--${name}`, onMap("svg")[0].getAttribute(name));
 }
 
-/** Waits for changes of the file or of the running cluster, and replaces the parts that the server renders. */
+/** Asks for changes of the file or of the running cluster, and replaces the parts that the server renders. */
 async function follow() {
   while (data.served) {
     try {
-      const version = await (await fetch(`/version?${byId("offline").hidden ? data.served.version : ""}`)).json();
-      if (version !== data.served.version || !byId("offline").hidden) {
+      const version = await (await fetch("/version", { signal: AbortSignal.timeout(15_000) })).json();
+      if (version !== data.served.version) {
         const page = new DOMParser().parseFromString(await (await fetch("/")).text(), "text/html");
         data = JSON.parse(byId("data", page).textContent ?? "");
         const focused = onMap("a, .switch").indexOf(/** @type {Element} */ (document.activeElement));
@@ -323,8 +329,8 @@ async function follow() {
       byId("offline").hidden = true;
     } catch {
       byId("offline").hidden = false;
-      await new Promise((resolve) => setTimeout(resolve, 1000));
     }
+    await new Promise((resolve) => setTimeout(resolve, byId("offline").hidden ? 60 : 1000));
   }
 }
 

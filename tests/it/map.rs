@@ -156,5 +156,28 @@ fn only_an_instance_that_has_answered_is_healthy() {
     };
     assert_eq!(marks("service:web"), ["healthy", "unhealthy"]);
     assert_eq!(marks("load-balancer:proxy"), ["unknown", "unknown"]);
+    assert_eq!(texts(&page, "status")[..2], ["3 of 4 unknown", "1 of 2 not healthy"]);
     assert_eq!(texts(&page, "version faint middle"), ["1.0", "1.1"]);
+}
+
+#[test]
+fn a_node_with_another_service_leaves_the_column_of_its_pool() {
+    let text = many(1, 13, 1) + "  db: {image: 'example.com/db:1.0.0', placement: pool-0-7}\n";
+    let [page, svg] = rendered(&text, &["docs"]);
+    assert_eq!(texts(&svg, "faint middle"), ["6 nodes", "10.0.1.13", "6 nodes"]);
+    assert_eq!(answers(&page)["fail=pool-0-7"]["tone"], "bad");
+}
+
+#[test]
+fn ports_that_only_a_rule_opens_are_on_the_map() {
+    let text = "name: open
+network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
+endpoints: {customers: {addresses: internet, traffic-to: 'web:80'}}
+nodes: {box: {first-address: 10.0.1.10, os: debian-13, engine: docker-29, groups: own}}
+security-groups:
+  own: {inbound: [{port: 80, from: [0.0.0.0/0, '::/0']}, {port: 9001, from: 0.0.0.0/0}, {port: 22, from: '::/0'}]}
+services: {web: {image: 'example.com/web:1.0.0', placement: box, publish: ['80:80', '9000-9002:8000-8002']}}";
+    let [_, svg] = rendered(text, &["docs"]);
+    assert_eq!(texts(&svg, "name"), ["internet", "web", "::/0", "pool box", "internet"]);
+    assert_eq!(texts(&svg, "ports end")[..2], ["80, 8001", "22"]);
 }

@@ -59,7 +59,7 @@ async function details(page, file) {
   const answer = await answerTo(page, `about=service:${name}`);
   assert.equal(answer.title, name);
   const clients = run({ command: answer.command.replace(" show ", " flows ") }, file).json.flows.filter((own) => own.server === name && own.client !== name && !own.route.includes("->"));
-  const listed = rowsOf(answer, "Accepts from").filter(([, ports]) => !ports.includes("rule")).map(([client]) => client);
+  const listed = rowsOf(answer, "Accepts from").filter(([, ports]) => !ports.startsWith("only by a rule")).map(([client]) => client);
   assert.deepEqual(listed.sort(), [...new Set(clients.map((own) => own.client))].sort());
   assert.ok(answer.sections.some((own) => own.heading.startsWith("Files in nodes/")), name);
 
@@ -73,7 +73,7 @@ async function details(page, file) {
   await answerTo(page, "");
 
   // The incoming line of a row belongs to the arrow that is drawn last.
-  const arrow = await page.$eval(".arrow:last-of-type, .arrow:not(:has(~ .arrow))", (own) => {
+  const arrow = await page.$eval(".arrow:not(:has(~ .arrow))", (own) => {
     const line = own.querySelector("path");
     line.scrollIntoView({ block: "end" });
     const { x, y } = line.getPointAtLength(line.getTotalLength() - 20).matrixTransform(line.getScreenCTM());

@@ -47,6 +47,11 @@ const checks = {
     assert.equal(await page.textContent("#announcement"), "web");
     assert.deepEqual(await page.locator(".row.lost .name").allTextContents(), ["db", "redis"]);
 
+    await page.fill("[name=to]", "db");
+    await page.press("[name=to]", "Enter");
+    await answerTo(page, "from=web&to=db");
+    assert.match(await page.textContent("#answer"), /ignores what is switched off/);
+
     const states = [["about=service:web", 380, "dark"], ["fail=app-1,data", 800, "light"], ["from=internet&to=db", 1500, "dark"], ["tab=connections", 380, "light"], ["tab=failures", 1500, "dark"]];
     for (const [question, width, colorScheme] of states) {
       await page.setViewportSize({ width, height: 800 });

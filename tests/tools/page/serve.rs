@@ -37,9 +37,9 @@ impl Server {
 
     fn status(&self, request: &str, host: &str) -> String {
         let (mut stream, mut answer) = (TcpStream::connect(&self.host).unwrap(), String::new());
-        write!(stream, "{request} HTTP/1.1\r\nHost: {host}\r\n\r\n").unwrap();
-        stream.take(12).read_to_string(&mut answer).unwrap();
-        answer.replace("HTTP/1.1 ", "")
+        write!(stream, "{request} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").unwrap();
+        stream.read_to_string(&mut answer).unwrap();
+        answer.split(' ').nth(1).unwrap().to_owned()
     }
 }
 

@@ -61,8 +61,11 @@ fn jump_host(topology: &Topology, outcome: &Outcome) -> Option<String> {
 fn requires_hint(topology: &Topology, outcome: &Outcome) -> Option<String> {
     let is_lost = |thing| outcome.losses.contains_key(&thing);
     let is_declared = |id: ServiceId| topology[id].kind == ServiceKind::Declared;
-    outcome.lost_flows.iter().find_map(|flow| {
+    outcome.lost_flows.iter().chain(&outcome.possible).find_map(|flow| {
         let FlowEndpoint::Service(client) = flow.client else { return None };
+        if topology[client].is_job() {
+            return None;
+        }
         let server = match flow.server {
             FlowEndpoint::Service(id) if is_declared(id) => Thing::Service(id),
             FlowEndpoint::Database(id) => Thing::Database(id),

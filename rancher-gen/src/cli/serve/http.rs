@@ -59,7 +59,7 @@ fn route(
     match request.uri().path() {
         "/" => Ok(("text/html", Request::Page)),
         "/answer" => Ok(("application/json", Request::Answer(query.into_owned()))),
-        "/version" => Ok(("application/json", Request::Version(query.parse().ok()))),
+        "/version" => Ok(("application/json", Request::Version)),
         _ => Err((StatusCode::NOT_FOUND, "the map is at /, and this server sends no files")),
     }
 }

@@ -1,6 +1,6 @@
 //! Asks the nodes for their state again and again, for `serve --live`.
 
-use std::sync::mpsc::Sender;
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -16,6 +16,9 @@ use crate::cli::status;
 const PAUSE: Duration = Duration::from_secs(5);
 const PAUSE_ON_AWS: Duration = Duration::from_secs(60);
 
+/// The time that a round may take longer than the pause.
+const PATIENCE: Duration = Duration::from_secs(25);
+
 /// Runs until there is no topology.
 pub(super) fn follow(
     connection: &ConnectionArgs,
@@ -24,16 +27,29 @@ pub(super) fn follow(
 ) {
     loop {
         let Some(topology) = locked(current).clone() else { return };
-        // A new connection for each round finds replaced nodes, and leaves nothing behind after Ctrl-C.
-        let live = connection.open(&topology).map_or_else(
-            |failure| {
-                let mut live = Live::default();
-                live.problems.push(failure.message());
-                live
-            },
-            |connection| status::live(&*connection, &topology),
-        );
-        let _ = events.send(Event::Live(live));
-        std::thread::sleep(if *topology.deploy == Deploy::SystemsManager { PAUSE_ON_AWS } else { PAUSE });
+        let pause = if *topology.deploy == Deploy::SystemsManager { PAUSE_ON_AWS } else { PAUSE };
+        let (done, running) = channel::<()>();
+        let live = std::thread::scope(|scope| {
+            // Old answers must not stay green while a round hangs.
+            scope.spawn(move || {
+                if running.recv_timeout(pause + PATIENCE) == Err(RecvTimeoutError::Timeout) {
+                    let _ = events.send(Event::Live(unknown(
+                        "the nodes are slow to answer, so their state is unknown".to_owned(),
+                    )));
+                }
+            });
+            // A new connection for each round finds replaced nodes, and leaves nothing behind after Ctrl-C.
+            let live = connection.open(&topology).map(|connection| status::live(&*connection, &topology));
+            drop(done);
+            live
+        });
+        let _ = events.send(Event::Live(live.unwrap_or_else(|failure| unknown(failure.message()))));
+        std::thread::sleep(pause);
     }
+}
+
+fn unknown(problem: String) -> Live {
+    let mut live = Live::default();
+    live.problems.push(problem);
+    live
 }

@@ -9,7 +9,7 @@ mod watch;
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rancher_gen::exit::Exit;
 use rancher_gen::output::map::{Live, Page, Served};
@@ -25,9 +25,6 @@ use watch::Watch;
 
 /// The pause between two looks at the files.
 const TICK: Duration = Duration::from_millis(20);
-
-/// The time after which a page that waits for a change gets an answer anyway.
-const LONGEST_WAIT: Duration = Duration::from_secs(20);
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -61,8 +58,8 @@ enum Event {
 enum Request {
     Page,
     Answer(String),
-    /// The number of the current version, as soon as it differs from this one.
-    Version(Option<u64>),
+    /// The number that changes with the page.
+    Version,
 }
 
 /// The state that outlasts a version of the file.
@@ -71,8 +68,6 @@ struct Server<'a> {
     events: Receiver<Event>,
     served: Served,
     watch: Watch,
-    /// The pages that wait for the next version.
-    waiting: Vec<(Instant, Sender<Result<String, String>>)>,
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
@@ -85,8 +80,10 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let (sender, events) = channel();
     let mut served = Served::default();
     served.file = quoted(&file.to_string_lossy());
+    // An open page must also notice a server that was started again.
+    served.version = u64::from(std::process::id()) << 20;
     served.live = args.live.then(Live::default);
-    let mut server = Server { args, events, served, watch: Watch::new(file), waiting: Vec::new() };
+    let mut server = Server { args, events, served, watch: Watch::new(file) };
     let report = server.load()?;
     let current = Mutex::new(report.topology.clone().filter(|_| args.live).map(Arc::new));
     if let Some(topology) = &*locked(&current) {
@@ -115,10 +112,9 @@ impl Server<'_> {
     /// Reads and checks the file. The report has a topology.
     fn load(&mut self) -> Result<Report, Failure> {
         let project = self.args.sources.project(&self.args.input);
-        self.watch.restart();
         let Text { source, broken, .. } = self.args.input.text()?;
         let report = look(&source, broken, Some(&project));
-        self.watch.add(project.take_paths());
+        self.watch.follow(project.take_paths());
         if report.topology.is_none() { Err(Failure::Topology(source, report.findings)) } else { Ok(report) }
     }
 
@@ -126,17 +122,15 @@ impl Server<'_> {
     fn serve(&mut self, page: &Page<'_>) -> Option<Report> {
         loop {
             match self.events.recv_timeout(TICK) {
-                Ok(Event::Request(request, reply)) => self.answer(page, request, reply),
+                Ok(Event::Request(request, reply)) => {
+                    let _ = reply.send(self.answer(page, request));
+                }
                 Ok(Event::Live(live)) if self.served.live.as_ref() != Some(&live) => {
                     self.served.live = Some(live);
-                    self.announce();
+                    self.served.version += 1;
                 }
                 Ok(Event::Live(_)) | Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return None,
-            }
-            let version = self.served.version.to_string();
-            for (_, reply) in self.waiting.extract_if(.., |(since, _)| since.elapsed() > LONGEST_WAIT) {
-                let _ = reply.send(Ok(version.clone()));
             }
             if self.watch.has_changed() {
                 let loaded = self.load();
@@ -144,7 +138,7 @@ impl Server<'_> {
                     Failure::Topology(source, findings) => report::human(source, findings, false),
                     Failure::Said { .. } => failure.message(),
                 });
-                self.announce();
+                self.served.version += 1;
                 if let Ok(report) = loaded {
                     return Some(report);
                 }
@@ -152,22 +146,11 @@ impl Server<'_> {
         }
     }
 
-    fn answer(&mut self, page: &Page<'_>, request: Request, reply: Sender<Result<String, String>>) {
-        let _ = reply.send(match request {
-            Request::Version(known) if known == Some(self.served.version) => {
-                return self.waiting.push((Instant::now(), reply));
-            }
-            Request::Version(_) => Ok(self.served.version.to_string()),
+    fn answer(&self, page: &Page<'_>, request: Request) -> Result<String, String> {
+        match request {
+            Request::Version => Ok(self.served.version.to_string()),
             Request::Page => page.html(Some(&self.served)).map_err(|error| error.to_string()),
             Request::Answer(question) => Ok(page.json(&question, self.served.live.as_ref())),
-        });
-    }
-
-    /// Tells the open pages about a new version.
-    fn announce(&mut self) {
-        self.served.version += 1;
-        for (_, reply) in self.waiting.drain(..) {
-            let _ = reply.send(Ok(self.served.version.to_string()));
         }
     }
 }

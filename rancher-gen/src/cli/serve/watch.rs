@@ -2,6 +2,7 @@
 //!
 //! It compares their metadata by path, which also works when an editor replaces a file, and on network file systems.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Instant, SystemTime};
 
@@ -27,13 +28,11 @@ impl Watch {
         Self { files: vec![(file.to_owned(), stamp(file))], looked: Instant::now(), is_changing: false }
     }
 
-    /// Forgets the `source` files.
-    pub(super) fn restart(&mut self) {
-        self.files.truncate(1);
-    }
-
-    pub(super) fn add(&mut self, paths: impl IntoIterator<Item = PathBuf>) {
-        self.files.extend(paths.into_iter().map(|path| (path.clone(), stamp(&path))));
+    /// Replaces the `source` files. Known ones keep their stamps, so that a save during their reading still counts.
+    pub(super) fn follow(&mut self, mut sources: BTreeSet<PathBuf>) {
+        let known = self.files.split_off(1);
+        self.files.extend(known.into_iter().filter(|(path, _)| sources.remove(path)));
+        self.files.extend(sources.into_iter().map(|path| (path.clone(), stamp(&path))));
     }
 
     /// Returns true once after a change. It waits for one look without a difference, because an editor saves in several steps.

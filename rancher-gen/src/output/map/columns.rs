@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use indexmap::IndexMap;
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
-use rancher_topology::topology::{NodeId, PoolId, SubnetId};
+use rancher_topology::topology::{NodeId, PoolId, ServiceId, SubnetId};
 
 use super::edges::servers;
 use super::rows::subnets;
@@ -36,7 +37,7 @@ pub(super) struct Subnet {
     pub(super) columns: Range<usize>,
 }
 
-/// A node, or the nodes of a large pool in one subnet.
+/// A node, or the nodes of a large pool that have the same subnet and services.
 pub(super) struct Column {
     /// The name in the page's links.
     pub(super) id: String,
@@ -91,19 +92,21 @@ impl Columns {
             let is_large = LARGE
                 .iter()
                 .any(|(own, all)| topology[pool].nodes.len() > *own && topology.nodes.len() > *all);
-            for nodes in nodes.chunks(if is_large { nodes.len() } else { 1 }) {
-                for node in nodes {
+            for nodes in if is_large {
+                alike(topology, nodes)
+            } else {
+                nodes.into_iter().map(|node| vec![node]).collect()
+            } {
+                for node in &nodes {
                     self.of_nodes[node.position()] = self.all.len();
                 }
                 let (node, pool) = (&topology[nodes[0]], &topology[pool].name);
                 let (id, name, detail) = match nodes.len() {
                     1 => (format!("node:{}", node.name), node.name.to_string(), node.address.to_string()),
-                    count => {
-                        (format!("nodes:{pool}/{}", subnet.name), pool.to_string(), counted(count, "node"))
-                    }
+                    count => (format!("nodes:{}", node.name), pool.to_string(), counted(count, "node")),
                 };
                 let (word, failure) = (words.endpoint("node", &node.name), words.failure("node", &node.name));
-                self.all.push(Column { id, name, detail, nodes: nodes.to_vec(), word, failure });
+                self.all.push(Column { id, name, detail, nodes, word, failure });
             }
         }
         let kind = match (subnet.private, *topology.network.provider) {
@@ -117,4 +120,14 @@ impl Columns {
     pub(super) fn of_node(&self, node: NodeId) -> usize {
         self.of_nodes[node.position()]
     }
+}
+
+/// Groups nodes by their services, so that the failure of a column's first node stands for that of any other.
+fn alike(topology: &Topology, nodes: Vec<NodeId>) -> Vec<Vec<NodeId>> {
+    let mut groups: IndexMap<Vec<ServiceId>, Vec<NodeId>> = IndexMap::new();
+    for node in nodes {
+        let services = topology.instances_on(node).iter().map(|id| topology[*id].service);
+        groups.entry(services.collect()).or_default().push(node);
+    }
+    groups.into_values().collect()
 }

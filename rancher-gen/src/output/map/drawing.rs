@@ -220,7 +220,11 @@ impl Painter<'_> {
         self.marks.extend((!bars.is_empty()).then_some("managed"));
         let mut status = row.status.clone();
         if whole.all > 0 {
-            status[0] = format!("{} healthy", part(whole.healthy, whole.all));
+            status[0] = match (whole.unhealthy, whole.all - whole.healthy) {
+                (0, 0) => format!("{} healthy", part(whole.all, whole.all)),
+                (0, unknown) => format!("{} unknown", part(unknown, whole.all)),
+                (unhealthy, _) => format!("{} not healthy", part(unhealthy, whole.all)),
+            };
             status[1].extend([
                 if status[1].is_empty() || whole.versions.is_empty() { "" } else { "; " },
                 &whole.version(),
@@ -315,7 +319,7 @@ impl Painter<'_> {
                 trunk
                     .branches
                     .iter()
-                    .any(|(edge, own)| *own == level && map.edges[*edge].traffic.flows.is_empty())
+                    .any(|(edge, own)| *own == level && !map.edges[*edge].traffic.undeclared.is_empty())
             };
             let [top, bottom] =
                 [trunk.top, trunk.bottom].map(|level| outermost[&level] == trunk.lane && !is_rule(level));
@@ -336,7 +340,7 @@ impl Painter<'_> {
                 trunk.branches.iter().map(|(edge, level)| (*level, Some(*edge))).chain([(trunk.hub, None)])
             {
                 if !own.contains(&Some(level)) {
-                    let is_rule = edge.is_some_and(|edge| map.edges[edge].traffic.flows.is_empty());
+                    let is_rule = edge.is_some_and(|edge| !map.edges[edge].traffic.undeclared.is_empty());
                     flows.joins.push((
                         x,
                         self.level(level),

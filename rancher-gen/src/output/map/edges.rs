@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ipnet::IpNet;
+use ipnet::{IpNet, Ipv4Net};
 use rancher_topology::Topology;
 use rancher_topology::flow::{FlowEndpoint, FlowId, Reason, Route};
 use rancher_topology::policy::RulePeer;
@@ -17,8 +17,18 @@ use crate::answers::Analysis;
 #[derive(Default, Clone)]
 pub(super) struct Traffic {
     pub(super) ports: Vec<Ports>,
-    /// Empty if a rule allows the traffic, and no flow declares it.
     pub(super) flows: Vec<FlowId>,
+    /// The ports that a rule allows, and no flow declares.
+    pub(super) undeclared: Vec<Ports>,
+}
+
+impl Traffic {
+    fn has(&self, ports: Ports) -> bool {
+        let covers = |own: &Ports| {
+            [ports.range.first(), ports.range.last()].iter().all(|port| own.range.contains(*port))
+        };
+        self.ports.iter().chain(&self.undeclared).any(|own| own.protocol == ports.protocol && covers(own))
+    }
 }
 
 /// Traffic between the rows at two positions.
@@ -85,27 +95,34 @@ impl Links {
                 let RulePeer::Network(range) = opening.rule.peer else { continue };
                 let client = match named.get(&range) {
                     Some(endpoint) => *endpoint,
-                    None if range.prefix_len() == 0 => Subject::FromInternet,
+                    None if range == IpNet::V4(Ipv4Net::default()) => Subject::FromInternet,
                     None if IpNet::V4(topology.network.cidr).contains(&range) => continue,
                     None => Subject::Range(range),
                 };
-                if !self.between.contains_key(&(client, server)) {
-                    access.entry(client).or_default().entry(server).or_default().extend(opening.ports);
-                }
+                access.entry(client).or_default().entry(server).or_default().extend(opening.ports);
             }
         }
         let mut first_ranges = BTreeMap::new();
-        for (client, servers) in &access {
-            if let Subject::Range(range) = *client {
-                let first = *first_ranges.entry(servers).or_insert(range);
+        // The internet comes first. `::/0` gets a row only for what IPv6 allows besides.
+        for (mut client, mut servers) in access {
+            let known = if matches!(client, Subject::Range(range) if range.prefix_len() == 0) {
+                Subject::FromInternet
+            } else {
+                client
+            };
+            servers.retain(|server, ports| {
+                ports.retain(|ports| {
+                    !self.between.get(&(known, *server)).is_some_and(|traffic| traffic.has(*ports))
+                });
+                !ports.is_empty()
+            });
+            if let Subject::Range(range) = client {
+                let first = *first_ranges.entry(servers.clone()).or_insert(range);
                 self.ranges.entry(first).or_default().push(range);
-                if first != range {
-                    continue;
-                }
+                client = Subject::Range(first);
             }
             for (server, ports) in servers {
-                let traffic = Traffic { ports: ports.iter().copied().collect(), flows: Vec::new() };
-                self.between.insert((*client, *server), traffic);
+                self.between.entry((client, server)).or_default().undeclared = ports.into_iter().collect();
             }
         }
     }

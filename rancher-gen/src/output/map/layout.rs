@@ -59,7 +59,7 @@ impl Layout {
         let lane_step = if lanes > 12 { 10 } else { 14 };
         let mut incoming = vec![Vec::new(); rows.len()];
         for edge in edges {
-            incoming[edge.to].extend(&edge.traffic.ports);
+            incoming[edge.to].extend(edge.traffic.ports.iter().chain(&edge.traffic.undeclared));
         }
         let ports: Vec<String> = incoming.iter().map(|all| ports(all, 16)).collect();
         let inner_lane = MARGIN + 4 + lanes.saturating_sub(1) * lane_step;

@@ -19,7 +19,7 @@ const ENTRIES: [(&str, &str); 17] = [
     ("flow", "flow to a server's ports"),
     ("branch", "flows join"),
     ("crossing", "flows only cross"),
-    ("rule", "a rule allows it, no flow declares it"),
+    ("rule", "a rule allows ports that no flow declares"),
     ("healthy", "healthy"),
     ("unhealthy", "not healthy"),
     ("unknown", "state unknown"),

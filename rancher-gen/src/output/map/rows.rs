@@ -180,7 +180,13 @@ pub(super) fn subnets(topology: &Topology, subject: Subject) -> &[SubnetId] {
 
 fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
     match subject {
-        Subject::FromInternet => "clients at any address".to_owned(),
+        Subject::FromInternet => {
+            match topology.externals.iter().filter(|own| own.is_internet()).collect::<Vec<_>>()[..] {
+                [] => "clients at any address".to_owned(),
+                [only] => format!("{}, at any address", only.name),
+                [first, ..] => format!("{} and others, at any address", first.name),
+            }
+        }
         Subject::ToInternet => "servers at any address".to_owned(),
         Subject::Range(_) if ranges.len() > 1 => format!("and {}", counted(ranges.len() - 1, "other range")),
         Subject::Range(_) => "addresses in a rule".to_owned(),

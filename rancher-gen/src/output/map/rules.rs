@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use ipnet::IpNet;
 use rancher_topology::Topology;
 use rancher_topology::flow::FlowEndpoint;
-use rancher_topology::policy::{EffectiveRule, GroupRef, Member};
+use rancher_topology::policy::{EffectiveRule, GroupRef, Member, RulePeer};
 use rancher_topology::scalar::{PortRange, Ports, Protocol, Traffic};
 use rancher_topology::topology::{NodeId, ServiceNetwork};
 
@@ -31,7 +32,12 @@ pub(super) fn openings<'t>(analysis: &Analysis<'t>, subject: Subject) -> Vec<Ope
             open.filter_map(|(outer, inner)| behind(rule.traffic, *outer, *inner)).collect();
         (!ports.is_empty()).then_some(Opening { group, rule, ports })
     };
-    rules.filter_map(opening).collect()
+    // HAProxy listens only on its IPv4 address.
+    let is_v4_only = matches!(subject, Subject::Balancer(id) if analysis.topology[id].haproxy.is_some());
+    rules
+        .filter(|(_, rule)| !(is_v4_only && matches!(rule.peer, RulePeer::Network(IpNet::V6(_)))))
+        .filter_map(opening)
+        .collect()
 }
 
 /// Returns the listener's ports behind those of `outer` that a rule allows.

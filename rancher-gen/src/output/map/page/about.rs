@@ -2,9 +2,9 @@
 
 use rancher_topology::Span;
 use rancher_topology::diagnostic::nearest;
-use rancher_topology::flow::{FlowEndpoint, FlowId};
+use rancher_topology::flow::{ConnectionEndpoint, FlowEndpoint, FlowId};
 use rancher_topology::policy::{EffectiveRule, GroupRef, Member, RulePeer};
-use rancher_topology::topology::{NodeId, ServiceId};
+use rancher_topology::topology::{InstanceId, NodeId, ServiceId};
 
 use super::panel::{Block, Cell, Form, Panel, cells};
 use super::{Item, Page};
@@ -60,43 +60,41 @@ impl Page<'_> {
         let arrows = |heading, other, edges: &[usize]| {
             let rows = edges.iter().map(|edge| &self.map.edges[*edge]).map(|edge| {
                 let name = &self.map.rows[if edge.to == position { edge.from } else { edge.to }].name;
-                let remark = if edge.traffic.flows.is_empty() { " (only by a rule)" } else { "" };
-                vec![
-                    Cell::about(name, &self.map.flow_id(edge)),
-                    (ports(&edge.traffic.ports, PORTS) + remark).into(),
-                ]
+                let [declared, other] =
+                    [&edge.traffic.ports, &edge.traffic.undeclared].map(|all| ports(all, PORTS));
+                let text = match (declared.is_empty(), other.is_empty()) {
+                    (_, true) => declared,
+                    (true, false) => format!("only by a rule: {other}"),
+                    (false, false) => format!("{declared}; only by a rule: {other}"),
+                };
+                vec![Cell::about(name, &self.map.flow_id(edge)), text.into()]
             });
             Block::table(heading, &[other, "Ports"], rows)
         };
-        let states = live.iter().flat_map(|live| live.of(topology, row.subject)).map(|(id, health)| {
-            let name = format!("{}@{}", topology.container_name(id), topology[topology[id].node].name);
-            state(name, health)
-        });
+        let instances = row.subject.services(topology).into_iter().flat_map(|id| topology.instances_of(id));
         let rules =
             openings(&self.analysis, row.subject).into_iter().map(|own| self.rule(own.group, own.rule));
         let defaults = endpoint(row.subject).into_iter().flat_map(|own| defaults(topology, own));
         let switch = self
             .failure_word(row.subject)
             .map(|failure| vec![Cell::Switch { text: row.name.clone(), failure }]);
-        let blocks = [
-            Block::table("Now", &["Instance", "Version", "State"], states),
-            self.facts(row),
-            Block::new(Form::Text, "", switch),
-        ]
-        .into_iter()
-        .chain(row.findings.iter().take(MOST_FINDINGS).map(|one| self.finding(&self.report.findings[*one])))
-        .chain([
-            Block::notes(
-                (row.findings.len() > MOST_FINDINGS)
-                    .then(|| format!("The tab Findings has all {}.", row.findings.len())),
-            ),
-            arrows("Accepts from", "Client", incoming),
-            arrows("Connects to", "Server", outgoing),
-            Block::table("Rules that let other machines connect", &["Ports", "From", "Rule"], rules),
-        ])
-        .chain(self.weak_points(row.subject))
-        .chain([Block::table("Defaults", &["Setting", "Value", "Reason"], defaults.map(cells))])
-        .chain(self.files_of_row(position));
+        let blocks = [self.now(instances, live), self.facts(row), Block::new(Form::Text, "", switch)]
+            .into_iter()
+            .chain(
+                row.findings.iter().take(MOST_FINDINGS).map(|one| self.finding(&self.report.findings[*one])),
+            )
+            .chain([
+                Block::notes(
+                    (row.findings.len() > MOST_FINDINGS)
+                        .then(|| format!("The tab Findings has all {}.", row.findings.len())),
+                ),
+                arrows("Accepts from", "Client", incoming),
+                arrows("Connects to", "Server", outgoing),
+                Block::table("Rules that let other machines connect", &["Ports", "From", "Rule"], rules),
+            ])
+            .chain(self.weak_points(row.subject))
+            .chain([Block::table("Defaults", &["Setting", "Value", "Reason"], defaults.map(cells))])
+            .chain(self.files_of_row(position));
         let marks = incoming.iter().chain(outgoing).map(|edge| (format!("e{edge}"), "selected"));
         Panel {
             subtitle: row.detail.clone(),
@@ -104,6 +102,22 @@ impl Page<'_> {
             word: row.word.clone().unwrap_or_default(),
             ..Panel::new(&row.name, blocks)
         }
+    }
+
+    /// Lists the running state of instances, the unhealthy ones first.
+    fn now(&self, instances: impl Iterator<Item = InstanceId>, live: Option<&Live>) -> Block {
+        let Some(live) = live else { return Block::default() };
+        let topology = self.analysis.topology;
+        let mut all: Vec<_> = instances.map(|id| (id, live.health(topology, id))).collect();
+        all.sort_by_key(|(_, health)| {
+            health.and_then(|own| own.is_healthy).map_or(1, |is_healthy| 2 * u8::from(is_healthy))
+        });
+        let rows = all.into_iter().map(|(id, health)| {
+            let version = health.and_then(|own| own.version.clone()).unwrap_or_else(|| "-".to_owned());
+            let state = health.map_or_else(|| "unknown".to_owned(), |own| own.state.clone());
+            cells([ConnectionEndpoint::Instance(id).name(topology), version, state])
+        });
+        Block::table("Now", &["Instance", "Version", "State"], rows)
     }
 
     fn facts(&self, row: &Row) -> Block {
@@ -212,13 +226,7 @@ impl Page<'_> {
             ("System", pool.os.to_string().into()),
             ("Defined at", self.place_in_file(pool.span).into()),
         ];
-        let states = live.iter().flat_map(|live| {
-            topology
-                .instances_on(first)
-                .iter()
-                .map(|id| (topology.container_name(*id), live.health(topology, *id)))
-        });
-        let states = states.map(|(name, health)| state(format!("{name}@{}", node.name), health));
+        let instances = column.nodes.iter().flat_map(|node| topology.instances_on(*node)).copied();
         let rows = self
             .map
             .rows
@@ -228,7 +236,7 @@ impl Page<'_> {
         let rules =
             groups.flat_map(|group| policy[*group].inbound.iter().map(|rule| self.rule(*group, rule)));
         let blocks = [
-            Block::table("Now", &["Instance", "Version", "State"], states),
+            self.now(instances, live),
             facts(own),
             Block::new(
                 Form::Text,
@@ -273,8 +281,8 @@ impl Page<'_> {
                 format!("{}, {}", own.reason, self.place_in_file(flow.span)),
             ])
         };
-        let undeclared = edge.traffic.flows.is_empty().then(|| {
-            format!("A rule allows {}, and no flow declares it.", ports(&edge.traffic.ports, PORTS))
+        let undeclared = (!edge.traffic.undeclared.is_empty()).then(|| {
+            format!("A rule allows {}, and no flow declares it.", ports(&edge.traffic.undeclared, PORTS))
         });
         let blocks = [
             facts([
@@ -292,11 +300,6 @@ impl Page<'_> {
             ..Panel::new(format!("{} to {}", client.name, server.name), blocks)
         }
     }
-}
-
-fn state(name: String, health: Option<&crate::output::map::Health>) -> Vec<Cell> {
-    let version = health.and_then(|own| own.version.clone()).unwrap_or_else(|| "-".to_owned());
-    cells([name, version, health.map_or_else(|| "unknown".to_owned(), |own| own.state.clone())])
 }
 
 /// Returns the part of the topology that has the defaults of a row.

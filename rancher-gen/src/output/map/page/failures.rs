@@ -12,10 +12,10 @@ use crate::answers::failure::{self, outcome, smallest, words};
 use crate::output::map::rows::Subject;
 use crate::output::map::words::part;
 
-/// A rendered page searches for the smallest failures of a cluster up to this size.
+/// The page searches for the smallest failures of a cluster up to this size. Only the tab of `serve` goes further.
 const MOST_SIZE: usize = 5_000;
 
-/// The failure sets that a rendered page tries for all components together.
+/// The failure sets that the page tries for all components together.
 const BUDGET: usize = 200_000;
 
 /// The largest failure set that gets a link.
@@ -82,6 +82,7 @@ impl Page<'_> {
 
     fn mark_rows(&self, simulation: &Simulation<'_>, result: &Outcome, panel: &mut Panel) {
         let topology = self.analysis.topology;
+        let mut lost_rows = BTreeSet::new();
         for (position, row) in self.map.rows.iter().enumerate() {
             let parts: Vec<Thing> = match row.subject {
                 Subject::Service(id) => vec![Thing::Service(id)],
@@ -104,11 +105,15 @@ impl Page<'_> {
             let left = nodes.iter().filter(|node| !result.losses.contains_key(&Thing::Node(**node))).count();
             let (class, text) = match losses.as_slice() {
                 [] if left == nodes.len() => continue,
+                [] if left == 0 && matches!(row.subject, Subject::Service(id) if topology[id].is_job()) => {
+                    ("doubt", "cannot run".to_owned())
+                }
                 [] => ("reduced", format!("{} left", part(left, nodes.len()))),
                 _ if losses.contains(&false) => ("doubt", "may be lost".to_owned()),
                 _ if losses.len() < parts.len() => ("doubt", "partly lost".to_owned()),
                 _ => ("lost", "lost".to_owned()),
             };
+            lost_rows.extend((class == "lost").then_some(position));
             panel.marks.push((format!("r{position}"), class));
             panel.texts.push((format!("s{position}"), text));
         }
@@ -118,7 +123,9 @@ impl Page<'_> {
         let lost: BTreeSet<_> =
             flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect();
         for (position, edge) in self.map.edges.iter().enumerate() {
-            if !edge.traffic.flows.is_empty() && edge.traffic.flows.iter().all(|id| lost.contains(id)) {
+            // A server without its quorum can still accept connections, but it serves nobody.
+            let flows = &edge.traffic.flows;
+            if lost_rows.contains(&edge.to) || !flows.is_empty() && flows.iter().all(|id| lost.contains(id)) {
                 panel.marks.push((format!("e{position}"), "cut"));
             }
         }
@@ -126,16 +133,17 @@ impl Page<'_> {
 
     pub(super) fn search(&self) -> Option<&Search> {
         let search = || {
-            let budget =
-                if self.is_served { Simulation::BUDGET } else { BUDGET / self.map.rows.len().max(1) };
-            (self.is_served || self.size() <= MOST_SIZE)
-                .then(|| self.analysis.simulation().search_losses(budget))
+            let budget = BUDGET / self.map.rows.len().max(1);
+            (self.size() <= MOST_SIZE).then(|| self.analysis.simulation().search_losses(budget))
         };
         self.search.get_or_init(search).as_ref()
     }
 
     pub(super) fn smallest_failures(&self) -> Option<Panel> {
-        let (simulation, search) = (self.analysis.simulation(), self.search()?);
+        let simulation = self.analysis.simulation();
+        let whole = (self.is_served && self.search().is_none_or(Search::is_partial))
+            .then(|| simulation.search_losses(Simulation::BUDGET));
+        let search = whole.as_ref().or(self.search())?;
         let rows = search.answers.iter().flat_map(|answer| {
             let (kind, name) = smallest::subject(simulation, answer.subject);
             let row = self.subject_of(answer).and_then(|subject| self.map.positions.get(&subject));
@@ -145,11 +153,11 @@ impl Page<'_> {
                 .into_iter()
                 .map(move |row| [vec![name.clone(), kind.replace('-', " ").into()], row].concat())
         });
-        let singles = search.singles.iter().zip(smallest::singles(simulation, search)).map(
-            |(single, [kind, names, loses])| {
-                vec![kind.into(), Cell::link(names, self.question_of(&single.failures[..1])), loses.into()]
-            },
-        );
+        let mut singles: Vec<_> = search.singles.iter().zip(smallest::singles(simulation, search)).collect();
+        singles.sort_by_key(|(single, _)| single.outcome.nothing_is_lost());
+        let singles = singles.into_iter().map(|(single, [kind, names, loses])| {
+            vec![kind.into(), Cell::link(names, self.question_of(&single.failures[..1])), loses.into()]
+        });
         let blocks = [
             Block::table("One failure", &["Kind", "Failure of", "Takes down"], singles),
             Block::notes(smallest::note(simulation, search)),

@@ -25,7 +25,7 @@ impl Page<'_> {
         let matrix = reach.matrix()?;
         let summary = summary(topology, &matrix, &matrix.openings());
         let hidden = (!summary.is_complete)
-            .then_some("Some rows for other IP addresses are hidden; `--all` shows them.");
+            .then_some("Other addresses and endpoints also have the access of `internet`, which their rows do not repeat. `--all` shows more.");
         let rest = if hidden.is_none() { "Everything else is blocked over IPv4." } else { "IPv4 only." };
         let ipv6 = reach.over_v6().into_iter().map(|rule| vec![Cell::message(rule.words)]);
         let blocks = [

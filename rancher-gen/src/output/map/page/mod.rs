@@ -23,7 +23,7 @@ use rancher_topology::lint::Report;
 use serde::Serialize;
 
 use super::drawing::{self, drawing};
-use super::words::{Words, counted};
+use super::words::{Words, counted, ports};
 use super::{Live, Map};
 use crate::answers::{Analysis, InvalidQuestion};
 use crate::template::{Raw, TemplateError, Templates};
@@ -90,8 +90,8 @@ struct View<'v> {
 struct Data<'d> {
     environment: Option<&'d str>,
     served: Option<&'d Served>,
-    /// The name, the description, the id and the word for `reach` of each row and column.
-    items: Vec<[&'d str; 4]>,
+    /// The name, the description, the id, the word for `reach` and further words for the search, of each row and column.
+    items: Vec<[String; 5]>,
     answers: Vec<String>,
 }
 
@@ -148,12 +148,23 @@ impl<'t> Page<'t> {
     /// Fails if a custom template is invalid.
     pub fn html(&self, served: Option<&Served>) -> Result<String, TemplateError> {
         let (topology, live) = (self.analysis.topology, served.and_then(|own| own.live.as_ref()));
-        let rows = self
-            .map
-            .rows
-            .iter()
-            .map(|own| [&own.name, &own.detail, &own.id, own.word.as_deref().unwrap_or_default()]);
-        let columns = self.map.columns.all.iter().map(|own| [&*own.name, &own.detail, &own.id, &own.word]);
+        let rows = self.map.rows.iter().enumerate().map(|(position, own)| {
+            let incoming = self.arrows[position][0]
+                .iter()
+                .map(|edge| &self.map.edges[*edge].traffic)
+                .chain([&own.members]);
+            let all: Vec<_> = incoming
+                .flat_map(|traffic| traffic.ports.iter().chain(&traffic.undeclared))
+                .copied()
+                .collect();
+            [&own.name, &own.detail, &own.id, &own.word.clone().unwrap_or_default(), &ports(&all, usize::MAX)]
+                .map(String::clone)
+        });
+        let columns = self.map.columns.all.iter().map(|own| {
+            let subnet = &topology[topology[own.nodes[0]].subnet];
+            let place = format!("{} {}", subnet.name, subnet.zone.as_deref().unwrap_or_default());
+            [&own.name, &own.detail, &own.id, &own.word, &place].map(String::clone)
+        });
         let map = self.templates.part(drawing::TEMPLATE, &drawing(&self.map, topology, true, live))?;
         let rest = map.as_str().len() + STYLE.len() + SCRIPT.len();
         let answers = if served.is_some() { Vec::new() } else { self.stored(rest) };

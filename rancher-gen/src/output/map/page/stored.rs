@@ -71,8 +71,8 @@ impl Page<'_> {
         let pairs = (0..map.rows.len()).flat_map(|from| (0..map.rows.len()).map(move |to| (from, to)));
         let pairs = pairs.filter_map(|(from, to)| self.path_question(from, to));
         singles
-            .chain(flows)
             .chain(examples)
+            .chain(flows)
             .chain(rows)
             .chain(sets(units, 2).map(fail))
             .chain(pairs)
