@@ -64,6 +64,9 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
 
     let visitors = [(); 10].map(|()| Visitor::new(&cluster.stranger, PROXY));
     let printed = cluster.ends_with(0, &format!("deploy --yes --image web={APP}:1.0.1"));
+    for node in ["app-1", "app-2"] {
+        cluster.run(node, "for _ in 1 2 3 4; do systemctl reload haproxy; sleep 0.3; done");
+    }
     assert_eq!(visitors.map(Visitor::away), [Duration::ZERO; 10]);
     assert_eq!([page(), page()], [(); 2].map(|()| Some("1.0.1".to_owned())));
     assert_says(&printed, "replaces web (1.0.0 -> 1.0.1)");

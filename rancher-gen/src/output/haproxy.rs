@@ -38,6 +38,8 @@ struct Proxy {
     port: u16,
     certificate: Option<String>,
     http: bool,
+    /// True if a target gets clients only after its first check.
+    starts_down: bool,
     idle: u64,
     forward: u16,
     check_port: u16,
@@ -134,12 +136,21 @@ fn proxy(topology: &Topology, balancer: &LoadBalancer, own: &Haproxy, listener: 
         name: Raw::name(&topology[*id].name),
         address: Raw::number(topology[*id].address),
     };
+    // HAProxy can let a TCP client wait for the first check. It answers an HTTP client with 503, which is worth it only to
+    // keep clients from a standby.
+    let http = matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https);
+    let instances = balancer.targets.iter().flat_map(|node| topology.instances_on(*node));
+    let has_standby = instances.map(|id| &topology[topology[*id].service]).any(|service| {
+        let is_published = service.publish.iter().any(|own| own.host.contains(listener.forward.port));
+        *service.active_passive && (is_published || service.listen.iter().any(|own| own.range.contains(listener.forward.port)))
+    });
     Proxy {
         name: Raw::name(&balancer.name),
         address: Raw::number(own.address),
         port: listener.listen.port,
         certificate: listener.certificate.as_ref().map(certificate_path),
-        http: matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https),
+        http,
+        starts_down: !http || has_standby,
         idle: balancer.idle_timeout.milliseconds,
         forward: listener.forward.port,
         check_port: check.port,
