@@ -3,6 +3,8 @@
 //! This crate validates a topology file and answers questions such as "can A connect to B?" and "what is lost if this
 //! node fails?". It does no I/O. The `rancher-gen` crate renders the model into configuration files.
 //!
+//! [`prelude`] has the types that most programs need.
+//!
 //! # From a file to answers
 //!
 //! The central types, in the order of use:
@@ -73,6 +75,7 @@
 //! | Task | Start with |
 //! | --- | --- |
 //! | Inspect the file as written, with the location of each value | [`Document`] |
+//! | Build a topology from typed values, and write it as a file | [`Document::new`] |
 //! | Apply the fixes of findings, keeping comments and layout | [`fix::Editor`] |
 //! | Reduce the security rules to the minimum that the flows need | [`tighten()`] |
 //! | Compare two versions of a topology | [`change::Changes`] |
@@ -91,11 +94,14 @@ pub mod document;
 pub mod failure;
 pub mod fix;
 pub mod flow;
+#[doc(hidden)]
+pub mod foreign;
 pub mod lint;
 mod names;
 pub mod netfilter;
 pub mod packet;
 pub mod policy;
+pub mod prelude;
 pub mod probe;
 mod product;
 mod provider;

@@ -72,3 +72,4 @@ mod tighten;
 mod tree;
 mod validate;
 mod vpc;
+mod written;

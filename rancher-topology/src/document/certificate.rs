@@ -1,13 +1,13 @@
 //! TLS certificates of services.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{OneOrMany, Spanned};
 use crate::scalar::FileOwner;
 
 /// A TLS certificate for each instance of a service. The rendered `certificates.sh` creates them.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Certificate {
     /// The folder in which the service finds `tls.crt`, `tls.key` and `ca.crt`: `/etc/etcd/tls`.

@@ -1,13 +1,13 @@
 //! Secret files and private registries.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Environment, Spanned};
 use crate::scalar::{FileMode, FileOwner, Name, Text};
 
 /// A secret that containers read from a file.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SecretFile {
     /// The name of the secret: `DB_PASSWORD`.
@@ -24,7 +24,7 @@ pub struct SecretFile {
 }
 
 /// The login for a private registry.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Registry {
     /// The user name.

@@ -1,14 +1,14 @@
 //! The users of a database, and its default port.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Database, Spanned};
 use crate::diagnostic::Span;
 use crate::scalar::Name;
 
 /// A user for an application, with all rights in one database.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DatabaseUser {
@@ -20,7 +20,7 @@ pub struct DatabaseUser {
 }
 
 /// The password of a database user.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct DatabasePassword {

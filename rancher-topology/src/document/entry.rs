@@ -12,7 +12,7 @@ use crate::scalar::{
 };
 
 /// A load balancer.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct LoadBalancer {
     /// The kind of load balancer. A change of kind replaces it. Default: `classic`.
@@ -102,13 +102,13 @@ pub enum Scheme {
 }
 
 /// A load balancer port, and the target port that it forwards to.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Listener {
     /// The port and protocol on the load balancer: `443/ssl`.
     pub listen: Spanned<ListenerPort>,
     /// The port and protocol on the targets: `8080/tcp`. Required unless the listener has `redirect`.
-    #[serde(default = "no_forward")]
+    #[serde(default = "no_forward", skip_serializing_if = "is_no_forward")]
     pub forward: Spanned<ListenerPort>,
     /// The health check for this listener's targets; not for the kind `classic`. Default: that of the load balancer,
     /// or else a check of the `forward` port.
@@ -155,7 +155,11 @@ pub struct Listener {
 }
 
 /// No file can name the port 0.
-fn no_forward() -> Spanned<ListenerPort> {
+fn is_no_forward(forward: &Spanned<ListenerPort>) -> bool {
+    forward.port == 0
+}
+
+pub(super) fn no_forward() -> Spanned<ListenerPort> {
     Spanned::new(ListenerPort { port: 0, protocol: ListenerProtocol::Tcp }, Span::default())
 }
 
@@ -168,7 +172,7 @@ impl Listener {
 }
 
 /// A rule of a listener, for the requests with one of its hosts and one of its paths.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ListenerRule {
     /// Host names, with the wildcards `*` and `?`: `api.example.com`. Default: every host.
@@ -188,13 +192,14 @@ pub struct ListenerRule {
 }
 
 /// A database or cache that does not run on the nodes; on AWS an RDS instance or an ElastiCache replication group.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Database {
     /// The engine and its version: `postgres-17`, `mysql-8.4`, `mariadb-11.4`, `redis-7.1` or `valkey-8.2`.
     pub engine: Spanned<DatabaseEngine>,
     /// The TCP port that the database listens on. Default: the engine's port, which is 5432, 3306 or 6379.
     #[serde(default = "super::database::no_port", deserialize_with = "super::spanned::port")]
+    #[serde(skip_serializing_if = "super::write::is_default")]
     #[schemars(with = "PortNumber")]
     pub port: Spanned<u16>,
     /// The address of an existing database, as observed. It is not used to create the database, because RDS has no

@@ -1,13 +1,13 @@
 //! The section `endpoints`.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Allow, OneOrMany, Spanned, TrafficTo};
 use crate::scalar::{AddressRange, DnsName, Text, Traffic};
 
 /// A client or server that is not part of the cluster, such as an office, a mail relay or another VPC.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct External {

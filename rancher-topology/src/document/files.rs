@@ -1,14 +1,14 @@
 //! Configuration files of services.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::Spanned;
 use crate::scalar::{FileMode, FileOwner};
 
 /// A configuration file that is rendered with the topology and mounted read-only into each container of the service.
 /// For a host process, it is installed on the node.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ConfigFile {
     /// The path in the container or, for a host process, on the node: `/etc/nginx/conf.d/default.conf`.

@@ -2,8 +2,11 @@
 //!
 //! This module resolves no names and fills in no defaults. A missing key is an `Option` or an empty list, and a name
 //! may be undefined. [`crate::topology`] interprets the document.
+//!
+//! [`read`] makes a [`Document`] from text. [`Document::new`] starts one in Rust, and [`Document::to_yaml`] writes it.
 
 mod allow;
+mod build;
 mod certificate;
 pub mod compose;
 mod containers;
@@ -31,10 +34,11 @@ pub(crate) mod source;
 mod spanned;
 mod syntax;
 mod vpc;
+mod write;
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 pub use allow::{Allow, Allowance};
 pub use certificate::Certificate;
@@ -65,6 +69,7 @@ pub use services::{
 pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
 pub use vpc::{Access, Nat, VpcEndpoint};
+pub use write::Layout;
 
 use crate::diagnostic::Diagnostic;
 use crate::scalar::{Assertion, Key, Name, Text};
@@ -73,7 +78,7 @@ use crate::scalar::{Assertion, Key, Name, Text};
 pub type Named<T> = IndexMap<Spanned<Name>, Spanned<T>>;
 
 /// A topology file.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Document {
     /// The topology's name. On AWS, it is the value of the tag `Topology`.
@@ -139,7 +144,7 @@ pub struct Document {
     pub allow: Allow,
     /// Variants of the cluster, each with the keys that differ: `staging: {nodes: {web: {count: 1}}}`. Commands choose one
     /// with `--environment`.
-    #[serde(default)]
+    #[serde(default, skip_serializing)]
     pub environments: Named<Overrides>,
     /// The environment whose keys are merged into this document.
     #[serde(skip)]

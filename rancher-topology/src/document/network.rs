@@ -10,7 +10,7 @@ use super::{Allow, Named, Nat, OneOrMany, Spanned, VpcEndpoint};
 use crate::scalar::{Name, ResourceId, Text};
 
 /// The cluster's network. On AWS, it is a VPC.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Network {
     /// The network's name. Host names of databases and load balancers end in `NAME.internal`.
@@ -73,7 +73,7 @@ impl fmt::Display for Provider {
 }
 
 /// A subnet of the network.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Subnet {
     /// The address range, inside the network's range: `10.0.1.0/24`.
@@ -103,7 +103,7 @@ pub struct Subnet {
 }
 
 /// A network that connects containers on different nodes.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Overlay {
     /// The address range of its containers: `10.42.0.0/16`.
@@ -124,7 +124,7 @@ pub struct Overlay {
 pub(crate) struct Cidr(#[schemars(regex(pattern = r"^[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}$"))] String);
 
 /// A Docker bridge network. It exists on each node that runs one of its services, and does not connect nodes.
-#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Bridge {
     /// If `true`, the network has no route to other hosts, and Docker publishes no port through it.

@@ -5,14 +5,14 @@ use std::net::Ipv4Addr;
 use indexmap::IndexMap;
 use ipnet::Ipv4Net;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::network::Cidr;
 use super::{Access, Allow, OneOrMany, RenamedFrom, Spanned, TrafficTo};
 use crate::scalar::{Engine, Key, Name, Os, Text};
 
 /// A pool of identical nodes.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Pool {
     /// The number of nodes. They are named `NAME-1`, `NAME-2` and so on. Without `count`, the pool has one node, named

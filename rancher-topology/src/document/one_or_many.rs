@@ -13,12 +13,24 @@ pub(crate) const ONE_OR_MANY: &str = "$rancher_topology::OneOrMany";
 
 /// One value or a list of them.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-#[serde(transparent)]
 pub struct OneOrMany<T>(pub Vec<T>);
 
 impl<T> Default for OneOrMany<T> {
     fn default() -> Self {
         Self(Vec::new())
+    }
+}
+
+impl<T> OneOrMany<T> {
+    /// Appends an item.
+    pub fn push(&mut self, item: T) {
+        self.0.push(item);
+    }
+}
+
+impl<T> FromIterator<T> for OneOrMany<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
+        Self(items.into_iter().collect())
     }
 }
 

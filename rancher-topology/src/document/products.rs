@@ -11,7 +11,7 @@ use crate::product::Recognition;
 use crate::scalar::{Duration, FileOwner, Name, Ports, Text, Traffic};
 
 /// A server product: its ports and their users, its quorum, its data, and the things that it needs in order to work.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Product {
@@ -24,7 +24,7 @@ pub struct Product {
     #[serde(default)]
     pub ports: OneOrMany<ProductPort>,
     /// The number of members that must be up. Default: `one`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "super::write::is_default")]
     pub quorum: Quorum,
     /// Words of a service's settings that show that its members need a majority, if they do not always:
     /// `majority-when: --join`.
@@ -84,13 +84,13 @@ pub struct Product {
     #[serde(default)]
     pub sources: OneOrMany<Text>,
     /// Only built-in products have this key.
-    #[serde(default)]
+    #[serde(default, skip_serializing)]
     #[schemars(skip)]
     pub(crate) recognition: Option<Spanned<Recognition>>,
 }
 
 /// A port of a product, or an IP protocol between its members.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductPort {
@@ -148,7 +148,7 @@ pub struct ProductSizes {
 }
 
 /// A folder in which the members of a product store data.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductData {

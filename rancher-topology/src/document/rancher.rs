@@ -1,13 +1,13 @@
 //! Settings for Rancher 1.0 and 1.1.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Allow, Spanned};
 use crate::scalar::{HttpsUrl, Name};
 
 /// The settings of a Rancher 1.0 or 1.1 installation.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Rancher1 {
     /// The service that runs the cluster manager. An administrator starts it.

@@ -11,8 +11,8 @@ use super::{OneOrMany, Spanned};
 use crate::scalar::Name;
 
 /// Former names of a pool, or a mapping from nodes to their former names.
-#[derive(Debug, Clone, JsonSchema)]
-#[schemars(untagged)]
+#[derive(Debug, Clone, serde::Serialize, JsonSchema)]
+#[serde(untagged)]
 pub enum RenamedFrom {
     /// Former names of the pool, oldest first. For a pool without `count`, each can also be the name of a node.
     Pool(Vec<Name>),

@@ -1,13 +1,13 @@
 //! Security groups and their rules.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Allow, OneOrMany, Spanned};
 use crate::scalar::{Name, Peer, ResourceId, Text, Traffic};
 
 /// A security group: the inbound and outbound rules for its members.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SecurityGroup {
     /// A short description.
@@ -32,7 +32,7 @@ pub struct SecurityGroup {
 }
 
 /// A rule that allows inbound connections.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct InboundRule {
     /// The rule's type in the AWS console: `SSH`, `HTTP`. The default follows from the port.
@@ -56,7 +56,7 @@ pub struct InboundRule {
 }
 
 /// A rule that allows outbound connections.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct OutboundRule {
     /// The ports to open: `443/tcp`, `8000-8010/tcp`, or a protocol such as `vrrp`.

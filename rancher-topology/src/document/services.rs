@@ -16,7 +16,7 @@ use crate::scalar::{
 };
 
 /// A service: its image, the nodes that run it, its ports and its connections.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[schemars(extend(
     "if" = {"not": {"anyOf": [{"required": ["unit"]}, {"required": ["run"]}]}},
@@ -28,7 +28,7 @@ pub struct Service {
     #[serde(default)]
     pub role: Option<Spanned<Name>>,
     /// The Docker image: `image: nginx:1.29.1`. A service has exactly one of `image`, `unit` and `run`.
-    #[serde(default = "no_image")]
+    #[serde(default = "no_image", skip_serializing_if = "str::is_empty")]
     pub image: Spanned<String>,
     /// The systemd unit of a package, which runs as a host process: `unit: etcd`.
     #[serde(default)]
@@ -80,7 +80,7 @@ pub struct Service {
     #[serde(default)]
     pub observed_on: Vec<Spanned<usize>>,
     /// The naming scheme of the containers. Default: `plain`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "super::write::is_default")]
     pub naming: Naming,
     /// The name of the container on each node: `container-name: shop_db`. Default: the service's name.
     #[serde(default)]
@@ -397,7 +397,7 @@ pub enum Scope {
     OtherNodes,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct TrafficToMapping {
     /// The server and its ports: `cache:6379`.
@@ -406,7 +406,7 @@ struct TrafficToMapping {
     #[serde(default)]
     through: Option<Spanned<Connection>>,
     /// The server's containers that the client connects to. Default: `every-node`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "super::write::is_default")]
     scope: Scope,
 }
 
@@ -446,6 +446,15 @@ impl<'de> Deserialize<'de> for TrafficTo {
     }
 }
 
+impl Serialize for TrafficTo {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.clone() {
+            Self { to, through: None, scope: Scope::EveryNode } => to.serialize(serializer),
+            Self { to, through, scope } => TrafficToMapping { to, through, scope }.serialize(serializer),
+        }
+    }
+}
+
 impl JsonSchema for TrafficTo {
     fn schema_name() -> Cow<'static, str> {
         "TrafficTo".into()
@@ -459,7 +468,7 @@ impl JsonSchema for TrafficTo {
 }
 
 /// The health check of a service.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Health {
     /// The test to run: `{tcp: 6379}`, `{http: {port: 8080, path: /health}}` or `{command: [pg_isready]}`.
@@ -484,7 +493,7 @@ pub struct Health {
 }
 
 /// The test that a health check runs.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Probe {
     /// Passes if the port accepts a TCP connection.
@@ -508,7 +517,7 @@ impl Health {
 }
 
 /// The HTTP request of a health check.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct HttpProbe {
     /// The port in the container.
@@ -523,7 +532,8 @@ pub struct HttpProbe {
 }
 
 /// The value of an environment variable: literal text, or a value derived from the topology.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
 pub enum Environment {
     /// Literal text.
     Literal(String),
@@ -532,7 +542,7 @@ pub enum Environment {
 }
 
 /// The value of an environment variable that is a secret or is derived from the topology.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum FromModel {
     /// The name of a secret: `{secret: DB_PASSWORD}`. Its value is in a file on the node and is never rendered.
@@ -609,7 +619,7 @@ impl JsonSchema for Environment {
 }
 
 /// The table cells for a service on the page that the topology was transcribed from.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Stated {
     /// The heading above the service's rows: `6 x cattle`.
@@ -630,7 +640,7 @@ pub struct Stated {
 }
 
 /// A service that starts other containers, such as a cluster manager.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Starter {
     /// The service or role that starts the containers.
@@ -650,7 +660,7 @@ pub struct Starter {
 /// On node number i, the service listens on `port + i - 1`. The outbound tunnel to node j listens on
 /// `127.0.0.1:port + j - 1` and forwards to that node's published port. Each node also has an inbound tunnel, which
 /// forwards from `entry` to the service.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Tunnel {
     /// The service whose port is forwarded.

@@ -1,5 +1,7 @@
 //! Parses YAML into a tree with the span of every value. This module does not depend on the topology format.
 
+#![allow(missing_docs, reason = "the tree is public only in the hidden module `foreign`")]
+
 use std::collections::HashMap;
 
 use saphyr_parser::{Event, Parser, ScalarStyle};
@@ -10,7 +12,7 @@ use super::syntax::syntax_error;
 use crate::diagnostic::{Diagnostic, Span};
 
 /// An index into [`Tree::nodes`].
-pub(crate) type NodeId = usize;
+pub type NodeId = usize;
 
 /// The maximum size of a topology file in bytes.
 pub const MOST_BYTES: usize = 32 << 20;
@@ -30,10 +32,10 @@ pub fn too_large() -> Diagnostic {
 }
 
 #[derive(Debug)]
-pub(crate) struct Node {
+pub struct Node {
     /// Excludes trailing whitespace and comments.
-    pub(crate) span: Span,
-    pub(crate) kind: Kind,
+    pub span: Span,
+    pub kind: Kind,
     /// `true` for a collection in flow style, that is, in brackets.
     pub(crate) flow: bool,
     /// The number of nodes in this subtree, with aliases expanded. A long text or a mapping counts as several nodes.
@@ -41,7 +43,7 @@ pub(crate) struct Node {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) enum Kind {
+pub enum Kind {
     /// `plain` means unquoted, so `null` or `12` may have another type than string.
     Scalar {
         text: String,
@@ -53,10 +55,10 @@ pub(crate) enum Kind {
 
 /// The nodes of a YAML document. Children come before their parents.
 #[derive(Debug)]
-pub(crate) struct Tree {
-    pub(crate) nodes: Vec<Node>,
-    pub(crate) root: NodeId,
-    pub(crate) tags: Vec<Tag>,
+pub struct Tree {
+    pub nodes: Vec<Node>,
+    pub root: NodeId,
+    pub tags: Vec<Tag>,
 }
 
 /// A YAML tag outside the core schema, such as `!secret`.
@@ -73,7 +75,8 @@ pub struct Tag {
 const CORE_TAGS: [&str; 9] = ["bool", "float", "int", "map", "merge", "null", "seq", "str", "timestamp"];
 
 impl Kind {
-    pub(crate) fn is_null(&self) -> bool {
+    #[must_use]
+    pub fn is_null(&self) -> bool {
         matches!(self, Self::Scalar { text, plain: true } if matches!(text.as_str(), "" | "~" | "null" | "Null" | "NULL"))
     }
 }
@@ -129,7 +132,10 @@ struct Open {
 }
 
 /// Parses YAML 1.2, which includes JSON. Skips a leading byte order mark.
-pub(crate) fn parse(text: &str) -> Result<Tree, Diagnostic> {
+///
+/// # Errors
+/// Returns the first syntax error.
+pub fn parse(text: &str) -> Result<Tree, Diagnostic> {
     if text.len() > MOST_BYTES {
         return Err(too_large());
     }

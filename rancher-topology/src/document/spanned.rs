@@ -4,7 +4,8 @@ use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
-use std::ops::Deref;
+use std::ops::{Deref, DerefMut};
+use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{self, Deserialize, Deserializer, SeqAccess, Visitor};
@@ -16,7 +17,7 @@ use crate::scalar::PortNumber;
 pub(crate) const SPANNED: &str = "$rancher_topology::Spanned";
 
 /// A value with its location in the topology file. Equality and hashing ignore the location.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Spanned<T> {
     /// The value.
     pub value: T,
@@ -28,6 +29,27 @@ impl<T> Spanned<T> {
     /// Creates a value with a location.
     pub const fn new(value: T, span: Span) -> Self {
         Self { value, span }
+    }
+}
+
+/// A value that is in no file yet.
+impl<T> From<T> for Spanned<T> {
+    fn from(value: T) -> Self {
+        Self::new(value, Span::default())
+    }
+}
+
+impl<T: FromStr> FromStr for Spanned<T> {
+    type Err = T::Err;
+
+    fn from_str(text: &str) -> Result<Self, T::Err> {
+        text.parse::<T>().map(Self::from)
+    }
+}
+
+impl<T> DerefMut for Spanned<T> {
+    fn deref_mut(&mut self) -> &mut T {
+        &mut self.value
     }
 }
 

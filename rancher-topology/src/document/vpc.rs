@@ -37,7 +37,7 @@ pub enum VpcEndpoint {
 }
 
 /// The permissions of a pool's IAM role.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Access {

@@ -66,6 +66,15 @@ pub(crate) fn named_or_recognised(topology: &Topology, id: ServiceId) -> Option<
     named.or_else(|| Server::of(topology, id).map(|server| server.product))
 }
 
+/// Returns the product that an image is known to contain.
+pub(crate) fn of_image(image: &str) -> Option<&'static Product> {
+    let path = crate::scalar::Image::of(image).path();
+    let matches = recognisable().filter_map(|(product, known)| {
+        Some((known.images.iter().filter_map(|image| image.length_of_name(path)).max()?, product))
+    });
+    matches.max_by_key(|(length, _)| *length).map(|(_, product)| product)
+}
+
 /// Returns the product of a database engine, with the client settings that turn TLS off and on.
 pub(crate) fn of_engine(engine: &str) -> Option<(&'static Product, &'static [[String; 2]])> {
     let (product, known) = recognisable().find(|(_, known)| known.engines.iter().any(|own| own == engine))?;

@@ -284,7 +284,7 @@ fn foreign_word(message: &str) -> Option<Mistaken> {
 }
 
 /// The required keys of a type, from the JSON Schema of the topology file.
-pub(super) fn needed_keys(type_name: &str) -> Option<Vec<String>> {
+pub(in crate::document) fn needed_keys(type_name: &str) -> Option<Vec<String>> {
     static SCHEMA: OnceLock<serde_json::Value> = OnceLock::new();
     let schema = SCHEMA.get_or_init(|| crate::document::schema().to_value());
     let definition = if schema["title"] == type_name { schema } else { &schema["$defs"][type_name] };

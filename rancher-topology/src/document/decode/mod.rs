@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 
 use serde::de;
 
-pub(super) use self::mistake::stands_for;
 use self::mistake::{Key, Mistaken};
+pub(super) use self::mistake::{needed_keys, stands_for};
 use self::reader::Reader;
 pub(super) use self::reader::truth;
 use super::Lost;

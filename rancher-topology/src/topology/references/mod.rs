@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub(super) use check::Checker;
 pub(crate) use check::{locate, texts};
 pub use secrets::Segment;
-pub(super) use secrets::is_reserved;
+pub(crate) use secrets::is_reserved;
 
 use super::{ConfigFile, EnvironmentValue, InstanceId, NodeId, Service, ServiceId, Topology};
 use crate::scalar::Key;

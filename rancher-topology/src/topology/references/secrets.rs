@@ -14,7 +14,7 @@ const RESERVED: &str = "BASH BASHOPTS BASHPID CDPATH COLUMNS DIRSTACK DOCKER_CON
                         SRANDOM TMPDIR UID";
 
 /// Returns whether the node's scripts depend on a variable of this name.
-pub(in crate::topology) fn is_reserved(name: &str) -> bool {
+pub(crate) fn is_reserved(name: &str) -> bool {
     name.starts_with("BASH_") || RESERVED.split(' ').any(|own| own == name)
 }
 

@@ -201,7 +201,7 @@ fn is_value_of(name: &str, value: &str) -> bool {
 }
 
 /// Returns whether a value is a URL, an ARN, a path or a file name.
-fn is_location(value: &str) -> bool {
+pub(crate) fn is_location(value: &str) -> bool {
     let is_plain = |text: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
     let is_lower_case =
         |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_lowercase() || "._-".contains(c));

@@ -1,0 +1,58 @@
+//! The parts of this crate that `rancher-gen import` needs to convert the files of other tools. **Not stable.**
+
+pub use crate::document::source::{Kind, Node, NodeId, Tree, parse};
+use crate::scalar::Ports;
+use crate::scalar::interpolation::reference;
+use crate::topology::references::is_reserved;
+use crate::topology::secret;
+
+/// Returns a text in which nothing is read as a reference.
+#[must_use]
+pub fn literal(text: &str) -> String {
+    let (mut escaped, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(at) = rest.find("${{") {
+        let length = reference(&rest[at..]).map(|(length, _)| length);
+        let end = at + length.unwrap_or(1);
+        escaped.extend([&rest[..at], if length.is_some() { "$" } else { "" }, &rest[at..end]]);
+        rest = &rest[end..];
+    }
+    escaped + rest
+}
+
+/// Returns whether `validate` takes the value of a setting for a secret, or for a text with one.
+#[must_use]
+pub fn has_secret(name: &str, value: &str) -> bool {
+    secret::in_variable(name, value) || secret::is_possible(name, value)
+}
+
+/// Returns whether `validate` finds a secret in a command.
+#[must_use]
+pub fn command_has_secret(command: &[String]) -> bool {
+    secret::in_command(command)
+}
+
+/// Returns whether a name is usual for a secret.
+#[must_use]
+pub fn suggests_secret(name: &str) -> bool {
+    secret::suggests_one(name)
+}
+
+/// Returns whether a value is a URL, a path or a file name.
+#[must_use]
+pub fn is_location(value: &str) -> bool {
+    secret::is_location(value)
+}
+
+/// Derives the name of a secret from any text.
+#[must_use]
+pub fn secret_name(text: &str) -> String {
+    let name = secret::named_after(text);
+    if is_reserved(&name) { format!("APP_{name}") } else { name }
+}
+
+/// Returns the first port for clients of the product in an image.
+#[must_use]
+pub fn client_port(image: &str) -> Option<Ports> {
+    let mut ports = crate::product::of_image(image)?.ports.iter();
+    ports.find(|port| port.is_for("clients") && port.feature.is_empty())?.ports()
+}
