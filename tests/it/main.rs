@@ -43,6 +43,7 @@ mod firewall;
 mod golden;
 mod haproxy;
 mod health;
+mod import;
 mod iptables_options;
 mod jobs;
 mod map;

@@ -29,6 +29,7 @@ mod debian_13;
 mod failures;
 mod first_boot;
 mod first_example;
+mod import;
 mod jobs;
 mod one_node;
 mod pair;

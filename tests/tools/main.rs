@@ -34,6 +34,7 @@ mod diff;
 mod docs;
 mod endpoints;
 mod firewall;
+mod import;
 mod jobs;
 mod open_ports;
 mod page;

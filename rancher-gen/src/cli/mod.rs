@@ -13,6 +13,7 @@ mod failure;
 mod fix;
 mod flows;
 mod git;
+mod import;
 mod init;
 mod input;
 mod instances;
@@ -106,6 +107,8 @@ enum Command {
     Probe(probe::Args),
     /// List the known products, or describe the ports, quorum and data of one
     Products(products::Args),
+    /// Write a topology for Compose projects, from their files or from the hosts that run them
+    Import(import::Args),
     /// Write a commented starter topology
     Init(init::Args),
     /// Print the JSON Schema of the topology file or of a command's output
@@ -158,6 +161,7 @@ pub(crate) fn run() -> Exit {
         Command::Rules(args) => rules::command::run(&args),
         Command::Probe(args) => probe::run(&args),
         Command::Products(args) => products::run(&args),
+        Command::Import(args) => import::run(&args),
         Command::Init(args) => init::run(&args),
         Command::Schema(args) => schema::run(&args),
         Command::Completions(args) => completions::run(&args),

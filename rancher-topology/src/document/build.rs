@@ -70,7 +70,7 @@ constructor! {
     Pool(subnet: Name, address: Ipv4Addr, os: Os, engine: Engine)
     {first_address: IndexMap::from([(subnet.into(), address.into())]), os: os.into(), engine: engine.into()}
     count systemd groups interfaces container_networks routed sysctls instance_type root_volume public_address
-    elastic_ip access bastion traffic_to title allow renamed_from
+    takes_over elastic_ip access bastion traffic_to title allow renamed_from
 }
 
 constructor! {

@@ -67,6 +67,8 @@ pub(super) struct Host {
     /// The jump host, if the topology has a bastion.
     jump: Option<String>,
     is_bastion: bool,
+    /// True if ssh gets the name in place of the address.
+    is_named: bool,
 }
 
 impl Host {
@@ -78,6 +80,7 @@ impl Host {
             user: output::ssh::user(topology, topology.pool_of(node)).filter(|_| is_aws),
             jump: output::ssh::jump_host(topology, node),
             is_bastion: Some(topology[node].pool) == topology.bastion(),
+            is_named: false,
         }
     }
 
@@ -95,8 +98,29 @@ impl Host {
         let other = topology.node_ids().find(|node| Some(topology[*node].pool) != topology.bastion());
         let (user, jump) =
             other.map(|node| Self::of(topology, node)).map(|host| (host.user, host.jump)).unzip();
-        Self { name, address, user: user.flatten(), jump: jump.flatten(), is_bastion: false }
+        Self { name, address, user: user.flatten(), jump: jump.flatten(), is_bastion: false, is_named: false }
     }
+
+    fn destination(&self) -> String {
+        if self.is_named { self.name.clone() } else { self.address.to_string() }
+    }
+}
+
+/// Returns the connection to a machine that is in no topology. `name` is a destination of ssh.
+pub(super) fn by_name(
+    name: &str,
+    user: Option<String>,
+    config: Option<PathBuf>,
+) -> Result<(Box<dyn Connection>, Host), Failure> {
+    let host = Host {
+        name: name.to_owned(),
+        address: Ipv4Addr::UNSPECIFIED,
+        user: None,
+        jump: None,
+        is_bastion: false,
+        is_named: true,
+    };
+    Ok((Box::new(ssh::Ssh::new(user, config)?), host))
 }
 
 /// A script for Bash, which runs as root.

@@ -95,7 +95,7 @@ impl Ssh {
         }
         // The login shell can be of any kind.
         let as_root = r#"if [ "$(id -u)" = 0 ]; then exec bash -c "$0"; fi; exec sudo -n bash -c "$0""#;
-        ssh.arg(if has_terminal { "-t" } else { "-T" }).arg(host.address.to_string());
+        ssh.arg(if has_terminal { "-t" } else { "-T" }).arg(host.destination());
         ssh.arg(format!("sh -c {} {}", quoted(as_root), quoted(script)));
         ssh
     }
@@ -169,7 +169,7 @@ fn finish(host: &Host, mut child: Child, input: &[u8], on_line: &dyn Fn(&str)) -
 fn reason(host: &Host, stderr: &str) -> String {
     let lines: Vec<&str> = stderr.lines().filter(|line| !line.trim().is_empty()).collect();
     let said = lines[lines.len().saturating_sub(2)..].join(" ");
-    let address = host.address;
+    let address = host.destination();
     if stderr.contains("Host key verification failed") {
         format!("{said} Log in once with `ssh {address}`, and check its key")
     } else if stderr.contains("Permission denied") {

@@ -1,0 +1,163 @@
+//! Reads the YAML of one compose file, with its variables and merge keys expanded.
+
+use std::collections::HashMap;
+
+use rancher_topology::foreign::{self, Kind as Yaml, NodeId, Tree};
+
+use super::files::{File, Files};
+use super::value::{Kind, Map, Tag, Value};
+use super::variables::Variables;
+
+/// The most levels of lists and mappings. The deepest key of Compose has ten.
+const DEEPEST: usize = 32;
+
+pub(super) struct Parsed {
+    file: File,
+    tree: Tree,
+    /// The tags, by the end of their key.
+    tags: HashMap<usize, Tag>,
+}
+
+impl Parsed {
+    pub(super) fn of(file: File, files: &mut Files) -> Option<Self> {
+        let tree = match foreign::parse(&file.text) {
+            Ok(tree) => tree,
+            Err(error) => {
+                let text = match error.id {
+                    "missing-key" => "the file is empty. Name a compose file".to_owned(),
+                    "two-documents" => {
+                        "a second YAML document starts here. Put it into a file of its own".to_owned()
+                    }
+                    "too-large" => format!("{}. Use fewer aliases", error.message),
+                    _ => format!("{}: {}", error.message, error.help.unwrap_or_default()),
+                };
+                files.error(file.place(error.labels.first().map_or(0, |label| label.span.start)), text);
+                return None;
+            }
+        };
+        let tags = tree.tags.iter().filter_map(|tag| {
+            let key = file.text.get(..tag.name.span.start)?.trim_end().strip_suffix(':')?.trim_end();
+            match tag.name.as_str() {
+                "!reset" => Some((key.len(), Tag::Reset)),
+                "!override" => Some((key.len(), Tag::Override)),
+                _ => None,
+            }
+        });
+        Some(Self { tags: tags.collect(), file, tree })
+    }
+
+    /// Returns the top-level `name` as written. Other values can use it as a variable.
+    pub(super) fn name(&self) -> Option<&str> {
+        let Yaml::Mapping(entries) = &self.tree.nodes[self.tree.root].kind else { return None };
+        self.scalar(entries.iter().find(|(key, _)| self.scalar(*key) == Some("name"))?.1)
+    }
+
+    fn scalar(&self, node: NodeId) -> Option<&str> {
+        if let Yaml::Scalar { text, .. } = &self.tree.nodes[node].kind { Some(text) } else { None }
+    }
+
+    pub(super) fn value(&self, variables: &mut Variables, files: &mut Files) -> Value {
+        Reader { parsed: self, variables, files }.value(self.tree.root, "", 0)
+    }
+}
+
+struct Reader<'r> {
+    parsed: &'r Parsed,
+    variables: &'r mut Variables,
+    files: &'r mut Files,
+}
+
+impl Reader<'_> {
+    /// `within` is the key of the node.
+    fn value(&mut self, id: NodeId, within: &str, depth: usize) -> Value {
+        let node = &self.parsed.tree.nodes[id];
+        let place = self.parsed.file.place(node.span.start);
+        let kind = match &node.kind {
+            _ if depth > DEEPEST => {
+                self.files
+                    .error(place, "the values are nested too deeply. Check that this is a compose file");
+                Kind::Null
+            }
+            kind if kind.is_null() => Kind::Null,
+            Yaml::Scalar { text, .. } => Kind::Text(self.variables.expand(text, place, self.files)),
+            Yaml::Sequence(items) => {
+                Kind::List(items.iter().map(|item| self.value(*item, "", depth + 1)).collect())
+            }
+            Yaml::Mapping(_) => {
+                let mut entries = Map::new();
+                self.add_entries(id, within, depth, 0, &mut entries);
+                Kind::Map(entries)
+            }
+        };
+        Value { kind, place, tag: None }
+    }
+
+    /// Adds the entries that `all` lacks: first the mapping's own, then those of its merge key.
+    fn add_entries(&mut self, id: NodeId, within: &str, depth: usize, merges: usize, all: &mut Map) {
+        let Parsed { file, tree, tags } = self.parsed;
+        let (Yaml::Mapping(entries), true) = (&tree.nodes[id].kind, merges <= DEEPEST) else {
+            let text = "`<<` cannot merge this value. Write `<<: *ANCHOR`, with the anchor of a mapping";
+            return self.files.error(file.place(tree.nodes[id].span.start), text);
+        };
+        let mut merged: &[NodeId] = &[];
+        for (key, id) in entries {
+            let (name, span) = (self.parsed.scalar(*key).unwrap_or_default(), tree.nodes[*key].span);
+            if name == "<<" {
+                merged = if let Yaml::Sequence(all) = &tree.nodes[*id].kind {
+                    all
+                } else {
+                    std::slice::from_ref(id)
+                };
+            } else if !(all.contains_key(name) || name.starts_with("x-") && matches!(depth, 0 | 2)) {
+                let (place, tag) = (file.place(span.start), tags.get(&span.end).copied());
+                let mut value = Value { place, tag, ..self.value(*id, name, depth + 1) };
+                if let Some(text) = self.retyped(*id).filter(|_| matches!(within, "environment" | "labels")) {
+                    let remark = format!(
+                        "YAML changes the unquoted value of {name}, so the container got another text, which is kept"
+                    );
+                    self.files.doubt(place, remark);
+                    value.kind = Kind::Text(text);
+                }
+                all.insert(name.to_owned(), value);
+            }
+        }
+        for source in merged {
+            self.add_entries(*source, within, depth, merges + 1, all);
+        }
+    }
+
+    /// Returns the text that Compose makes of an unquoted number or boolean, if it is not the written one.
+    fn retyped(&self, id: NodeId) -> Option<String> {
+        let node = &self.parsed.tree.nodes[id];
+        let Yaml::Scalar { text, plain: true } = &node.kind else { return None };
+        let is_text = self.parsed.file.text.get(..node.span.start)?.trim_end().ends_with("!!str");
+        as_go_prints(text).filter(|printed| printed != text && !is_text)
+    }
+}
+
+/// Source: go-yaml, `resolve`; Go's `fmt`, the verb `%v`.
+fn as_go_prints(text: &str) -> Option<String> {
+    if matches!(text, "True" | "TRUE" | "False" | "FALSE") {
+        return Some(text.to_ascii_lowercase());
+    }
+    let digits = text
+        .starts_with(|sign: char| sign.is_ascii_digit() || "+-.".contains(sign))
+        .then(|| text.replace('_', ""))?;
+    let bare = digits.strip_prefix(['+', '-']).unwrap_or(&digits).to_ascii_lowercase();
+    let prefixes = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)];
+    let whole = prefixes.iter().find_map(|(prefix, radix)| {
+        u64::from_str_radix(bare.strip_prefix(prefix).filter(|rest| !rest.starts_with('+'))?, *radix)
+            .ok()
+            .filter(|_| *radix != 10 || !bare.starts_with('0'))
+    });
+    if let Some(whole) = whole {
+        return Some(format!("{}{whole}", if digits.starts_with('-') && whole > 0 { "-" } else { "" }));
+    }
+    let number = digits.parse::<f64>().ok().filter(|number| number.is_finite())?;
+    let scientific = format!("{number:e}");
+    let (mantissa, exponent) = scientific.split_once('e')?;
+    Some(match exponent.parse::<i32>().ok()? {
+        -4..=5 => number.to_string(),
+        exponent => format!("{mantissa}e{exponent:+03}"),
+    })
+}

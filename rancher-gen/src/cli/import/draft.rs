@@ -1,0 +1,238 @@
+//! Turns the converted services into a valid topology. `validate` is the judge: each value that it refuses is removed,
+//! and listed with the line that it came from.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexMap;
+use rancher_gen::exit::Exit;
+use rancher_topology::Span;
+use rancher_topology::document::read;
+use rancher_topology::prelude::{Diagnostic, Document, Layout, Report, Severity, validate};
+use rancher_topology::validate::lint;
+
+use super::compose::{Files, Kind, Place, Value, split};
+use super::frame::{self, Node};
+use super::service::Draft;
+use crate::cli::Failure;
+
+/// One removal can cause the next error, but no long chain of them.
+const MOST_ROUNDS: usize = 8;
+
+/// The keys whose values are removed only as a whole.
+const WHOLE: [&str; 3] = ["command", "entrypoint", "probe"];
+
+/// Fewer variables are easier to read in each service than under an anchor.
+const FEWEST_SHARED: usize = 3;
+
+const REASON: &str = "imported as it was; not reviewed yet";
+
+pub(super) struct Checked {
+    pub(super) document: Document,
+    pub(super) layout: Layout,
+    pub(super) report: Report,
+}
+
+pub(super) fn check(
+    name: &str,
+    nodes: &[Node],
+    draft: &mut Draft,
+    files: &mut Files,
+) -> Result<Checked, Failure> {
+    let mut root = Value::default();
+    root.set("services", Value::new(std::mem::take(&mut draft.services)));
+    root.set("bridges", Value::new(std::mem::take(&mut draft.bridges)));
+    let mut rounds = 1..MOST_ROUNDS;
+    loop {
+        let mut layout = draft.layout.clone();
+        let frame = frame::document(name, nodes, &root["services"], &mut layout);
+        let frame = frame.map_err(|error| Failure::said(Exit::Topology, error.to_string()))?;
+        let mut text = Text { out: frame.to_yaml(), entries: Vec::new() };
+        text.write(&root, None, 0);
+        let report = validate(&text.out);
+        let errors: Vec<&Diagnostic> =
+            report.findings.iter().filter(|own| own.severity == Severity::Error).collect();
+        if rounds.next().is_some() && repair(&mut root, &text, &errors, files) {
+            continue;
+        }
+        files.check()?;
+        let Some(document) = read(&text.out).document.filter(|_| report.topology.is_some()) else {
+            for error in errors {
+                let place = error
+                    .labels
+                    .first()
+                    .and_then(|label| text.entry(label.span))
+                    .and_then(|entry| entry.place);
+                files.error(place, described(error));
+            }
+            return Err(files.failure());
+        };
+        share_variables(&root["services"], &mut layout, files);
+        return Ok(Checked { document, layout, report });
+    }
+}
+
+fn described(error: &Diagnostic) -> String {
+    error.help.as_ref().map_or_else(|| error.message.clone(), |help| format!("{}: {help}", error.message))
+}
+
+/// Quotes a text for YAML. A NUL character stays, so that `validate` reports it.
+pub(super) fn quoted(text: &str) -> String {
+    rancher_gen::quote::yaml(text).unwrap_or_else(|_| serde_json::Value::from(text).to_string())
+}
+
+/// The draft as YAML, with the location of each entry and item.
+struct Text {
+    out: String,
+    /// Ordered by their starts.
+    entries: Vec<Entry>,
+}
+
+struct Entry {
+    span: Span,
+    place: Option<Place>,
+    parent: Option<usize>,
+    /// The position among the children of the parent.
+    position: usize,
+}
+
+impl Text {
+    /// Writes the children of a value, each on a new line.
+    fn write(&mut self, value: &Value, parent: Option<usize>, depth: usize) {
+        let children: Vec<(Option<&str>, &Value)> = match &value.kind {
+            Kind::Null => return,
+            Kind::Text(text) => return self.out.push_str(&quoted(text)),
+            Kind::List(items) => items.iter().map(|item| (None, item)).collect(),
+            Kind::Map(_) => value.entries().map(|(key, child)| (Some(key), child)).collect(),
+        };
+        if children.is_empty() {
+            self.out.push_str(if matches!(value.kind, Kind::List(_)) { "[]" } else { "{}" });
+        }
+        for (position, (key, child)) in children.into_iter().enumerate() {
+            self.out.push('\n');
+            self.out.extend(std::iter::repeat_n(' ', depth));
+            let (own, start) = (self.entries.len(), self.out.len());
+            self.entries.push(Entry {
+                span: Span { start, end: start },
+                place: child.place,
+                parent,
+                position,
+            });
+            self.out += &key.map_or_else(|| "- ".to_owned(), |key| quoted(key) + ": ");
+            self.write(child, Some(own), depth + 1);
+            self.entries[own].span.end = self.out.len();
+            if depth >= 2 && key.is_some_and(|key| WHOLE.contains(&key)) {
+                self.entries.truncate(own + 1);
+            }
+        }
+    }
+
+    /// Returns the innermost entry around a span.
+    fn entry(&self, span: Span) -> Option<&Entry> {
+        let last = self.entries.partition_point(|entry| entry.span.start <= span.start).checked_sub(1)?;
+        self.outwards(&self.entries[last]).find(|entry| entry.span.contains(span))
+    }
+
+    fn outwards<'t>(&'t self, entry: &'t Entry) -> impl Iterator<Item = &'t Entry> {
+        std::iter::successors(Some(entry), |entry| entry.parent.map(|parent| &self.entries[parent]))
+    }
+
+    /// Returns the positions that lead to an entry: of its section, its service, its key, and so on.
+    fn path(&self, entry: &Entry) -> Vec<usize> {
+        let mut path: Vec<usize> = self.outwards(entry).map(|own| own.position).collect();
+        path.reverse();
+        path
+    }
+}
+
+/// Removes or accepts the causes of errors. Returns whether anything changed.
+fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Files) -> bool {
+    let (mut removed, mut accepted) = (BTreeMap::new(), Vec::new());
+    for error in errors {
+        let entries: Vec<&Entry> = error.labels.iter().filter_map(|label| text.entry(label.span)).collect();
+        let mut keys =
+            entries.iter().map(|entry| (text.path(entry), entry.place)).filter(|(path, _)| path.len() > 2);
+        let can_stay = error.id != "literal-secret"
+            && lint(error.id).is_some_and(rancher_topology::lint::Lint::can_be_allowed);
+        match (keys.clone().find(|(_, place)| place.is_none()), keys.next()) {
+            // The import has guessed this value, so nothing of the project is lost.
+            (Some((path, _)), _) if can_stay => drop(removed.insert(path, (None, *error))),
+            _ if can_stay => accepted
+                .push((text.entry(error.labels.first().map_or_else(Span::default, |own| own.span)), *error)),
+            (_, Some((path, place))) => drop(removed.insert(path, (place, *error))),
+            _ => {}
+        }
+    }
+    let mut changed = false;
+    // An error can go away with a value that is removed.
+    for (entry, error) in accepted.into_iter().filter(|_| removed.is_empty()) {
+        files.doubt(
+            entry.and_then(|own| own.place),
+            format!("{}. The file accepts this error with `allow`", error.message),
+        );
+        let service =
+            entry.map(|own| text.path(own)).filter(|path| path.len() > 1 && path[0] == 0).map(|path| path[1]);
+        let owner = match service {
+            Some(position) => root.get_mut("services").and_then(Value::map_mut).map(|all| &mut all[position]),
+            None => Some(&mut *root),
+        };
+        if let Some(owner) = owner {
+            let mut allow = owner.take("allow");
+            allow.set(error.id, Value::new(REASON));
+            owner.set("allow", allow);
+            changed = true;
+        }
+    }
+    for (path, (place, error)) in removed.into_iter().rev() {
+        let mut names = Vec::new();
+        remove(root, &path, &mut names);
+        let [_, owner, key, ..] = &names[..] else { continue };
+        if key == "image" {
+            files.error(place, format!("{}. Correct `image`, or set its variables", error.message));
+            return false;
+        } else if place.is_some() {
+            let part = if path.len() > 3 { "a part of " } else { "" };
+            files.leave_out(place, format!("{part}`{key}` of `{owner}`: {}", described(error)));
+        }
+        changed = true;
+    }
+    changed
+}
+
+/// Removes the value at a path, and collects the keys on the way. A list that becomes empty goes too.
+fn remove(value: &mut Value, path: &[usize], names: &mut Vec<String>) {
+    let Some((position, rest)) = path.split_first() else { return };
+    match &mut value.kind {
+        Kind::List(items) if rest.is_empty() => drop(items.remove(*position)),
+        Kind::List(items) => remove(&mut items[*position], rest, names),
+        Kind::Map(entries) => {
+            let Some((key, child)) = entries.get_index_mut(*position) else { return };
+            names.push(key.clone());
+            remove(child, rest, names);
+            if rest.is_empty() || matches!(&child.kind, Kind::List(items) if items.is_empty()) {
+                entries.shift_remove_index(*position);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Gives the variables that services have from one env file or anchor an anchor again.
+fn share_variables(services: &Value, layout: &mut Layout, files: &Files) {
+    let mut users: IndexMap<(Place, &str), Vec<&str>> = IndexMap::new();
+    // An `allow` of a service does not cover an anchor.
+    for (name, service) in services.entries().filter(|(_, service)| service["allow"].is_null()) {
+        for (key, place) in
+            service["environment"].entries().filter_map(|(key, value)| Some((key, value.place?)))
+        {
+            users.entry((place, key)).or_default().push(name);
+        }
+    }
+    let mut groups: IndexMap<(&str, Vec<&str>), Vec<&str>> = IndexMap::new();
+    for ((place, key), names) in users.into_iter().filter(|(_, names)| names.len() > 1) {
+        groups.entry((files.name_of(place), names)).or_default().push(key);
+    }
+    for ((file, names), keys) in groups.into_iter().filter(|(_, keys)| keys.len() >= FEWEST_SHARED) {
+        let stem = split(file).1.strip_suffix(".env").filter(|stem| !stem.is_empty());
+        layout.share_variables(&format!("{}-env", stem.unwrap_or(names[0])), &names, &keys);
+    }
+}

@@ -1,0 +1,186 @@
+//! The parts of the topology around the services: the network, the nodes, and the ports that stay open.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+
+use indexmap::IndexSet;
+use ipnet::Ipv4Net;
+use rancher_topology::prelude::*;
+use rancher_topology::scalar::{AddressRange, Publish};
+
+use super::compose::Value;
+use super::host::Survey;
+
+/// The names of the endpoints, and the names that a topology reserves.
+pub(super) const RESERVED: [&str; 5] = ["admins", "visitors", "others", "internet", "self"];
+
+/// The address of a node that nobody has named. No machine has it (RFC 5737), so `deploy` cannot change a wrong one.
+pub(super) const PLACEHOLDER: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 10);
+
+pub(super) struct Node {
+    pub(super) name: String,
+    /// The address, with the length of its subnet's prefix. 32 stands for an unknown length.
+    pub(super) address: Ipv4Net,
+    pub(super) survey: Option<Survey>,
+    /// The projects that it takes over.
+    pub(super) projects: Vec<String>,
+}
+
+impl Node {
+    fn subnet(&self) -> Ipv4Net {
+        let length = if self.address.prefix_len() > 29 { 24 } else { self.address.prefix_len() };
+        Ipv4Net::new_assert(self.address.addr(), length).trunc()
+    }
+
+    /// Returns the ports that are open now and belong to no imported service, each with its owner.
+    fn other_ports(&self) -> BTreeMap<Ports, String> {
+        let Some(survey) = &self.survey else { return BTreeMap::new() };
+        let mut all = survey.listeners.clone();
+        for container in &survey.containers {
+            for binding in
+                container.bindings().filter(|own| !own.address.starts_with("127.") && own.address != "::1")
+            {
+                let Ok(port) = format!("{}/{}", binding.published, binding.protocol).parse() else {
+                    continue;
+                };
+                if self.projects.iter().any(|own| own == container.label("project")) {
+                    all.remove(&port);
+                } else {
+                    all.insert(port, format!("the container {}", container.name()));
+                }
+            }
+        }
+        all
+    }
+}
+
+/// Returns a name like `wanted` that a topology accepts and that is free.
+pub(super) fn valid_name(wanted: &str, is_taken: impl Fn(&str) -> bool) -> String {
+    let signs = wanted
+        .replace(|sign: char| !sign.is_ascii_alphanumeric() && !"._-".contains(sign), "-")
+        .replace("..", "-");
+    let bare =
+        signs[..signs.len().min(Name::MOST - 8)].trim_start_matches(['.', '_', '-']).trim_end_matches('.');
+    let bare = if bare.is_empty() { "unnamed" } else { bare };
+    let numbered = (2..=usize::MAX).map(|number| format!("{bare}-{number}"));
+    std::iter::once(bare.to_owned()).chain(numbered).find(|name| !is_taken(name)).unwrap_or_default()
+}
+
+type Built<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// Returns the topology without its services, and adds its comments.
+pub(super) fn document(name: &str, nodes: &[Node], services: &Value, layout: &mut Layout) -> Built<Document> {
+    let mut subnets: Vec<Ipv4Net> =
+        nodes.iter().map(Node::subnet).collect::<BTreeSet<_>>().into_iter().collect();
+    subnets.dedup_by(|inner, outer| outer.contains(&*inner));
+    let mut whole = subnets.first().copied().unwrap_or_default();
+    while let Some(wider) = whole.supernet().filter(|_| !subnets.iter().all(|own| whole.contains(own))) {
+        whole = wider;
+    }
+    let mut file = Document::new(name.parse()?, Network::new("lan".parse()?, whole));
+    let subnet_name = |at: usize| {
+        format!("servers{}", if subnets.len() > 1 { format!("-{}", at + 1) } else { String::new() })
+    };
+    for (at, subnet) in subnets.iter().enumerate() {
+        file.network.subnets.insert(subnet_name(at).parse()?, Subnet::new(*subnet).into());
+    }
+    if nodes.iter().any(|node| node.address.prefix_len() > 29) {
+        layout.comment(&["network"], "A guess: the 256 addresses around each node.");
+    }
+    for node in nodes {
+        let at = subnets.iter().position(|own| own.contains(&node.address.addr())).unwrap_or_default();
+        file.nodes.insert(node.name.parse()?, pool(node, subnet_name(at).parse()?, layout)?.into());
+    }
+    add_endpoints(&mut file, nodes, services, layout)?;
+    Ok(file)
+}
+
+fn pool(node: &Node, subnet: Name, layout: &mut Layout) -> Built<Pool> {
+    let mut comment = |key: &str, text: &str| layout.comment(&["nodes", &node.name, key], text);
+    let mut pool = Pool::new(subnet, node.address.addr(), Os::Debian13, "docker-29".parse()?);
+    if node.address.addr() == PLACEHOLDER {
+        comment("first-address", "a placeholder: write the host's address here, and its range in `network`");
+    }
+    match node.survey.as_ref().map(|survey| (survey.os, survey.systemd)) {
+        Some((Some(os), _)) => pool.os = os.into(),
+        Some((None, Some(systemd))) => (pool.os, pool.systemd) = (Os::Other.into(), Some(systemd.into())),
+        _ => comment("os", "a guess: see /etc/os-release"),
+    }
+    match node.survey.as_ref().and_then(|survey| survey.engine.clone()) {
+        Some(engine) => pool.engine = engine.into(),
+        None => comment("engine", "a guess: see `docker version`"),
+    }
+    for project in &node.projects {
+        pool.takes_over.push(project.parse()?);
+    }
+    comment(
+        "takes-over",
+        "The first `deploy` stops all containers of these Compose projects, and keeps them as the way back.",
+    );
+    Ok(pool)
+}
+
+/// The firewall closes each port that no endpoint uses, so every port that is open now gets a client.
+fn add_endpoints(file: &mut Document, nodes: &[Node], services: &Value, layout: &mut Layout) -> Built<()> {
+    let [mut admins, mut visitors, mut others] = [(); 3].map(|()| IndexSet::new());
+    let mut owners = Vec::new();
+    for node in nodes {
+        let pool =
+            if services[&node.name].is_null() { node.name.clone() } else { format!("pool:{}", node.name) };
+        let ports = node.other_ports();
+        if !ports.values().any(|owner| owner == "sshd") {
+            admins.insert(format!("{pool}:22"));
+        }
+        for (port, owner) in ports {
+            if owner == "sshd" {
+                admins.insert(format!("{pool}:{port}"));
+            } else if !admins.contains(&format!("{pool}:22")) || port.to_string() != "22/tcp" {
+                others.insert(format!("{pool}:{port}"));
+                owners.push(format!("{port} ({owner})"));
+            }
+        }
+    }
+    for (name, service) in services.entries() {
+        visitors.extend(public_ports(service).map(|ports| format!("{name}:{ports}")));
+    }
+    layout.comment(
+        &["endpoints"],
+        "The firewall of a node closes every port that is not listed here, also those of other programs.",
+    );
+    let others_comment = format!(
+        "These listen on the host now: {}. Its old firewall was not read, so remove those that it blocks.",
+        owners.join(", ")
+    );
+    for (name, servers, comment) in [
+        (
+            "admins",
+            admins,
+            "A guess, so that nobody is locked out. Replace `internet` with the addresses of your administrators.",
+        ),
+        (
+            "visitors",
+            visitors,
+            "A guess: the published ports stay open to everyone. Move private ones to an endpoint with fewer addresses.",
+        ),
+        ("others", others, &others_comment),
+    ] {
+        let mut endpoint = External::default();
+        endpoint.addresses.push("internet".parse::<AddressRange>()?.into());
+        endpoint.traffic_to = servers.iter().map(|server| server.parse()).collect::<Result<_, _>>()?;
+        if !servers.is_empty() {
+            file.endpoints.insert(name.parse()?, endpoint.into());
+            layout.comment(&["endpoints", name], comment);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the ports of a service that other hosts can reach, as the service sees them.
+fn public_ports(service: &Value) -> impl Iterator<Item = Ports> {
+    let published = service["publish"].items().iter().filter_map(|port| port.word().parse::<Publish>().ok());
+    let published = published
+        .filter(|port| !port.is_on_loopback())
+        .map(|port| Ports { protocol: port.protocol, range: port.container });
+    let on_host = service["listen"].items().iter().filter(|_| service["network"].word() == "host");
+    published.chain(on_host.filter_map(|port| port.word().parse().ok()))
+}

@@ -1,0 +1,289 @@
+//! `rancher-gen import`.
+//!
+//! `sources` finds the projects, `compose` reads each, and `service` converts it. `frame` adds the nodes and the open
+//! ports, and `draft` makes a valid document of both.
+
+mod compose;
+mod draft;
+mod frame;
+mod host;
+mod secrets;
+mod service;
+mod sources;
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+
+use ipnet::Ipv4Net;
+use rancher_gen::exit::Exit;
+use rancher_topology::prelude::{Name, Report, Severity};
+
+use self::compose::{Files, Project};
+use self::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
+use self::service::{Draft, Site};
+use super::Failure;
+use super::remote::quoted;
+
+/// The most remarks under one heading on the terminal. The file has all of them.
+const MOST_SHOWN: usize = 12;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  rancher-gen import --from 10.0.1.10 --out cluster.yaml --secrets secrets.yaml
+      the projects that run on a host; nothing changes there
+  rancher-gen import compose.yaml --node web=10.0.1.10 --project-directory /srv/shop
+      a project from its files
+  rancher-gen import shop/ blog/
+      several projects
+  docker compose config | rancher-gen import -
+      a project as Compose resolves it")]
+pub(super) struct Args {
+    /// The compose files of one project, the folders of several, or `-` for the standard input. A single file with a
+    /// default name also gets its override file [default: this folder]
+    #[arg(value_name = "PATH")]
+    paths: Vec<String>,
+    /// The topology file to create, or `-` for standard output. An existing file is never overwritten
+    #[arg(long, value_name = "FILE", default_value = "topology.yaml")]
+    out: PathBuf,
+    /// Create this file with the values of the secrets, for `deploy --secrets`. Only you can read it
+    #[arg(long, value_name = "FILE")]
+    secrets: Option<PathBuf>,
+    /// Import the running projects of this host, over ssh. Repeat it for several hosts
+    #[arg(long, value_name = "HOST", value_parser = host)]
+    from: Vec<String>,
+    /// The node that runs the project, as in `web=10.0.1.10` or `web=10.0.1.10/24`. Repeat it for each folder or host
+    #[arg(long, value_name = "NAME=ADDRESS", value_parser = node)]
+    node: Vec<(String, Ipv4Net)>,
+    /// The name of the project, as in `docker compose ls`. With --from, import only this project
+    #[arg(long, short, value_name = "NAME")]
+    project_name: Option<String>,
+    /// The folder of the project on its node, in which relative mounts start [default: the folder of the first file]
+    #[arg(long, value_name = "FOLDER", conflicts_with = "from", value_parser = absolute)]
+    project_directory: Option<String>,
+    /// Read variables from this file instead of .env
+    #[arg(long, value_name = "FILE")]
+    env_file: Vec<String>,
+    /// Also import the services of this profile
+    #[arg(long, value_name = "NAME", conflicts_with = "from")]
+    profile: Vec<String>,
+    /// Log in as this user, who has to be root or may use sudo without a password
+    #[arg(long, value_name = "NAME", requires = "from", help_heading = "Connection")]
+    user: Option<String>,
+    /// Use this configuration file of ssh instead of ~/.ssh/config
+    #[arg(long, value_name = "FILE", requires = "from", help_heading = "Connection")]
+    ssh_config: Option<PathBuf>,
+}
+
+fn host(word: &str) -> Result<String, &'static str> {
+    (!word.is_empty() && !word.starts_with('-')).then(|| word.to_owned()).ok_or("write a host as for ssh")
+}
+
+fn absolute(word: &str) -> Result<String, &'static str> {
+    word.starts_with('/').then(|| word.to_owned()).ok_or("write the absolute path on the node")
+}
+
+fn node(word: &str) -> Result<(String, Ipv4Net), String> {
+    let form = "write a name and an IPv4 address, as in web=10.0.1.10";
+    let (name, address) = word.split_once('=').ok_or(form)?;
+    let address =
+        address.parse().or_else(|_| address.parse::<Ipv4Addr>().map(Ipv4Net::from)).map_err(|_| form)?;
+    Ok((name.parse::<Name>().map_err(|error| error.to_string())?.to_string(), address))
+}
+
+pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
+    let out = Some(&args.out).filter(|path| *path != Path::new("-"));
+    if args.secrets.as_ref().is_some_and(|path| *path == args.out || path == Path::new("-")) {
+        return Err(Failure::said(Exit::Usage, "--secrets needs a file of its own"));
+    }
+    if let Some(path) = out.into_iter().chain(&args.secrets).find(|path| path.symlink_metadata().is_ok()) {
+        let message = format!("{} already exists, and nothing was written", path.display());
+        return Err(Failure::said(Exit::Io, message).and("remove it, or name another file"));
+    }
+    let mut files = Files::default();
+    let (nodes, projects) = sources::find(args, &mut files)?;
+    let mut draft = convert(&nodes, &projects, &mut files);
+    files.check()?;
+    let name = valid_name(if let [(_, only)] = &projects[..] { &only.name } else { "cluster" }, |_| false);
+    let mut checked = draft::check(&name, &nodes, &mut draft, &mut files)?;
+    checked.layout.comment(&[], &heading(args, &projects, &files));
+    let text = checked.document.to_yaml_with(&checked.layout);
+    let secrets = draft.secrets.within(&text);
+
+    // Both files are complete before either gets its name.
+    let values = args
+        .secrets
+        .as_ref()
+        .filter(|_| !secrets.is_empty())
+        .map(|path| (path, secrets::file(&secrets), 0o600));
+    let all = values.into_iter().chain(out.map(|path| (path, text.clone(), 0o666)));
+    let staged = all
+        .map(|(path, text, mode)| Ok((path, stage(path, &text, mode)?)))
+        .collect::<Result<Vec<_>, Failure>>()?;
+    for (path, file) in staged {
+        file.persist_noclobber(path).map_err(|error| Failure::io(path.display(), &error.error))?;
+    }
+    if out.is_none() {
+        super::print(&text)?;
+    }
+    super::tell(&summary(args, &nodes, &files, &checked.report, secrets.len()));
+    Ok(if checked.report.worst() == Some(Severity::Error) { Exit::No } else { Exit::Done })
+}
+
+fn stage(path: &Path, text: &str, mode: u32) -> Result<tempfile::NamedTempFile, Failure> {
+    let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(mode));
+    let write = || {
+        std::fs::create_dir_all(folder)?;
+        let mut file = builder.tempfile_in(folder)?;
+        file.write_all(text.as_bytes()).map(|()| file)
+    };
+    write().map_err(|error| Failure::io(path.display(), &error).and("nothing was written"))
+}
+
+fn convert(nodes: &[Node], projects: &[(usize, Project)], files: &mut Files) -> Draft {
+    let (mut uses, mut external) = (HashMap::<&str, usize>::new(), BTreeSet::new());
+    for (_, project) in projects {
+        for (key, service) in project.file["services"].entries() {
+            let container = service["container_name"].text().filter(|own| *own != key);
+            container.into_iter().chain([key]).for_each(|name| *uses.entry(name).or_default() += 1);
+        }
+        let declared = project.file["networks"].entries().filter(|(_, own)| service::is_external(own));
+        external.extend(declared.map(|(key, own)| service::real_name(&project.name, key, own)));
+    }
+    // A container gets the name of its service, so the containers that stay on a host count too.
+    for node in nodes {
+        let all = node.survey.iter().flat_map(|survey| &survey.containers);
+        for container in all.filter(|own| !node.projects.iter().any(|name| name == own.label("project"))) {
+            *uses.entry(container.name()).or_default() += 1;
+        }
+    }
+    let (mut draft, mut taken) = (Draft::default(), HashSet::new());
+    for (at, project) in projects {
+        let mut name = |key: &str| {
+            let is_free = uses[key] == 1 && !RESERVED.contains(&key);
+            let wanted = if is_free { key.to_owned() } else { format!("{}-{key}", project.name) };
+            let name =
+                valid_name(&wanted, |name| taken.contains(name) || name != key && uses.contains_key(name));
+            taken.insert(name.clone());
+            name
+        };
+        let node = &nodes[*at];
+        let site = Site {
+            project,
+            node: &node.name,
+            survey: node.survey.as_ref(),
+            names: project.file["services"].entries().map(|(key, _)| (key, name(key))).collect(),
+            is_one_of_several: projects.len() > 1,
+            shares_node: node.projects.len() > 1,
+            external: &external,
+        };
+        service::convert(&site, &mut draft, files);
+    }
+    draft
+}
+
+/// Returns the comment at the top of the file.
+fn heading(args: &Args, projects: &[(usize, Project)], files: &Files) -> String {
+    let mut text = format!("Imported from {}", files.names.join(", "));
+    text += &if args.from.is_empty() {
+        ".".to_owned()
+    } else {
+        format!(", as they run on {}.", args.from.join(", "))
+    };
+    for (_, project) in projects.iter().filter(|_| args.from.is_empty()) {
+        let (name, folder) = (&project.name, &project.folder_on_node);
+        if project.is_name_guessed {
+            let _ = write!(
+                text,
+                "\nA guess: the project is called {name}, and so its volumes start with {name}_. If `docker compose ls` \
+                shows another name, import again with --project-name."
+            );
+        }
+        if args.project_directory.is_none() {
+            let _ = write!(
+                text,
+                "\nA guess: its folder on the node is {folder}. If not, import again with --project-directory."
+            );
+        }
+    }
+    for (title, lines) in files.remarks() {
+        let _ = write!(text, "\n\n{title}\n  {}", lines.join("\n  "));
+    }
+    text
+}
+
+fn counted(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Returns the result and the next steps.
+fn summary(args: &Args, nodes: &[Node], files: &Files, report: &Report, secrets: usize) -> String {
+    let word = |path: &Path| quoted(&path.to_string_lossy());
+    let file = if args.out == Path::new("-") { "FILE".to_owned() } else { word(&args.out) };
+    let mut text = String::new();
+    for (title, lines) in files.remarks() {
+        let _ = writeln!(text, "{title}\n  {}", lines[..lines.len().min(MOST_SHOWN)].join("\n  "));
+        if lines.len() > MOST_SHOWN {
+            let _ = writeln!(text, "  and {} more, at the top of the file", lines.len() - MOST_SHOWN);
+        }
+    }
+    let services = counted(report.topology.as_ref().map_or(0, |own| own.services.len()), "service");
+    let _ = writeln!(
+        text,
+        "wrote {}: {services} on {}; each guess has a comment",
+        if args.out == Path::new("-") { "the topology" } else { &file },
+        counted(nodes.len(), "node")
+    );
+    let mut options = String::new();
+    match (&args.secrets, secrets) {
+        (None, 0) => {}
+        (Some(path), 0) => drop(writeln!(text, "found no secrets, so {} was not written", path.display())),
+        (Some(path), _) => {
+            let _ = writeln!(
+                text,
+                "wrote {}: {}; keep it out of Git",
+                path.display(),
+                counted(secrets, "secret")
+            );
+            options = format!(" --secrets {}", word(path));
+        }
+        (None, _) => {
+            let _ = writeln!(
+                text,
+                "the file names {}; to get the values, import again with --secrets FILE",
+                counted(secrets, "secret")
+            );
+            options.push_str(" --secrets FILE");
+        }
+    }
+    let login = args.from.iter().find_map(|host| Some(host.rsplit_once('@')?.0));
+    options.extend(args.user.as_deref().or(login).map(|user| format!(" --user {}", quoted(user))));
+    options.extend(args.ssh_config.as_ref().map(|path| format!(" --ssh-config {}", word(path))));
+    if nodes.iter().any(|node| node.address.addr() == PLACEHOLDER) {
+        text.push_str(
+            "the node's address is a placeholder: edit it, or import again with --node or --from\n",
+        );
+    }
+    let findings = if report.findings.is_empty() {
+        "no findings".to_owned()
+    } else {
+        counted(report.findings.len(), "finding")
+    };
+    let _ = write!(
+        text,
+        "
+The firewall will close every port that `endpoints` does not list.
+Never run `docker compose down -v` in the old folder: the new containers use the same volumes.
+Next:
+  rancher-gen validate {file}  # {findings}
+  rancher-gen serve {file}  # the map
+  rancher-gen deploy {file}{options}  # it asks before it takes over
+"
+    );
+    text
+}

@@ -1,0 +1,232 @@
+//! The networks of a project, and the names and addresses of its containers in them.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use ipnet::{IpNet, Ipv4Net};
+
+use super::super::compose::{Map, Value};
+use super::super::frame::valid_name;
+use super::{Converter, Service, is_external, real_name};
+
+/// The service network of a node, in the key `network`.
+const DEFAULT: &str = "default";
+
+impl Converter<'_> {
+    /// Adds the networks that services use to `bridges`.
+    pub(super) fn bridges(&mut self) {
+        let project = self.site.project;
+        let mut words = BTreeSet::new();
+        for (_, service) in project.file["services"].entries() {
+            for key in ["labels", "environment", "command"] {
+                service[key].each_text(&mut |text| {
+                    words.extend(
+                        text.split([' ', '=', ',', ':']).filter(|word| word.starts_with(&project.name)),
+                    );
+                });
+            }
+            for link in service["links"].items() {
+                self.linked.entry(link.word().split(':').next().unwrap_or_default()).or_default().push(link);
+            }
+        }
+        for (_, service) in project.file["services"].entries() {
+            for (key, entry) in joined_by(service) {
+                if !self.networks.contains_key(key) {
+                    let name = self.bridge(key, entry, &words);
+                    self.networks.insert(key.to_owned(), name);
+                }
+            }
+        }
+    }
+
+    /// Returns the name of a network in the topology. `words` are in the texts of the services.
+    fn bridge(&mut self, key: &str, entry: &Value, words: &BTreeSet<&str>) -> String {
+        let (site, project) = (self.site, &self.site.project.name);
+        let declared = &site.project.file["networks"][key];
+        if declared.place.is_none() && key != DEFAULT {
+            self.files
+                .error(entry.place, format!("the network `{key}` is not declared. Add it to `networks`"));
+        }
+        let real = real_name(project, key, declared);
+        if matches!(real.as_str(), "host" | "bridge" | "none") {
+            return real;
+        }
+        let strangers = site.survey.map(|survey| survey.strangers_in(&real, project));
+        let is_own = declared["internal"].is_true() || !declared["ipam"].is_null();
+        let kept = match &strangers {
+            _ if is_external(declared) || site.external.contains(&real) => Some("it is external"),
+            _ if !matches!(declared["driver"].word(), "" | "bridge") => Some("it has another driver"),
+            Some(all) if !all.is_empty() => Some("other containers use it"),
+            _ if words.contains(real.as_str()) => Some("a label or variable has its name"),
+            None if !declared["name"].is_null() && !is_own => Some("other projects can use it by its name"),
+            _ => None,
+        };
+        let mut bridge = self.settings(declared, &real, kept.is_some());
+        if kept.is_none() && key == DEFAULT && !site.shares_node && bridge.entries().next().is_none() {
+            return DEFAULT.to_owned();
+        }
+        let name = if let Some(reason) = kept {
+            bridge.set("existing", declared.with("true"));
+            if !self.draft.bridges.contains_key(&real) {
+                self.draft.layout.comment(
+                    &["bridges", &real],
+                    &format!("stays as it is, because {reason}; create it on a new node"),
+                );
+            }
+            real
+        } else {
+            let is_taken = |name: &str| {
+                ["host", "bridge", "none", DEFAULT].contains(&name)
+                    || self.draft.bridges.contains_key(name)
+                    || site.external.contains(name)
+            };
+            let wanted = match key {
+                DEFAULT => project.clone(),
+                _ if site.is_one_of_several || is_taken(key) => format!("{project}-{key}"),
+                _ => key.to_owned(),
+            };
+            valid_name(&wanted, is_taken)
+        };
+        self.draft.bridges.entry(name.clone()).or_insert(bridge);
+        name
+    }
+
+    fn settings(&mut self, declared: &Value, real: &str, is_kept: bool) -> Value {
+        let mut bridge = declared.with(Map::new());
+        for (key, own) in [("internal", "internal"), ("enable_ipv6", "ipv6")] {
+            if declared[key].is_true() {
+                bridge.set(own, declared[key].clone());
+            }
+        }
+        for range in declared["ipam"]["config"].items() {
+            let Ok(subnet) = range["subnet"].word().parse::<IpNet>().map(|subnet| subnet.trunc()) else {
+                continue;
+            };
+            if subnet.addr().is_ipv4() {
+                bridge.set("cidr", range.with(subnet.to_string()));
+            } else if declared["enable_ipv6"].is_true() {
+                bridge.set("ipv6-cidr", range.with(subnet.to_string()));
+            }
+            let first = subnet
+                .hosts()
+                .find(|address| *address != subnet.network())
+                .map(|address| address.to_string());
+            for (key, value) in range
+                .entries()
+                .filter(|(key, value)| *key != "subnet" && value.text() != first.as_deref() && !is_kept)
+            {
+                self.files.leave_out(value.place, format!("`{key}` of the network {real}"));
+            }
+        }
+        if !is_kept && !declared["driver_opts"].is_null() {
+            self.files
+                .leave_out(declared["driver_opts"].place, format!("`driver_opts` of the network {real}"));
+        }
+        bridge
+    }
+
+    pub(super) fn networks(&mut self, service: &mut Service<'_>) {
+        let mode = &service.old["network_mode"];
+        match mode.word().split_once(':') {
+            Some(_) => {
+                match self.owner(mode) {
+                    Some(owner) => service.new.set("network-of", mode.with(owner)),
+                    None => self.leave_out(service, mode, "`network_mode`", "that container is not in this project, so the traffic now takes the ordinary network"),
+                }
+                return;
+            }
+            None if matches!(mode.word(), "host" | "bridge" | "none") => {
+                return service.new.set("network", mode.clone());
+            }
+            None if matches!(mode.word(), "" | DEFAULT) => {}
+            None => {
+                self.draft
+                    .bridges
+                    .entry(mode.word().to_owned())
+                    .or_insert_with(|| mode.with_fields(&[("existing", "true")]));
+                return service.new.set("network", mode.clone());
+            }
+        }
+        let linked = self.linked.get(service.key).into_iter().flatten();
+        let mut aliases: Vec<Value> =
+            linked.filter_map(|link| Some(link.with(link.word().split_once(':')?.1))).collect();
+        aliases.insert(0, service.old.with(service.key));
+        let of_network =
+            |entry: &Value| entry["aliases"].items().iter().map(|own| own.word().to_owned()).collect();
+        let different: BTreeSet<BTreeSet<String>> =
+            joined_by(service.old).into_iter().map(|(_, entry)| of_network(entry)).collect();
+        if different.len() > 1 {
+            let text = format!(
+                "each alias of `{}` now holds in all its networks: check that no other service has it there",
+                service.key
+            );
+            self.files.doubt(service.old["networks"].place, text);
+        }
+        for (key, entry) in joined_by(service.old) {
+            let name = self.networks[key].clone();
+            aliases.extend_from_slice(entry["aliases"].items());
+            for (setting, value) in entry.entries().filter(|(setting, _)| *setting != "aliases") {
+                if matches!(setting, "ipv4_address" | "ipv6_address") {
+                    self.add_range(&name, value);
+                    service.new.push("address", value.clone());
+                } else {
+                    self.leave_out(service, value, &format!("`{setting}`"), "a topology has no such key");
+                }
+            }
+            service.new.push("network", entry.with(name));
+        }
+        if matches!(service.new["network"].items(), [only] if only.word() == DEFAULT) {
+            service.new.take("network");
+        }
+        let mut seen = BTreeSet::from([service.name, service.old["container_name"].word()]);
+        for alias in aliases.iter().filter(|alias| seen.insert(alias.word())) {
+            service.new.push("aliases", alias.clone());
+        }
+    }
+
+    /// Describes the range of an external network, because a fixed address needs one.
+    fn add_range(&mut self, name: &str, address: &Value) {
+        let Some(bridge) =
+            self.draft.bridges.get_mut(name).filter(|own| own["cidr"].is_null() && own["existing"].is_true())
+        else {
+            return;
+        };
+        let Ok(own) = address.word().parse::<Ipv4Addr>() else { return };
+        let ranges = self.site.survey.and_then(|survey| survey.network(name)?["IPAM"]["Config"].as_array());
+        let known =
+            ranges.into_iter().flatten().find_map(|range| range["Subnet"].as_str()?.parse::<Ipv4Net>().ok());
+        if known.is_none() {
+            self.draft
+                .layout
+                .comment(&["bridges", name, "cidr"], "a guess; `docker network inspect` shows it");
+        }
+        bridge.set(
+            "cidr",
+            address.with(known.unwrap_or_else(|| Ipv4Net::new_assert(own, 24)).trunc().to_string()),
+        );
+    }
+
+    /// Returns the service that owns the namespace of `service:NAME` or `container:NAME`.
+    fn owner(&self, mode: &Value) -> Option<&str> {
+        let services = &self.site.project.file["services"];
+        let named = |mode: &str| match mode.split_once(':')? {
+            ("service", name) => self.site.names.get_key_value(name).map(|(key, _)| *key),
+            (_, name) => {
+                services.entries().find(|(_, own)| own["container_name"].word() == name).map(|(key, _)| key)
+            }
+        };
+        let chain =
+            std::iter::successors(named(mode.word()), |key| named(services[*key]["network_mode"].word()));
+        self.site.names.get(chain.take(8).last()?).map(String::as_str)
+    }
+}
+
+/// Returns the networks of a service, each with its entry.
+pub(super) fn joined_by(service: &Value) -> Vec<(&str, &Value)> {
+    let listed: Vec<_> = service["networks"].entries().collect();
+    match service["network_mode"].word() {
+        "" | DEFAULT if listed.is_empty() => vec![(DEFAULT, &service["networks"])],
+        "" | DEFAULT => listed,
+        _ => Vec::new(),
+    }
+}

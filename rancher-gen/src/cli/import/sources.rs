@@ -1,0 +1,281 @@
+//! Finds the projects and their nodes: in the files on the command line, or on the hosts of `--from`.
+
+use std::collections::HashMap;
+use std::io::{self, Read as _};
+use std::net::Ipv4Addr;
+use std::path::Path;
+
+use ipnet::Ipv4Net;
+use rancher_gen::exit::Exit;
+
+use super::Args;
+use super::compose::{self, Files, Project, Read, Request, Variables, joined, split};
+use super::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
+use super::host::{Container, Remote, Survey};
+use crate::cli::Failure;
+use crate::cli::remote::{self, on_all};
+
+/// The nodes, and each project with the position of its node.
+pub(super) type Found = (Vec<Node>, Vec<(usize, Project)>);
+
+pub(super) fn find(args: &Args, files: &mut Files) -> Result<Found, Failure> {
+    let (mut nodes, projects) =
+        if args.from.is_empty() { in_files(args, files)? } else { on_hosts(args, files)? };
+    files.check()?;
+    for (at, project) in &projects {
+        if nodes[*at].projects.contains(&project.name) {
+            let message = format!("two projects on {} have the name {}", nodes[*at].name, project.name);
+            return Err(Failure::said(Exit::Usage, message)
+                .and("set COMPOSE_PROJECT_NAME in the .env of one of them"));
+        }
+        nodes[*at].projects.push(project.name.clone());
+    }
+    Ok((nodes, projects))
+}
+
+fn read_local(path: &str, most: usize) -> io::Result<Vec<u8>> {
+    let source: Box<dyn io::Read> =
+        if path == "-" { Box::new(io::stdin()) } else { Box::new(std::fs::File::open(path)?) };
+    let mut bytes = Vec::new();
+    source.take(most as u64).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Returns the requests for the paths on the command line: one for each folder, or one for all files.
+fn local_requests(args: &Args) -> Result<Vec<Request<'static>>, Failure> {
+    let folders = args.paths.iter().filter(|path| Path::new(path).is_dir()).count();
+    let paths: Vec<String> =
+        args.paths.iter().map(|path| joined("", &path.replace(std::path::MAIN_SEPARATOR, "/"))).collect();
+    let projects: Vec<(String, Vec<String>)> = match paths.first() {
+        None => vec![Default::default()],
+        Some(first) if folders == 0 => vec![(split(first).0.to_owned(), paths.clone())],
+        Some(_) if folders == paths.len() => paths.into_iter().map(|folder| (folder, Vec::new())).collect(),
+        Some(_) => return Err(usage("name either the files of one project, or the folders of several")),
+    };
+    if projects.len() > 1 && (args.project_name.is_some() || args.project_directory.is_some()) {
+        return Err(usage(
+            "--project-name and --project-directory are for one project; use --from for several on a host",
+        ));
+    }
+    let here = std::env::current_dir().map_err(|error| Failure::io("the current folder", &error))?;
+    let shell = std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
+    let shell: HashMap<String, String> = shell.collect();
+    let request = |(folder, paths): (String, Vec<String>)| {
+        let mut request = request(args, &read_local, folder, paths);
+        request.variables.shell.clone_from(&shell);
+        match &args.project_directory {
+            Some(folder) => place(&mut request, folder),
+            None => {
+                request.folder_on_node = joined(&here.to_string_lossy(), &request.folder);
+                request.variables.fixed.insert("PWD".to_owned(), request.folder_on_node.clone());
+            }
+        }
+        request
+    };
+    Ok(projects.into_iter().map(request).collect())
+}
+
+fn request<'r>(args: &Args, read: Read<'r>, folder: String, paths: Vec<String>) -> Request<'r> {
+    Request {
+        read,
+        folder,
+        folder_on_node: String::new(),
+        paths,
+        is_complete: false,
+        env_files: args.env_file.iter().map(|path| (&read_local as Read<'r>, path.clone())).collect(),
+        name: args.project_name.clone(),
+        profiles: args.profile.clone(),
+        running: None,
+        variables: Variables::default(),
+    }
+}
+
+/// Sets the folder of a project on its node. A folder in a home folder also tells that one.
+fn place(request: &mut Request<'_>, folder: &str) {
+    request.folder_on_node = joined("/", folder);
+    let user = request.folder_on_node.strip_prefix("/home/").and_then(|rest| rest.split('/').next());
+    let home = user.map_or_else(|| "/root".to_owned(), |user| format!("/home/{user}"));
+    request
+        .variables
+        .fixed
+        .extend([("HOME".to_owned(), home), ("PWD".to_owned(), request.folder_on_node.clone())]);
+}
+
+fn usage(message: &str) -> Failure {
+    Failure::said(Exit::Usage, message)
+}
+
+fn add_node(
+    nodes: &mut Vec<Node>,
+    name: &str,
+    address: Ipv4Net,
+    survey: Option<Survey>,
+) -> Result<usize, Failure> {
+    if let Some(at) = nodes.iter().position(|own| own.address.addr() == address.addr()) {
+        if survey.is_some() || nodes[at].name != name {
+            return Err(usage(&format!(
+                "two nodes have the address {}; give each its own with --node",
+                address.addr()
+            )));
+        }
+        return Ok(at);
+    }
+    let name = valid_name(name, |name| RESERVED.contains(&name) || nodes.iter().any(|own| own.name == name));
+    nodes.push(Node { name, address, survey, projects: Vec::new() });
+    Ok(nodes.len() - 1)
+}
+
+fn in_files(args: &Args, files: &mut Files) -> Result<Found, Failure> {
+    let requests = local_requests(args)?;
+    if args.node.len() > 1 && args.node.len() != requests.len() {
+        return Err(usage("pass --node once for all projects, or once for each folder"));
+    }
+    let (mut nodes, mut projects) = (Vec::new(), Vec::new());
+    for (at, request) in requests.into_iter().enumerate() {
+        let (name, address) = args
+            .node
+            .get(at)
+            .or(args.node.first())
+            .cloned()
+            .unwrap_or(("node".to_owned(), PLACEHOLDER.into()));
+        projects.push((add_node(&mut nodes, &name, address, None)?, compose::load(request, files)));
+    }
+    Ok((nodes, projects))
+}
+
+fn on_hosts(args: &Args, files: &mut Files) -> Result<Found, Failure> {
+    if !args.node.is_empty() && args.node.len() != args.from.len()
+        || !args.paths.is_empty() && args.from.len() > 1
+    {
+        return Err(usage(
+            "with --from, pass --node once for each host or not at all, and files only for one host",
+        ));
+    }
+    let open = |name: &String| {
+        let (connection, host) = remote::by_name(name, args.user.clone(), args.ssh_config.clone())?;
+        Ok(Remote { connection, host })
+    };
+    let remotes = args.from.iter().map(open).collect::<Result<Vec<_>, Failure>>()?;
+    let (mut nodes, mut projects) = (Vec::new(), Vec::new());
+    for (at, (remote, survey)) in remotes.iter().zip(on_all(&remotes, Remote::survey)).enumerate() {
+        let survey = survey?;
+        if survey.listeners.is_empty() {
+            let name = &remote.host.name;
+            files.doubt(
+                None,
+                format!(
+                    "`ss` lists no port on {name}, so the firewall closes all but 22 and the published ones"
+                ),
+            );
+        }
+        let own = projects_on(args, remote, &survey, files)?;
+        let host = remote.host.name.rsplit('@').next().unwrap_or_default();
+        let asked =
+            args.node.get(at).map(|(_, address)| address.addr()).or_else(|| host.parse::<Ipv4Addr>().ok());
+        let address = survey
+            .addresses
+            .iter()
+            .find(|own| Some(own.addr()) == asked)
+            .or(args.node.get(at).map(|(_, own)| own));
+        let Some(address) = address.or(survey.addresses.first()).copied() else {
+            return Err(usage(&format!("{host} has no IPv4 address; name one with --node")));
+        };
+        let name = args.node.get(at).map_or(&survey.name, |(name, _)| name).clone();
+        if host != address.addr().to_string() {
+            files.doubt(
+                None,
+                format!(
+                    "`deploy` connects to {name} with `ssh {}`, not as {host}: check that this works",
+                    address.addr()
+                ),
+            );
+        }
+        let node = add_node(&mut nodes, &name, address, Some(survey))?;
+        projects.extend(own.into_iter().map(|project| (node, project)));
+    }
+    if projects.is_empty() {
+        let failure = Failure::said(Exit::Topology, "no running Compose project was found with its files");
+        return Err(files.remarks().flat_map(|(_, lines)| lines).fold(failure, Failure::and));
+    }
+    Ok((nodes, projects))
+}
+
+/// Reads the running projects of a host, from the files that Compose has recorded in their labels.
+fn projects_on(
+    args: &Args,
+    remote: &Remote,
+    survey: &Survey,
+    files: &mut Files,
+) -> Result<Vec<Project>, Failure> {
+    let host = &remote.host.name;
+    let read = |path: &str, most| remote.read(path, most);
+    let mut running = survey.projects();
+    running.retain(|name, _| args.project_name.as_ref().is_none_or(|wanted| wanted == name));
+    let mut local = if args.paths.is_empty() { Vec::new() } else { local_requests(args)? };
+    if local.len() > 1 || !local.is_empty() && running.len() > 1 {
+        let names = running.keys().copied().collect::<Vec<_>>().join(", ");
+        return Err(usage(&format!(
+            "{host} runs {names}; name the files of one project, and that project with --project-name"
+        )));
+    }
+    let mut projects = Vec::new();
+    for (name, containers) in &running {
+        let folder = containers[0].label("project.working_dir");
+        let listed = |label: &str| -> Vec<String> {
+            let longest = containers
+                .iter()
+                .map(|own| own.label(label))
+                .max_by_key(|list| list.len())
+                .unwrap_or_default();
+            longest.split(',').filter(|path| !path.is_empty()).map(|path| joined(folder, path)).collect()
+        };
+        let mut request = if let Some(request) = local.pop() {
+            request
+        } else {
+            let paths = listed("project.config_files");
+            if paths.is_empty() || paths.iter().any(|path| read(path, 0).is_err()) {
+                let advice = format!(
+                    "import a copy with: rancher-gen import FILE --from {host} --project-name {name}"
+                );
+                files.leave_out(None, format!("the project {name}: its files are not on {host}; {advice}"));
+                continue;
+            }
+            let mut request = Request { is_complete: true, ..request(args, &read, folder.to_owned(), paths) };
+            if request.env_files.is_empty() {
+                request.env_files.extend(
+                    listed("project.environment_file").into_iter().map(|path| (&read as Read<'_>, path)),
+                );
+            }
+            request
+        };
+        place(&mut request, folder);
+        request.name = Some((*name).to_owned());
+        request.running = Some(
+            containers
+                .iter()
+                .filter(|own| own.is_running())
+                .map(|own| own.label("service").to_owned())
+                .collect(),
+        );
+        let variables = containers.iter().flat_map(|own| own.variables());
+        request.variables.running =
+            variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        projects.push(compose::load(request, files));
+    }
+    for container in survey.containers.iter().filter(|own| own.is_running()) {
+        let project = projects.iter().find(|own| own.name == container.label("project"));
+        note_stranger(container, project, host, files);
+    }
+    Ok(projects)
+}
+
+/// Lists a running container that no imported service stands for.
+fn note_stranger(container: &Container, project: Option<&Project>, host: &str, files: &mut Files) {
+    let fate = match project {
+        Some(project) if !project.file["services"][container.label("service")].is_null() => return,
+        Some(_) => "its service is in no file, and the take-over stops it",
+        None => "it keeps running, and its ports stay open",
+    };
+    files.leave_out(None, format!("the container {} on {host}: {fate}", container.name()));
+}

@@ -1,0 +1,268 @@
+//! `import` without a host. Compose judges the meaning of the files in tests/tools/import.rs.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+
+use proptest::prelude::*;
+use rancher_topology::prelude::{FlowGraph, Reach, SecurityPolicy, Severity, Verdict, validate};
+
+use crate::support::arbitrary::broken::broken;
+use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::examples::{top, topology};
+
+struct Imported {
+    folder: tempfile::TempDir,
+    ran: Ran,
+    text: String,
+    secrets: String,
+}
+
+/// Writes files below a folder `shop`, and imports there with further words.
+fn import_files(files: &[(&str, &[u8])], words: &str) -> Imported {
+    let folder = tempfile::tempdir().unwrap();
+    let shop = folder.path().join("shop");
+    fs::create_dir(&shop).unwrap();
+    for (name, bytes) in files {
+        fs::create_dir_all(shop.join(name).parent().unwrap()).unwrap();
+        fs::write(shop.join(name), bytes).unwrap();
+    }
+    let words = format!("import --out ../out.yaml --secrets ../secrets.yaml --node box=10.0.1.10 {words}");
+    let ran = rancher_gen(&shop, &words.split_whitespace().collect::<Vec<_>>());
+    let [text, secrets] = ["out.yaml", "secrets.yaml"]
+        .map(|name| fs::read_to_string(folder.path().join(name)).unwrap_or_default());
+    Imported { folder, ran, text, secrets }
+}
+
+/// Imports a compose file, which must give a topology without errors.
+#[track_caller]
+fn import(compose: &str) -> Imported {
+    let imported = import_files(&[("compose.yaml", compose.as_bytes())], "--project-directory /srv/shop");
+    assert_eq!(imported.ran.code, Some(0), "{}", imported.ran.err);
+    assert_ne!(validate(&imported.text).worst(), Some(Severity::Error), "{}", imported.text);
+    imported
+}
+
+#[test]
+fn each_form_has_its_place_in_the_topology() {
+    for (keys, expected) in [
+        ("volumes: ['./a/../b:/b', '../c:/c/:ro']", "volumes: [/srv/shop/b:/b, /srv/c:/c:ro]"),
+        ("volumes: [/var/lib/x]", "volumes: shop_a_var-lib-x:/var/lib/x"),
+        ("volumes: ['old:/a', 'own:/b']", "volumes: [old:/a, shop_own:/b]"),
+        ("volumes: [/a/b, /a-b]", "volumes: [shop_a_a-b:/a/b, shop_a_a-b.2:/a-b]"),
+        ("environment: {A: 'pg://u:pa/ss@h/x'}", "pg://u:${{ secret A_PASSWORD }}@h/x"),
+        ("volumes_from: [b]", "volumes: shop_own:/data"),
+        ("ports: ['80', '9000-9009:90']", "publish: [\"80:80\", \"9000:90\"]"),
+        ("network_mode: host, ports: ['80:80']", "traffic-to: a:80/tcp"),
+        ("network_mode: 'container:other'", "network-of: b"),
+        ("networks: {proxy: {ipv4_address: 172.30.0.200}}", "existing: true"),
+        ("links: ['b:cache']", "aliases: cache"),
+        ("deploy: {replicas: 3}", "scale: 3 naming: numbered"),
+        ("deploy: {restart_policy: {condition: on-failure, max_attempts: 2}}", "restart-limit: 2"),
+        ("cpu_quota: 50000, mem_limit: 0", "cpus: \"0.5\""),
+        ("tty: true", "restart: \"no\" # Compose's default"),
+        ("healthcheck: {test: [CMD, up]}", "health: {probe: {command: [up]}, timeout: 30s}"),
+        ("healthcheck: {disable: true}", "health: none"),
+        ("depends_on: {b: {condition: service_healthy}}", "health: image"),
+        ("depends_on: {c: {condition: service_completed_successfully}}", "job: true"),
+        ("depends_on: [b]", "traffic-to: b:6379/tcp # a guess"),
+        ("environment: {CACHE: 'tcp://other:7000'}", "listen: [7000/tcp]"),
+        (
+            "configs: [{source: motd, target: /etc/motd, mode: 0440}]",
+            "{path: /etc/motd, text: hello, mode: \"0440\"}",
+        ),
+    ] {
+        let imported = import(&format!(
+            "services:\n  a: {{image: 'a:1', {keys}}}\n  b: {{image: 'redis:8.2.1', container_name: other, volumes: ['own:/data']}}\n  c: {{image: 'c:1'}}\n\
+             volumes: {{own: , old: {{external: true}}}}\nnetworks: {{proxy: {{external: true}}}}\nconfigs: {{motd: {{content: hello}}}}\n"
+        ));
+        assert_says(&imported.text, expected);
+        assert!(!imported.text.contains("Not carried over"), "{}", imported.text);
+    }
+}
+
+#[test]
+fn each_loss_is_listed_with_its_line() {
+    for (line, remark) in [
+        ("build: .", "`build` of `a`"),
+        ("mac_address: 02:42:ac:11:00:02", "`mac_address` of `a`: a topology has no such key"),
+        ("hostnam: x", "did you mean `hostname`?"),
+        ("command: migrate && serve", "the end of the `command` of `a`"),
+        ("cap_add: [NET_ADMIN, FLY]", "a part of `cap-add` of `a`: unknown capability `FLY`"),
+        ("mem_limit: plenty", "`mem-limit` of `a`"),
+        ("ports: ['80:80/sctp']", "`publish` of `a`"),
+        ("labels: {widget.password: hunter2}", "`widget.password` of `a`: it seems to have a secret"),
+        ("environment: {A: $NOT_SET_ANYWHERE}", "the variable NOT_SET_ANYWHERE is not set"),
+        ("environment: {MODE: 0755}", "YAML changes the unquoted value of MODE"),
+        ("network_mode: host", "the firewall closes each of its ports"),
+        ("ports: ['10.9.9.9:80:80']", "The file accepts this error with `allow`"),
+    ] {
+        let imported = import(&format!("services:\n  a:\n    image: a:1\n    {line}\n"));
+        let found = imported.ran.err.lines().find(|own| own.contains(remark));
+        assert!(
+            found.is_some_and(|own| own.starts_with("  compose.yaml:4: ")),
+            "{line}\n{}",
+            imported.ran.err
+        );
+        assert_says(&imported.text, "# compose.yaml:4: ");
+    }
+}
+
+#[test]
+fn secret_values_are_only_in_their_own_file() {
+    for keys in [
+        "environment: {DB_PASSWORD: VALUE}",
+        "environment: {REDISPASS: VALUE, OTHER: 'user VALUE'}",
+        "environment: {SECRET_KEY_BASE: \"VALUE\\n\"}",
+        "environment: {URL: 'postgres://shop:VALUE@db/shop', DSN: 'shop:VALUE@tcp(db)/shop'}",
+        "environment: {CONNECTION: 'Server=db;Password=VALUE;Port=1'}",
+        "command: redis-server --requirepass VALUE",
+        "environment: {CONFIG: '{\"password\":\"VALUE\"}'}, extra_hosts: ['h:VALUE']",
+        "healthcheck: {test: 'curl -u admin:VALUE localhost'}",
+        "command: [sh, -c, 'mysql -pVALUE; serve --api-key=\"VALUE\"']",
+        "environment: {SA_PASSWORD: VALUE}, healthcheck: {test: 'sqlcmd -P VALUE'}, labels: {note: 'use VALUE'}",
+        "entrypoint: [run, '--password=VALUE'], logging: {driver: splunk, options: {splunk-token: VALUE}}",
+    ] {
+        let imported =
+            import(&format!("services:\n  a: {{image: 'a:1', {}}}\n", keys.replace("VALUE", "hunter-42")));
+        assert!(!format!("{}{}", imported.text, imported.ran.err).contains("hunter"), "{}", imported.text);
+        assert_eq!(imported.secrets.matches(": \"hunter-42\"\n").count(), 1, "{keys}\n{}", imported.secrets);
+        let mode = fs::metadata(imported.folder.path().join("secrets.yaml")).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o600);
+    }
+    let imported = import(
+        "services:
+  a: {image: 'a:1', environment: {PASSWORD: one, DB_USER: postgres, DB_PASSWORD: postgres, SMTP_PASSWORD: '', TLS_KEY: /etc/tls/a.key}}
+  b: {image: 'a:1', environment: {PASSWORD: two}}\n",
+    );
+    assert_says(
+        &imported.secrets,
+        "secrets: PASSWORD: \"one\" DB_PASSWORD: \"postgres\" B_PASSWORD: \"two\"",
+    );
+    assert_says(
+        &imported.text,
+        "DB_USER: postgres DB_PASSWORD: {secret: DB_PASSWORD} SMTP_PASSWORD: \"\" TLS_KEY: /etc/tls/a.key",
+    );
+}
+
+#[test]
+fn ssh_and_published_ports_stay_open_and_projects_stay_apart() {
+    let project = |port: u16| {
+        format!(
+            "services:\n  web: {{image: 'a:1', ports: ['{port}:80'], depends_on: [db]}}\n  db: {{image: 'postgres:17.6', ports: ['127.0.0.1:1{port}:5432']}}\n"
+        )
+    };
+    let imported = import_files(
+        &[
+            ("a/compose.yaml", project(8001).as_bytes()),
+            ("My.Blog/docker-compose.yml", project(8002).as_bytes()),
+        ],
+        "a My.Blog",
+    );
+    assert_says(&imported.text, "takes-over: [a, myblog]");
+    let topology = topology(&imported.text);
+    let flows = FlowGraph::of(&topology);
+    let policy = SecurityPolicy::of(&topology, &flows);
+    let reach = Reach::of(&topology, &flows, &policy);
+    for (from, to, verdict) in [
+        ("internet", "a-web", Verdict::Yes),
+        ("internet", "myblog-web", Verdict::Yes),
+        ("internet", "a-db", Verdict::No),
+        ("a-web", "a-db", Verdict::Yes),
+        ("a-web", "myblog-db", Verdict::No),
+    ] {
+        let [client, server] = [from, to].map(|name| topology.endpoints_named(name).unwrap());
+        assert_eq!(reach.ask(&client, &server, None).verdict(), verdict, "{from} {to}\n{}", imported.text);
+    }
+    assert_says(&imported.text, "admins: {addresses: internet, traffic-to: box:22/tcp}");
+    assert_eq!(imported.text.matches("aliases: db\n").count(), 2);
+}
+
+#[test]
+fn broken_input_names_the_line_and_the_remedy() {
+    let doubling: String = (0..40).map(|_| "A=x$A$A\n").collect();
+    for (compose, env, error) in [
+        ("services:\n  a: {image: 'a:1'\n", "", "add the closing `}`"),
+        ("", "", "compose.yaml:1: the file is empty"),
+        ("web: {image: a}\n", "", "compose.yaml:1: the file has no `services`"),
+        ("services:\n  a: {ports: [80]}\n", "", "compose.yaml:2: `a` has no image"),
+        ("services:\n  a: {image: 'a:${NO_TAG}'}\n", "", "compose.yaml:2: `a:` is not a valid image name"),
+        ("services:\n  a:\n    image: ${NO_IMAGE:?}\n", "", "compose.yaml:3: NO_IMAGE needs a value"),
+        ("services:\n  a:\n    image: ${a b}\n", "", "compose.yaml:3: `${` starts no valid variable"),
+        (
+            "services:\n  a:\n    image: a\n    ports: [http]\n",
+            "",
+            "compose.yaml:4: `ports` cannot have this value",
+        ),
+        ("services:\n  a: {image: a, env_file: gone.env}\n", "", "compose.yaml:2: gone.env: "),
+        ("services:\n  a: {image: a, volumes: ['v:/v']}\n", "", "the volume `v` is not declared"),
+        ("services:\n  a: {image: a, extends: a}\n", "", "`a` extends itself"),
+        (
+            "include: [compose.yaml, compose.yaml]\nservices: {a: {image: a}}\n",
+            "",
+            "leads back to its own file",
+        ),
+        ("services: {a: {image: a}}\n", "A=1\nhunter2 and more\n", ".env:2: expected NAME=VALUE"),
+        ("services: {a: {image: a}}\n", "A='hunter2\n", ".env:1: the quote is not closed"),
+        ("services: {a: {image: a}}\n", &doubling, "add more than 32 MiB"),
+        (&" ".repeat((10 << 20) + 1), "", "more than 10 MiB"),
+    ] {
+        let imported = import_files(&[("compose.yaml", compose.as_bytes()), (".env", env.as_bytes())], "");
+        assert_says(&imported.ran.err, error);
+        assert_eq!((imported.ran.code, &*imported.text), (Some(3), ""), "{error}");
+        assert!(!imported.ran.err.contains("hunter2"));
+    }
+}
+
+#[test]
+fn encodings_and_line_ends_change_nothing_and_no_file_is_overwritten() {
+    let files = [
+        ("compose.yaml", "services:\n  a:\n    image: a:$TAG\n    command: |\n      echo é\n"),
+        (".env", "TAG=1\n"),
+    ];
+    let saved = |save: fn(&str) -> Vec<u8>| {
+        let [compose, env] = files.map(|(_, text)| save(text));
+        import_files(&[(files[0].0, &compose), (files[1].0, &env)], "--project-directory /srv/shop")
+    };
+    let plain = saved(|text| text.into());
+    assert_says(&plain.text, "image: a:1 command: [echo, \"é\"]");
+    assert_eq!(saved(|text| format!("\u{FEFF}{}", text.replace('\n', "\r\n")).into()).text, plain.text);
+    assert_eq!(
+        saved(|text| format!("\u{FEFF}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()).text,
+        plain.text
+    );
+
+    let again = rancher_gen(plain.folder.path(), &["import", "shop", "--out", "out.yaml"]);
+    assert_says(&again.err, "out.yaml already exists");
+    assert_eq!(fs::read_to_string(plain.folder.path().join("out.yaml")).unwrap(), plain.text);
+}
+
+#[test]
+fn shared_variables_get_an_anchor_and_profiles_are_chosen() {
+    let folder = top().join("tests/data/import/shop");
+    let ran = rancher_gen(&folder, &["import", "--out", "-"]);
+    assert_says(
+        &ran.out,
+        "x-app-env: &app-env REGION: eu VERSION: v1.4.2 SESSION_KEY_BASE: {secret: SESSION_KEY_BASE}",
+    );
+    assert_says(&ran.err, "the service `debug`: its profile is not active");
+    assert!(
+        topology(&rancher_gen(&folder, &["import", "--out", "-", "--profile", "debug"]).out).services.len()
+            == 5
+    );
+}
+
+proptest! {
+    #![proptest_config(crate::support::cases::seeded(100))]
+
+    #[test]
+    fn a_corrupted_project_gives_a_valid_topology_or_an_error(
+        text in broken(vec![include_str!("../data/import/shop/compose.yaml").replace("include:", "x-include:").replace("extends:", "x-extends:")])
+    ) {
+        let files = [("compose.yaml", text.as_bytes()), (".env", b"TAG=1\nDB_PASSWORD=x"), ("env/app.env", b"A=1")];
+        let imported = import_files(&files, "");
+        match imported.ran.code {
+            Some(0) => prop_assert_ne!(validate(&imported.text).worst(), Some(Severity::Error)),
+            code => prop_assert_eq!(code, Some(3), "{}", imported.ran.err),
+        }
+    }
+}
