@@ -56,13 +56,13 @@ constructor! {
 constructor! {
     /// Creates a network without subnets.
     Network(name: Name, cidr: Ipv4Net) {name: name.into(), cidr: cidr.into()}
-    provider stated_subnets subnets service_network allow renamed_from terraform_module nat vpc_endpoints
+    provider stated_subnets subnets service_network allow renamed_from terraform_module nat vpc_endpoints id
 }
 
 constructor! {
     /// Creates a subnet.
     Subnet(cidr: Ipv4Net) {cidr: cidr.into()}
-    zone private title assumed allow renamed_from
+    zone private title assumed allow renamed_from id
 }
 
 constructor! {
@@ -70,7 +70,7 @@ constructor! {
     Pool(subnet: Name, address: Ipv4Addr, os: Os, engine: Engine)
     {first_address: IndexMap::from([(subnet.into(), address.into())]), os: os.into(), engine: engine.into()}
     count systemd groups interfaces container_networks routed sysctls instance_type root_volume public_address
-    takes_over elastic_ip access bastion traffic_to title allow renamed_from
+    takes_over elastic_ip access bastion traffic_to title allow renamed_from data_disk tags
 }
 
 constructor! {
@@ -96,7 +96,7 @@ constructor! {
     /// Creates a listener. Set its `forward`, `redirect` or `rules`.
     Listener(listen: ListenerPort) {listen: listen.into(), forward: super::entry::no_forward()}
     health_check proxy_protocol certificate extra_certificates tls_policy targets redirect rules
-    preserve_client_address allow
+    preserve_client_address allow domain zone
 }
 
 constructor! {
