@@ -244,8 +244,9 @@ fn render_summarises_warnings_by_kind_and_validate_prints_them_in_full() {
     let run = |words: &[&str]| rancher_gen(folder.path(), words);
     run(&["init", "web.yaml"]);
     let file = folder.path().join("web.yaml");
-    let text =
-        std::fs::read_to_string(&file).unwrap().replace(":1.4.2", ":latest").replace(":7.4.11", ":latest");
+    let text = std::fs::read_to_string(&file)
+        .unwrap()
+        .replace("    image:", "    volumes: /var/run/docker.sock:/var/run/docker.sock\n    image:");
     std::fs::write(&file, &text).unwrap();
     let summary = run(&["render", "web.yaml", "--out", "out"]).err;
     assert_eq!(summary.matches("warning[").count(), 1, "{summary}");

@@ -99,7 +99,9 @@ fn conflicts_and_missing_data_stop_the_installer_before_any_change() {
     let (containers, files) = (host.containers(), host.machine.state());
     let refused = |old: &str, new: &str, expected: &[&str]| {
         let told = host.machine.refused(&host.folder(&NEW.replace(old, new)), &["--any-host"]);
-        expected.iter().for_each(|words| assert_says(&told, words));
+        for words in expected {
+            assert_says(&told, words);
+        }
     };
     refused(
         ", takes-over: shop",

@@ -90,9 +90,9 @@ fn a_project_and_the_output_of_compose_give_the_same_containers() {
     let folder = top().join("tests/data/import/shop");
     let resolved = config(&folder, &Value::Null);
     let expected = services(&resolved);
-    assert_eq!(Vec::from_iter(expected.keys()), ["db", "mail", "web", "worker"]);
+    assert_eq!(expected.keys().collect::<Vec<_>>(), ["db", "mail", "web", "worker"]);
     for found in [imported(folder.to_str().unwrap(), ""), imported("-", &resolved)] {
-        assert_eq!(Vec::from_iter(found.keys()), Vec::from_iter(expected.keys()));
+        assert_eq!(found.keys().collect::<Vec<_>>(), expected.keys().collect::<Vec<_>>());
         for (name, service) in found {
             assert_eq!(service, expected[&name], "{name}");
         }

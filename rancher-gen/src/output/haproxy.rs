@@ -142,7 +142,8 @@ fn proxy(topology: &Topology, balancer: &LoadBalancer, own: &Haproxy, listener: 
     let instances = balancer.targets.iter().flat_map(|node| topology.instances_on(*node));
     let has_standby = instances.map(|id| &topology[topology[*id].service]).any(|service| {
         let is_published = service.publish.iter().any(|own| own.host.contains(listener.forward.port));
-        *service.active_passive && (is_published || service.listen.iter().any(|own| own.range.contains(listener.forward.port)))
+        *service.active_passive
+            && (is_published || service.listen.iter().any(|own| own.range.contains(listener.forward.port)))
     });
     Proxy {
         name: Raw::name(&balancer.name),

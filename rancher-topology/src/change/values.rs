@@ -52,36 +52,7 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
     for pair in pairs(&old.externals, &new.externals, |external| external.name.as_str()) {
         all.both("endpoint", pair, |own| own.name.to_string(), |_, own| own.location().join(", "));
     }
-    let list = |networks: &[ipnet::Ipv4Net]| {
-        let words: Vec<String> = networks.iter().map(ToString::to_string).collect();
-        if words.is_empty() { "none".to_owned() } else { words.join(", ") }
-    };
-    for pair in pairs(&old.pools, &new.pools, |pool| pool.name.as_str()) {
-        if let (Some(_), Some(_)) = pair {
-            let named = |pool: &Pool| pool.name.to_string();
-            let public = |pool: &Pool| {
-                if pool.elastic_ip {
-                    "Elastic IPs"
-                } else if *pool.public_address {
-                    "yes"
-                } else {
-                    "no"
-                }
-                .to_owned()
-            };
-            all.both("public addresses of", pair, named, |_, pool| public(pool));
-            all.both("firewall interfaces of", pair, named, |_, pool| {
-                let names: Vec<String> = pool.interface_patterns().iter().map(ToString::to_string).collect();
-                if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
-            });
-            all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));
-            all.both("projects taken over by", pair, named, |_, pool| {
-                let names: Vec<&str> = pool.takes_over.iter().map(crate::scalar::Name::as_str).collect();
-                if names.is_empty() { "none".to_owned() } else { names.join(", ") }
-            });
-            all.both("container networks of", pair, named, |_, pool| list(&pool.container_networks));
-        }
-    }
+    pools(old, new, &mut all);
     for (before, after) in &matched.nodes {
         let pair = (before.map(|id| &old[id]), after.map(|id| &new[id]));
         all.both(
@@ -123,6 +94,39 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
         );
     }
     all.found
+}
+
+fn pools<'t>(old: &'t Topology, new: &'t Topology, all: &mut Values<'t>) {
+    let list = |networks: &[ipnet::Ipv4Net]| {
+        let words: Vec<String> = networks.iter().map(ToString::to_string).collect();
+        if words.is_empty() { "none".to_owned() } else { words.join(", ") }
+    };
+    for pair in pairs(&old.pools, &new.pools, |pool| pool.name.as_str()) {
+        if let (Some(_), Some(_)) = pair {
+            let named = |pool: &Pool| pool.name.to_string();
+            let public = |pool: &Pool| {
+                if pool.elastic_ip {
+                    "Elastic IPs"
+                } else if *pool.public_address {
+                    "yes"
+                } else {
+                    "no"
+                }
+                .to_owned()
+            };
+            all.both("public addresses of", pair, named, |_, pool| public(pool));
+            all.both("firewall interfaces of", pair, named, |_, pool| {
+                let names: Vec<String> = pool.interface_patterns().iter().map(ToString::to_string).collect();
+                if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
+            });
+            all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));
+            all.both("projects taken over by", pair, named, |_, pool| {
+                let names: Vec<&str> = pool.takes_over.iter().map(crate::scalar::Name::as_str).collect();
+                if names.is_empty() { "none".to_owned() } else { names.join(", ") }
+            });
+            all.both("container networks of", pair, named, |_, pool| list(&pool.container_networks));
+        }
+    }
 }
 
 pub(super) fn load_balancers(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {

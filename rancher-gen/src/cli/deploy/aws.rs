@@ -54,7 +54,7 @@ pub(super) fn balancers(common: &CommonArgs, connection: &dyn Connection, topolo
             balancers.unchecked = Some(format!(
                 "the nodes stay in their load balancers: {reason}. To leave them, `deploy` needs the AWS CLI, and Terraform's \
              outputs from --rendered or --deployment"
-            ))
+            ));
         }
     }
     balancers

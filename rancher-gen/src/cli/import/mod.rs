@@ -190,11 +190,10 @@ fn convert(nodes: &[Node], projects: &[(usize, Project)], files: &mut Files) -> 
 /// Returns the comment at the top of the file.
 fn heading(args: &Args, projects: &[(usize, Project)], files: &Files) -> String {
     let mut text = format!("Imported from {}", files.names.join(", "));
-    text += &if args.from.is_empty() {
-        ".".to_owned()
-    } else {
-        format!(", as they run on {}.", args.from.join(", "))
-    };
+    if !args.from.is_empty() {
+        let _ = write!(text, ", as they run on {}", args.from.join(", "));
+    }
+    text.push('.');
     for (_, project) in projects.iter().filter(|_| args.from.is_empty()) {
         let (name, folder) = (&project.name, &project.folder_on_node);
         if project.is_name_guessed {

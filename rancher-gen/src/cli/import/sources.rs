@@ -64,12 +64,11 @@ fn local_requests(args: &Args) -> Result<Vec<Request<'static>>, Failure> {
     let request = |(folder, paths): (String, Vec<String>)| {
         let mut request = request(args, &read_local, folder, paths);
         request.variables.shell.clone_from(&shell);
-        match &args.project_directory {
-            Some(folder) => place(&mut request, folder),
-            None => {
-                request.folder_on_node = joined(&here.to_string_lossy(), &request.folder);
-                request.variables.fixed.insert("PWD".to_owned(), request.folder_on_node.clone());
-            }
+        if let Some(folder) = &args.project_directory {
+            place(&mut request, folder);
+        } else {
+            request.folder_on_node = joined(&here.to_string_lossy(), &request.folder);
+            request.variables.fixed.insert("PWD".to_owned(), request.folder_on_node.clone());
         }
         request
     };

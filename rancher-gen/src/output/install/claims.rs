@@ -23,7 +23,7 @@ pub(super) struct Claims {
 impl Claims {
     pub(super) fn of(topology: &Topology, node: NodeId, instances: &[InstanceId]) -> Self {
         let takes_over: Vec<&str> =
-            topology.pool_of(node).takes_over.iter().map(|name| name.as_str()).collect();
+            topology.pool_of(node).takes_over.iter().map(rancher_topology::scalar::Name::as_str).collect();
         let mut claims = Self { takes_over: takes_over.join(" "), ..Self::default() };
         for &instance in instances {
             claims.add(topology, instance);
@@ -51,7 +51,7 @@ impl Claims {
         let (id, name) = (topology[instance].service, topology.container_name(instance));
         let service = &topology[id];
         let names = [&name, &service.name].into_iter().chain(&service.options.aliases);
-        self.names.push(names.map(|name| name.as_str()).collect::<Vec<_>>().join(" "));
+        self.names.push(names.map(rancher_topology::scalar::Name::as_str).collect::<Vec<_>>().join(" "));
 
         let published = service
             .publish

@@ -70,7 +70,7 @@ impl<'l> Tally<'l> {
 
     pub(super) fn version(&self) -> String {
         match self.versions.len() {
-            0..=2 => Vec::from_iter(self.versions.iter().copied()).join(", "),
+            0..=2 => self.versions.iter().copied().collect::<Vec<_>>().join(", "),
             count => format!("{count} versions"),
         }
     }

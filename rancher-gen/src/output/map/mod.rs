@@ -3,8 +3,6 @@
 //! `rows`, `edges` and `columns` say what is on the map, `order` and `layout` where it is, and `drawing` makes the view for
 //! `docs/map.svg`. `page` adds the answers for `docs/index.html` and `serve`.
 
-#![expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
-
 mod columns;
 mod drawing;
 mod edges;

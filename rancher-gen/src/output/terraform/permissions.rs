@@ -188,7 +188,7 @@ pub(super) fn policy(topology: &Topology, region: &str) -> String {
             }
             Arns(all) => {
                 statement["Resource"] =
-                    all.split(' ').map(|own| format!("arn:{}:{own}", partition(region).0)).collect()
+                    all.split(' ').map(|own| format!("arn:{}:{own}", partition(region).0)).collect();
             }
         }
         statement

@@ -139,9 +139,12 @@ impl Printer {
     }
 }
 
+/// An item of a list, or a key with its value.
+type Part<'v> = (Option<&'v String>, &'v Value);
+
 /// Returns a value on one line. `None` for a text of several lines, and for a collection that needs more room.
 fn inline(value: &Value, room: usize) -> Option<String> {
-    let (parts, open, close): (Box<dyn Iterator<Item = (Option<&String>, &Value)>>, _, _) = match value {
+    let (parts, open, close): (Box<dyn Iterator<Item = Part<'_>>>, _, _) = match value {
         Value::Word(word) => return Some(word.clone()),
         Value::Text(text) => return (!suits_a_block(text)).then(|| scalar(text)),
         Value::Anchor(..) => return None,

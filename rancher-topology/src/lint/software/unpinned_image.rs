@@ -35,7 +35,7 @@ security-groups:
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    let mut places: IndexMap<(Option<usize>, bool), Vec<(&str, Span)>> = IndexMap::new();
+    let mut places: IndexMap<_, Vec<(&str, Span)>> = IndexMap::new();
     for service in cx.document.services.values().filter(|service| service.has_image()) {
         let Image { repository, tag, digest } = Image::of(&service.image);
         if digest.is_none() && tag.is_none_or(|tag| tag == "latest") {

@@ -28,8 +28,8 @@ pub(super) struct File {
 }
 
 impl File {
-    pub(super) fn place(&self, byte: usize) -> Option<Place> {
-        Some(Place { file: self.number, line: self.starts.partition_point(|start| *start <= byte) })
+    pub(super) fn place(&self, byte: usize) -> Place {
+        Place { file: self.number, line: self.starts.partition_point(|start| *start <= byte) }
     }
 }
 

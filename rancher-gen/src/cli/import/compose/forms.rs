@@ -24,7 +24,7 @@ pub(super) fn unfold(file: &mut Value, folder: &str, files: &mut Files) {
                 Ok(Some(kind)) => value.kind = kind,
                 Ok(None) => {}
                 Err((wrong, form)) => {
-                    files.error(wrong.place, format!("`{key}` cannot have this value. Write {form}"))
+                    files.error(wrong.place, format!("`{key}` cannot have this value. Write {form}"));
                 }
             }
             if !COMMANDS.contains(&key.as_str()) {

@@ -112,7 +112,7 @@ impl Variables {
     pub(super) fn read(&mut self, file: &File, is_raw: bool, all: &mut Map, files: &mut Files) {
         let mut rest = file.text.trim_start();
         while !rest.is_empty() {
-            let place = file.place(file.text.len() - rest.len());
+            let place = Some(file.place(file.text.len() - rest.len()));
             let (line, mut after) = rest.split_once('\n').unwrap_or((rest, ""));
             let bare =
                 line.strip_prefix("export").filter(|bare| bare.starts_with([' ', '\t'])).unwrap_or(line);

@@ -31,7 +31,7 @@ impl Parsed {
                     "too-large" => format!("{}. Use fewer aliases", error.message),
                     _ => format!("{}: {}", error.message, error.help.unwrap_or_default()),
                 };
-                files.error(file.place(error.labels.first().map_or(0, |label| label.span.start)), text);
+                files.error(Some(file.place(error.labels.first().map_or(0, |label| label.span.start))), text);
                 return None;
             }
         };
@@ -71,7 +71,7 @@ impl Reader<'_> {
     /// `within` is the key of the node.
     fn value(&mut self, id: NodeId, within: &str, depth: usize) -> Value {
         let node = &self.parsed.tree.nodes[id];
-        let place = self.parsed.file.place(node.span.start);
+        let place = Some(self.parsed.file.place(node.span.start));
         let kind = match &node.kind {
             _ if depth > DEEPEST => {
                 self.files
@@ -97,7 +97,7 @@ impl Reader<'_> {
         let Parsed { file, tree, tags } = self.parsed;
         let (Yaml::Mapping(entries), true) = (&tree.nodes[id].kind, merges <= DEEPEST) else {
             let text = "`<<` cannot merge this value. Write `<<: *ANCHOR`, with the anchor of a mapping";
-            return self.files.error(file.place(tree.nodes[id].span.start), text);
+            return self.files.error(Some(file.place(tree.nodes[id].span.start)), text);
         };
         let mut merged: &[NodeId] = &[];
         for (key, id) in entries {
@@ -109,7 +109,7 @@ impl Reader<'_> {
                     std::slice::from_ref(id)
                 };
             } else if !(all.contains_key(name) || name.starts_with("x-") && matches!(depth, 0 | 2)) {
-                let (place, tag) = (file.place(span.start), tags.get(&span.end).copied());
+                let (place, tag) = (Some(file.place(span.start)), tags.get(&span.end).copied());
                 let mut value = Value { place, tag, ..self.value(*id, name, depth + 1) };
                 if let Some(text) = self.retyped(*id).filter(|_| matches!(within, "environment" | "labels")) {
                     let remark = format!(

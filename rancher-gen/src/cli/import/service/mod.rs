@@ -141,7 +141,7 @@ impl Converter<'_> {
                 Some(Support::Renamed(own)) => service.new.set(own, value.clone()),
                 Some(Support::Ignored(_)) => {}
                 Some(Support::Converted(advice)) => {
-                    self.leave_out(service, value, &format!("`{key}`"), advice)
+                    self.leave_out(service, value, &format!("`{key}`"), advice);
                 }
                 Some(_) => self.leave_out(service, value, &format!("`{key}`"), "a topology has no such key"),
                 None => {

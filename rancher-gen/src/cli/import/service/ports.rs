@@ -15,7 +15,7 @@ impl Converter<'_> {
         for written in service.old["ports"].items() {
             let [address, published, container, protocol] =
                 ["host_ip", "published", "container", "protocol"].map(|key| written[key].word());
-            let length = |ports: &str| ports.parse::<PortRange>().ok().map(|range| range.len());
+            let length = |ports: &str| ports.parse::<PortRange>().ok().map(PortRange::len);
             let mut port = written.with(text(&Binding { address, published, container, protocol }));
             if length(published) != length(container) {
                 let chosen =

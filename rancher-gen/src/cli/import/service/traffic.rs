@@ -29,7 +29,7 @@ impl Converter<'_> {
                 service[section].each_text(&mut |text| {
                     wanted.extend(
                         addresses(text).filter_map(|(host, port)| Some((*hosts.get(host)?, Some(port)))),
-                    )
+                    );
                 });
             }
             let with_port: BTreeSet<&str> = wanted.iter().map(|(server, _)| *server).collect();

@@ -147,7 +147,7 @@ impl Page<'_> {
             Subject::External(id) => all.push(("Addresses", many::some(topology[id].location()).into())),
             Subject::Range(_) => all.push(("Addresses", many::some(&row.ranges).into())),
             Subject::Mesh(id) => {
-                all.push(("Between nodes", format!("{}/tcp", topology[id].published).into()))
+                all.push(("Between nodes", format!("{}/tcp", topology[id].published).into()));
             }
             _ => {}
         }

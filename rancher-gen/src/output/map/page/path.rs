@@ -8,6 +8,7 @@ use rancher_topology::topology::NodeId;
 
 use super::Page;
 use crate::answers::reach::{Group, OneWay};
+use crate::output::map::layout::Extent;
 use crate::output::map::rows::Subject;
 
 type Point = [usize; 2];
@@ -112,7 +113,7 @@ impl Page<'_> {
             row.cells.keys().map(|column| layout.columns[*column]).chain(subnets.map(|(_, extent)| *extent));
         let near = node.map_or(0, |node| layout.columns[map.columns.of_node(node)].centre());
         [
-            marks.map(|extent| extent.centre()).min_by_key(|x| x.abs_diff(near)).unwrap_or(edge),
+            marks.map(Extent::centre).min_by_key(|x| x.abs_diff(near)).unwrap_or(edge),
             layout.y(*position, true),
         ]
     }

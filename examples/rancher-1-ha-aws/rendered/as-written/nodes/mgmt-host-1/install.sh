@@ -2482,7 +2482,7 @@ advise() {
     if [ -e "$STATE/folder/healthy" ] && [ "$HERE" != "$STATE/folder" ]; then
         echo "  or go back to the version that was healthy last: $STATE/folder/install.sh" >&2
     fi
-    if is_recorded container; then echo "  or remove this installation, and start the containers that it took over: $WAY_BACK_COMMAND" >&2; fi
+    if has_way_back; then echo "  or remove this installation, and start the containers that it took over: $WAY_BACK_COMMAND" >&2; fi
     exit 1
 }
 
@@ -2490,7 +2490,7 @@ advise() {
 
 # The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
 US=$'\037'
-declare -A NAME_OF=() RUNS=() POLICY_OF=() PROJECT_OF=() SERVICE_OF=()
+declare -A NAME_OF=() RUNS=() RETURNS=() POLICY_OF=() PROJECT_OF=() SERVICE_OF=()
 # Ids, in the order in which the containers started.
 OWN=() OTHERS=()
 # ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
@@ -2505,7 +2505,7 @@ read_containers() {
     ids=$(docker ps -aq 2>/dev/null)
     if [ -z "$ids" ]; then return; fi
     # shellcheck disable=SC2016 # Docker expands it
-    format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
+    format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}/{{.State.ExitCode}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
 {{range .Mounts}}{{if .RW}}mount|{{$id}}|{{or (index . "Name") ""}}|{{.Source}}|{{.Destination}}
 {{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
@@ -2517,7 +2517,9 @@ read_containers() {
         port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;
         network) MEMBERS+=("$id $a") ;;
         [0-9]*)
-            NAME_OF[$id]=${a#/} RUNS[$id]=$b POLICY_OF[$id]=${c%:0} PROJECT_OF[$id]=$d SERVICE_OF[$id]=$e
+            NAME_OF[$id]=${a#/} RUNS[$id]=${b%/*} POLICY_OF[$id]=${c%:0} PROJECT_OF[$id]=$d SERVICE_OF[$id]=$e RETURNS[$id]=''
+            # When Docker starts, it also starts these stopped containers.
+            case $b/$c in false/*/always:* | false/[1-9]*/on-failure:*) RETURNS[$id]=yes ;; esac
             # docker-compose before 1.21 leaves out the dashes.
             if [[ $d == rancher-gen-* || $d == ranchergen* ]]; then
                 OWN+=("$id")
@@ -2563,7 +2565,7 @@ doubt() { # TEXT
 # A conflict stops a new service. An installed service has lived with it, and its update must stay possible.
 conflict() { # CONTAINER ID WHAT [FORCIBLE]
     local text state='' remedy
-    if [ "${RUNS[$2]}" != true ] && [ "${POLICY_OF[$2]}" = always ]; then state=', and starts again with Docker'; fi
+    if [ -n "${RETURNS[$2]}" ]; then state=', and starts again with Docker'; fi
     text="$1 needs $3, but $(described "$2") has it$state"
     remedy="To replace it, write \`takes-over: [$(entry_of "$2")]\` in the pool of $NODE"
     if ! is_new "$1"; then
@@ -2575,9 +2577,8 @@ conflict() { # CONTAINER ID WHAT [FORCIBLE]
     fi
 }
 
-# Docker starts a stopped container again only if its policy is `always`.
 is_rival() { # ID
-    [[ " ${OTHERS[*]-} " == *" $1 "* && (${RUNS[$1]} == true || ${POLICY_OF[$1]} == always) ]] && ! is_taken "$1"
+    [[ " ${OTHERS[*]-} " == *" $1 "* && (${RUNS[$1]} == true || -n ${RETURNS[$1]}) ]] && ! is_taken "$1"
 }
 
 find_conflicts() {
@@ -2685,15 +2686,17 @@ remove_old_networks() {
 
 # --- the take-over of containers that ran here before ---------------------------------------------------------------
 
-# The way back, with $US between the fields of a line. Each line is written before its change, except `project` and `copied`.
-#   container ID NAME POLICY RUNNING     network NAME OPTIONS     member NETWORK ID OPTIONS
-#   copying TARGET     copied TARGET VOLUME CONTAINER     project NAME
+# The way back, with $US between the fields of a line. Each line is written before its change, except for those of the last row.
+#   container ID NAME POLICY RUNNING     network NAME OPTIONS     member NETWORK ID OPTIONS     copying TARGET
+#   copied TARGET VOLUME CONTAINER (`former` after --uninstall)     project NAME     absent NAME
 TAKEN=$STATE/taken-over
 WAY_BACK_COMMAND="$STATE/folder/install.sh --hand-back"
 # That folder is the last healthy one, which can be of a release without this option.
 if [ -e "$STATE/folder" ] && ! grep -qse --hand-back "$STATE/folder/install.sh"; then WAY_BACK_COMMAND="$HERE/install.sh --hand-back"; fi
 # The ids of the containers to stop, oldest first; and ID, TARGET, SOURCE FOLDER and VOLUME for each copy.
 TO_STOP=() TO_COPY=()
+# The lines that complete the record.
+TO_RECORD=()
 
 is_recorded() { # FIELDS: the first fields of a line
     local IFS=$US
@@ -2704,6 +2707,35 @@ add_record() { # FIELDS
     local IFS=$US
     { mkdir -p "$STATE" && echo "$*" >>"$TAKEN"; } || cannot_write "$TAKEN"
     sync "$TAKEN" 2>/dev/null || true
+}
+
+edit_records() { # AWK_PROGRAM
+    { awk -F"$US" -v OFS="$US" "$1" "$TAKEN" >"$TAKEN.new" && mv -f "$TAKEN.new" "$TAKEN"; } || cannot_write "$TAKEN"
+}
+
+copy_state() { # TARGET: `copying`, `copied`, or nothing
+    target=$1 awk -F"$US" '$1 ~ /^cop/ && $2 == ENVIRON["target"] { state = $1 } END { print state }' "$TAKEN" 2>/dev/null
+}
+
+# Prints the containers that ran before the take-over, and that somebody has removed since.
+removed_containers() {
+    local kind id name running
+    while IFS=$US read -r kind id name _ running; do
+        if [[ $kind == container && $running == true ]] && ! docker inspect --type=container "$id" >/dev/null 2>&1; then echo "$name"; fi
+    done <"$TAKEN"
+}
+
+has_way_back() { is_recorded container && [ -z "$(removed_containers)" ]; }
+
+# The old containers can run again after --uninstall, so the next take-over has to check their data again.
+forget_take_over() {
+    if [ ! -e "$TAKEN" ]; then return; fi
+    # shellcheck disable=SC2016 # awk expands it
+    edit_records '$1 == "copied" { $1 = "former" } $1 !~ /^(project|absent|copying)$/'
+    [ -s "$TAKEN" ] || rm -f "$TAKEN"
+    if has_way_back; then
+        say "  note: the containers that were taken over stay stopped. To start them, run install.sh --hand-back from a rendered folder of $NODE"
+    fi
 }
 
 entry_of() { # ID: the word that names a container in `takes-over`
@@ -2731,14 +2763,17 @@ successor_of() { # ID
     if [[ $found != *$'\n'* ]]; then echo "$found"; fi
 }
 
-plan_copy() { # ID TARGET FOLDER VOLUME
-    local size free place=$3
-    if is_recorded copied "$2"; then return; fi
+plan_copy() { # ID TARGET FOLDER VOLUME SUCCESSOR
+    local size free place=$3 state
+    state=$(copy_state "$2")
+    # A container that runs again has newer data than its copy.
+    if [[ $state == copied && ${RUNS[$1]} != true ]] || [[ "${TO_COPY[*]-}" == *"$US$2$US$3$US"* ]]; then return; fi
     if [[ "${TO_COPY[*]-}" == *"$US$2$US"* ]]; then
-        say "  note: $2 gets the data of another container, so that of ${NAME_OF[$1]} stays in the volume $4"
+        doubt "$(place_of "$2") would get the anonymous volumes of two containers, one of them ${NAME_OF[$1]}. Give each its own volume. To copy only the first"
         return
     fi
-    if data_exists "$2" && ! is_recorded copying "$2" && has_files "$(path_of "$2")"; then
+    # Only an unfinished copy that no service has used is overwritten.
+    if data_exists "$2" && { [ "$state" != copying ] || ! is_new "$5"; } && has_files "$(path_of "$2")"; then
         doubt "${NAME_OF[$1]} has its data in an anonymous volume, but $(place_of "$2") has data too. To copy it there, empty or remove $2. To start with the data of $2"
         return
     fi
@@ -2751,13 +2786,27 @@ plan_copy() { # ID TARGET FOLDER VOLUME
     TO_COPY+=("$1$US$2$US$3$US$4")
 }
 
+# Succeeds if a volume or folder has data, and a container of this folder does not mount it. Without a name, any container counts.
+is_left_behind() { # VOLUME FOLDER [CONTAINER]
+    local own source
+    if [ -z "$1" ]; then
+        case $2/ in // | /dev/* | /etc/* | /lib/* | /proc/* | /run/* | /sys/* | /tmp/* | /usr/* | /var/log/* | /var/run/*) return 1 ;; esac
+    fi
+    for own in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
+        IFS=: read -r _ _ _ source <<<"$own"
+        if [[ -n $source && $own == "${3:+$3:}"* ]] && is_same_data "$source" "$1" "$2"; then return 1; fi
+    done
+    has_files "$2"
+}
+
 # Compares the data of an old container with the mounts of its successor.
 plan_data_of() { # ID
     local name row id volume folder target own source kind
     name=$(successor_of "$1")
     if [ -z "$name" ]; then
-        [ "${RUNS[$1]}" != true ] || say "  note: no service replaces $(described "$1")"
-        return
+        # A tool that has ended needs no successor.
+        if [[ ${RUNS[$1]} != true && ${POLICY_OF[$1]} == no ]]; then return; fi
+        say "  note: no service replaces $(described "$1")"
     fi
     for row in ${THEIR_DATA[@]+"${THEIR_DATA[@]}"}; do
         IFS=$US read -r id volume folder target <<<"$row"
@@ -2766,12 +2815,18 @@ plan_data_of() { # ID
         for own in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
             if [[ $own == "$name:$target:"* ]]; then IFS=: read -r _ _ kind source <<<"$own"; fi
         done
-        if [[ ! $volume =~ ^[0-9a-f]{64}$ ]]; then
+        if [ -z "$name" ]; then
+            is_left_behind "$volume" "$folder" || continue
+            doubt "${NAME_OF[$1]} has data in $(place_of "${volume:-$folder}"), which no service uses. Mount it, or give its service the alias ${SERVICE_OF[$1]:-${NAME_OF[$1]}}. To leave it behind"
+        elif [[ ! $volume =~ ^[0-9a-f]{64}$ && -z $kind ]]; then
+            is_left_behind "$volume" "$folder" "$name" || continue
+            doubt "${NAME_OF[$1]} has data in $(place_of "${volume:-$folder}"), which $name does not mount. Add ${volume:-$folder}:$target to \`volumes\`. To leave it behind"
+        elif [[ ! $volume =~ ^[0-9a-f]{64}$ ]]; then
             if [ "$kind" != data ] || is_same_data "$source" "$volume" "$folder"; then continue; fi
             doubt "$name would use $(place_of "$source"), but ${NAME_OF[$1]} has its data in $(place_of "${volume:-$folder}"). Write ${volume:-$folder}:$target under \`volumes\`. To start without that data"
             EXPLAINED+="$US$source$US"
         elif [ "$kind" = data ]; then
-            plan_copy "$1" "$source" "$folder" "$volume"
+            plan_copy "$1" "$source" "$folder" "$volume" "$name"
             EXPLAINED+="$US$source$US"
         elif [ -z "$kind" ] && has_files "$folder"; then
             doubt "${NAME_OF[$1]} has data in an anonymous volume at $target, and $name has no volume there. To carry it over, add ${name}_${target##*/}:$target to \`volumes\`. To leave it behind"
@@ -2794,16 +2849,16 @@ report_missing_data() {
     done
 }
 
-# Decides what to stop and to copy. An entry's data is checked until its take-over has succeeded once.
+# Decides what to stop and to copy. An entry's data is checked until its take-over has succeeded, and if it runs again.
 plan_take_over() {
     local entry id found names is_first='' EXPLAINED=''
-    TO_STOP=() TO_COPY=()
+    TO_STOP=() TO_COPY=() TO_RECORD=()
     for entry in $TAKES_OVER; do
         found='' names=''
         for id in ${OTHERS[@]+"${OTHERS[@]}"}; do
             if [ "$(entry_of "$id")" != "$entry" ]; then continue; fi
             found=yes
-            if ! is_recorded project "$entry"; then plan_data_of "$id"; fi
+            if [ "${RUNS[$id]}" = true ] || ! is_recorded project "$entry"; then plan_data_of "$id"; fi
             if [[ ${RUNS[$id]} != true && ${POLICY_OF[$id]} == no ]] && ! is_wanted "${NAME_OF[$id]}"; then continue; fi
             if [ "$(docker inspect -f '{{.HostConfig.AutoRemove}}' "$id" 2>/dev/null)" = true ]; then
                 PROBLEMS+=("$(described "$id") was started with --rm, so Docker deletes it and its anonymous volumes when it stops. Save its data, and stop it yourself")
@@ -2812,8 +2867,9 @@ plan_take_over() {
             names+="${names:+, }${NAME_OF[$id]}"
         done
         if [ -n "$names" ]; then report_item takes-over "$(json_list "$entry" "$names")"; fi
-        if is_recorded project "$entry"; then continue; fi
-        is_first=yes
+        if [ -n "$found" ]; then found=project; fi
+        if is_recorded project "$entry" || is_recorded "${found:-absent}" "$entry"; then continue; fi
+        is_first=yes TO_RECORD+=("${found:-absent}$US$entry")
         [ -n "$found" ] || say "  note: \`takes-over\` names $entry, but no Compose project or container has this name here"
     done
     if [ -n "$is_first" ]; then report_missing_data; fi
@@ -2836,7 +2892,7 @@ copy_anonymous() { # ID TARGET FOLDER VOLUME
     if [[ $2 == /* ]]; then mkdir -p "$2"; else docker volume create --name "$2" >/dev/null; fi || die "$2 cannot be created"
     path=$(path_of "$2") || exit 1
     # An interrupted copy has left files that the source may not have any more.
-    if is_recorded copying "$2"; then find "$path/" -mindepth 1 -delete; fi
+    if [ "$(copy_state "$2")" = copying ]; then find "$path/" -mindepth 1 -delete; fi
     add_record copying "$2"
     { cp -a "$3/." "$path/" && sync; } || die "the data of ${NAME_OF[$1]} could not be copied. Run this again, or go back: $WAY_BACK_COMMAND"
     add_record copied "$2" "$4" "${NAME_OF[$1]%.taken-over}"
@@ -2863,13 +2919,16 @@ remove_their_network() { # NAME
 takes_over_now() { [ -n "${TO_STOP[*]-}${TO_COPY[*]-}${THEIR_NETWORKS[*]-}" ]; }
 
 take_over() {
-    local id row entry fields=() newest_first=()
+    local id row fields=() newest_first=()
     if ! live || [ -z "$TAKES_OVER" ]; then return; fi
     if takes_over_now; then
         say "$NODE: take-over"
         report changed true
         [ -n "$DRY" ] || mkdir -p "$STATE" || cannot_write "$STATE"
         keep_folder first
+        # Compose can have replaced the containers of an earlier take-over.
+        # shellcheck disable=SC2016 # awk expands it
+        if [[ -z $DRY && -e $TAKEN ]]; then ids="${OTHERS[*]-}" edit_records '$1 != "container" || index(ENVIRON["ids"], $2)'; fi
     fi
     for id in ${TO_STOP[@]+"${TO_STOP[@]}"}; do
         [ -n "$DRY" ] || is_recorded container "$id" || add_record container "$id" "${NAME_OF[$id]}" "${POLICY_OF[$id]}" "${RUNS[$id]}"
@@ -2886,7 +2945,7 @@ take_over() {
         say "  note: the old containers stay as the way back: $STATE/folder/install.sh --hand-back. Never run \`docker compose up\` or \`down -v\` in their folder"
     fi
     if [ -n "$DRY" ]; then return; fi
-    for entry in $TAKES_OVER; do is_recorded project "$entry" || add_record project "$entry"; done
+    for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
 }
 
 # --- the way back ---------------------------------------------------------------------------------------------------
@@ -2903,14 +2962,18 @@ remove_own_containers() {
 
 # Each step can be repeated. A failure does not keep the other containers from starting.
 hand_back() {
-    local fields=() failed=''
+    local fields=() failed='' removed
     if ! live; then die "--hand-back is for the running host, without --root"; fi
-    grep -qsv ^project "$TAKEN" || die "nothing was taken over on this host, so there is nothing to hand back"
+    is_recorded container || is_recorded network || die "nothing was taken over on this host, so there is nothing to hand back"
+    engine_answers || die "Docker does not answer, and nothing was changed"
+    removed=$(removed_containers | paste -sd' ')
+    if [[ -n $removed && -z $FORCE ]]; then
+        die "these old containers were removed, so nothing was changed: $removed. To uninstall $NODE anyway, and create them again with Compose yourself, add --force"
+    fi
     if [ -e "$LIST" ]; then
         installed_here
         (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
     fi
-    engine_answers || die "Docker does not answer"
     say "$NODE: hand-back"
     read_containers
     [ -n "$DRY" ] || remove_own_containers
@@ -2923,15 +2986,15 @@ hand_back() {
             if [[ -z ${NAME_OF[${fields[2]}]-} || " $(members_of "${fields[1]}") " == *" ${fields[2]} "* ]]; then continue; fi
             (run docker network connect "${fields[@]:3}" "${fields[1]}" "${NAME_OF[${fields[2]}]}") || failed=yes
             ;;
-        copied) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
+        copied | former) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
         esac
     done <"$TAKEN"
     while IFS=$US read -ra fields; do
         if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
     done <"$TAKEN"
-    [ -z "$failed" ] || die "the hand-back is not complete. Correct the cause, then run --hand-back again from a rendered folder of $NODE"
+    [ -z "$failed" ] || die "the hand-back is not complete. Correct the cause, then run this again: $HERE/install.sh --hand-back"
     if [ -n "$DRY" ]; then return; fi
-    rm -f "$TAKEN"
+    rm -rf "$TAKEN" "$STATE/folder"
     rmdir --ignore-fail-on-non-empty "$STATE"
     report changed true
     say "$NODE: done. The services and the firewall of the topology are removed"
@@ -3522,7 +3585,7 @@ job_all() { # JOB
     is_installed || die "the job $1 needs an installed node. Run $HERE/install.sh --hold first"
     read -r _ job node < <(open_waits | awk -v name="$1" '$1 == name') && die "$(awaits "$1" "$job" "$node")"
     prepare
-    take_over
+    if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
     say "$NODE: job $1"
     install_job "$1"
     start_job "$1"
@@ -3550,6 +3613,8 @@ awaits() { # SERVICE JOB NODE
 servers_are_well() { # JOB
     local name
     is_installed || return 1
+    # Before a take-over, an old container can have the name of a server.
+    [ -z "$TAKES_OVER" ] || (choose_mode && check_neighbours && ! takes_over_now) >/dev/null 2>&1 || return 1
     for name in $(job_field "$1" 4); do is_well "$name" || return 1; done
 }
 
@@ -3926,12 +3991,14 @@ uninstall_all() {
     fi
     rm -f "$LIST"
     forget_originals
-    if live; then rm -rf "$STATE/folder" "$STATE/update"; fi
+    if live; then rm -rf "$STATE/update"; fi
+    # A hand-back that fails is run again from this folder.
+    if live && [ "$ACTION" = uninstall ]; then
+        rm -rf "$STATE/folder"
+        forget_take_over
+    fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
-    if [ "$ACTION" = uninstall ] && is_recorded container; then
-        say "  note: the containers that were taken over stay stopped. To start them, run install.sh --hand-back from a rendered folder of $NODE"
-    fi
 }
 
 BEGAN=$(date '+%F %T') STILL='' WHY='' AWAITING=''
