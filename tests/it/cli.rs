@@ -239,17 +239,19 @@ fn every_command_has_help_with_examples() {
 }
 
 #[test]
-fn render_summarises_warnings_by_kind_and_validate_prints_them_in_full() {
+fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
     let folder = tempfile::tempdir().unwrap();
     let run = |words: &[&str]| rancher_gen(folder.path(), words);
     run(&["init", "web.yaml"]);
     let file = folder.path().join("web.yaml");
+    let socket = "/var/run/docker.sock:/var/run/docker.sock";
     let text = std::fs::read_to_string(&file)
         .unwrap()
-        .replace("    image:", "    volumes: /var/run/docker.sock:/var/run/docker.sock\n    image:");
+        .replace("volumes: \"/srv/cache:/data\"", &format!("volumes: [/srv/cache:/data, {socket}]"))
+        .replace("    image: registry", &format!("    volumes: {socket}\n    image: registry"));
     std::fs::write(&file, &text).unwrap();
     let summary = run(&["render", "web.yaml", "--out", "out"]).err;
-    assert_eq!(summary.matches("warning[").count(), 1, "{summary}");
+    assert_eq!(summary.matches("note[").count(), 1, "{summary}");
     assert!(summary.contains("(and 1") && !summary.contains("-->"), "{summary}");
     assert!(summary.contains("`rancher-gen validate web.yaml`"), "{summary}");
     let full = run(&["validate", "web.yaml"]);

@@ -266,3 +266,21 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn the_address_of_a_webhook_is_a_secret_if_it_has_a_token() {
+    let variables = "{SLACK_WEBHOOK: 'https://example.com/T0/B0/Xyz987abcdef', WEBHOOK_URL: 'https://example.com/notifications'}";
+    let imported = import(&format!("services:\n  a: {{image: 'a:1', environment: {variables}}}\n"));
+    assert!(!imported.text.contains("Xyz") && imported.secrets.contains("Xyz"), "{}", imported.text);
+    assert_says(&imported.text, "example.com/notifications");
+}
+
+#[test]
+fn each_project_gets_its_own_folder_on_the_node() {
+    let compose = b"services: {db: {image: 'db:1', volumes: ['./data:/data']}}".as_slice();
+    let files = [("one/compose.yaml", compose), ("two/compose.yaml", compose)];
+    let imported = import_files(&files, "one two --project-directory /srv/a --project-directory /opt/b");
+    assert_says(&imported.text, "/srv/a/data:/data");
+    assert_says(&imported.text, "/opt/b/data:/data");
+    assert_says(&import_files(&files, "one two --project-directory /srv/a").ran.err, "once for each project");
+}

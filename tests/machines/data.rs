@@ -16,13 +16,16 @@ fn data_is_found_whatever_happened_before() {
     let listed = cluster.run("n-1", &(cluster.copy("n-1", &pair.render(PAIR)) + " --data"));
     assert_eq!(listed, "used\tdb\t/srv/db\nused\tnotes\tan anonymous volume");
 
-    // The update stops when the old node no longer has the service, and the new one does not have it yet.
+    // Another container has the folder on the new node, so nothing changes.
     let out = pair.render(&moved);
     cluster.run("n-2", "touch /srv/db; docker run -d --name other -v /srv/db:/file lab/idle:1");
-    cluster.refused(&out, &["-e", "move=db"], "a service on n-2 uses /srv/db already");
-    assert_eq!(cluster.run("n-1", "docker ps -aq --filter name=^db$"), "");
+    cluster.refused(&out, &["-e", "move=db"], "db needs /srv/db, but the container other has it");
+    assert_ne!(cluster.run("n-1", "docker ps -q --filter name=^db$"), "");
+
+    // The update stops when the old node no longer has the service, and the new one does not have it yet.
     cluster.run("n-2", "docker rm -f other; rm /srv/db; mkdir /srv/db; mount -t tmpfs -o ro tmpfs /srv/db");
     cluster.refused(&out, &["-e", "move=db"], "/srv/db could not be copied to n-2");
+    assert_eq!(cluster.run("n-1", "docker ps -aq --filter name=^db$"), "");
     assert_eq!(cluster.run("n-2", "umount /srv/db; docker ps -aq"), "");
     cluster.update(&out, &["-e", "move=db"]);
     assert_eq!(cluster.run("n-2", "docker exec db cat /data/file"), "kept");

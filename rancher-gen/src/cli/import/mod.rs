@@ -60,9 +60,10 @@ pub(super) struct Args {
     /// The name of the project, as in `docker compose ls`. With --from, import only this project
     #[arg(long, short, value_name = "NAME")]
     project_name: Option<String>,
-    /// The folder of the project on its node, in which relative mounts start [default: the folder of the first file]
+    /// The folder of the project on its node, in which relative mounts start. Repeat it for several projects
+    /// [default: the folder of the first file]
     #[arg(long, value_name = "FOLDER", conflicts_with = "from", value_parser = absolute)]
-    project_directory: Option<String>,
+    project_directory: Vec<String>,
     /// Read variables from this file instead of .env
     #[arg(long, value_name = "FILE")]
     env_file: Vec<String>,
@@ -203,7 +204,7 @@ fn heading(args: &Args, projects: &[(usize, Project)], files: &Files) -> String 
                 shows another name, import again with --project-name."
             );
         }
-        if args.project_directory.is_none() {
+        if args.project_directory.is_empty() {
             let _ = write!(
                 text,
                 "\nA guess: its folder on the node is {folder}. If not, import again with --project-directory."

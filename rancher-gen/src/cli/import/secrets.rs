@@ -235,6 +235,15 @@ fn is_secret(name: &str, value: &str) -> bool {
     let capitals = name.to_ascii_uppercase().replace(['.', '-'], "_");
     let is_named = foreign::suggests_secret(name)
         || ENDS.iter().any(|end| capitals.ends_with(end)) && value.parse::<u16>().is_err();
+    // The address of a webhook ends with its token.
+    let token =
+        value.split_once("://").and_then(|(_, rest)| rest.rsplit_once('/')).map_or("", |(_, last)| last);
+    if capitals.contains("HOOK")
+        && token.len() >= 12
+        && token.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase())
+    {
+        return true;
+    }
     is_named
         && !capitals.contains("PUBLIC")
         && !SWITCHES.iter().any(|word| word.eq_ignore_ascii_case(value.trim()))

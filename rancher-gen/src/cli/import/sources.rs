@@ -52,19 +52,22 @@ fn local_requests(args: &Args) -> Result<Vec<Request<'static>>, Failure> {
         Some(_) if folders == paths.len() => paths.into_iter().map(|folder| (folder, Vec::new())).collect(),
         Some(_) => return Err(usage("name either the files of one project, or the folders of several")),
     };
-    if projects.len() > 1 && (args.project_name.is_some() || args.project_directory.is_some()) {
+    if projects.len() > 1 && args.project_name.is_some() {
         return Err(usage(
-            "--project-name and --project-directory are for one project; use --from for several on a host",
+            "--project-name is for one project; for several, set COMPOSE_PROJECT_NAME in each .env",
         ));
+    }
+    if ![0, projects.len()].contains(&args.project_directory.len()) {
+        return Err(usage("give --project-directory once for each project, in their order"));
     }
     let here = std::env::current_dir().map_err(|error| Failure::io("the current folder", &error))?;
     let shell = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
     let shell: HashMap<String, String> = shell.collect();
-    let request = |(folder, paths): (String, Vec<String>)| {
+    let request = |(position, (folder, paths)): (usize, (String, Vec<String>))| {
         let mut request = request(args, &read_local, folder, paths);
         request.variables.shell.clone_from(&shell);
-        if let Some(folder) = &args.project_directory {
+        if let Some(folder) = args.project_directory.get(position) {
             place(&mut request, folder);
         } else {
             request.folder_on_node = joined(&here.to_string_lossy(), &request.folder);
@@ -72,7 +75,7 @@ fn local_requests(args: &Args) -> Result<Vec<Request<'static>>, Failure> {
         }
         request
     };
-    Ok(projects.into_iter().map(request).collect())
+    Ok(projects.into_iter().enumerate().map(request).collect())
 }
 
 fn request<'r>(args: &Args, read: Read<'r>, folder: String, paths: Vec<String>) -> Request<'r> {

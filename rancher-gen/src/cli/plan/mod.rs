@@ -153,7 +153,8 @@ impl Planned<'_> {
     }
 
     fn is_empty(&self) -> bool {
-        self.plan.is_empty() && !self.changes_terraform
+        // A rule for a security group that Terraform does not own changes no file, and still needs work.
+        self.plan.is_empty() && !self.changes_terraform && self.apply.effects().is_empty()
     }
 }
 

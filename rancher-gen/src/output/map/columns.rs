@@ -122,7 +122,7 @@ impl Columns {
     }
 }
 
-/// Groups nodes by their services, so that the failure of a column's first node stands for that of any other.
+/// Groups nodes by their services, so that each node of a column fails with the same effect.
 fn alike(topology: &Topology, nodes: Vec<NodeId>) -> Vec<Vec<NodeId>> {
     let mut groups: IndexMap<Vec<ServiceId>, Vec<NodeId>> = IndexMap::new();
     for node in nodes {

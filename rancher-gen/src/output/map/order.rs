@@ -21,7 +21,7 @@ pub(super) fn ordered(
     between: &BTreeMap<(Subject, Subject), Traffic>,
 ) -> Vec<Subject> {
     let position = |subject: &Subject| subjects.binary_search(subject).ok();
-    // A client with declared flows stands where those lead, whatever else the rules allow it.
+    // The declared flows of a client decide its position, whatever else the rules allow it.
     let declared: BTreeSet<Subject> =
         between.iter().filter(|(_, own)| !own.flows.is_empty()).map(|((from, _), _)| *from).collect();
     let deciding =
@@ -31,7 +31,7 @@ pub(super) fn ordered(
     let order = arranged(&sections(&subjects, &edges), &edges);
     subjects =
         order.into_iter().map(|one| subjects[one]).filter(|one| !matches!(one, Subject::Mesh(_))).collect();
-    // Tunnels stand below the service that they carry.
+    // Tunnels come below the service that they carry.
     for id in topology.mesh_ids().collect::<Vec<_>>().into_iter().rev() {
         let carried = subjects.iter().position(|one| *one == Subject::Service(topology[id].carries));
         subjects.insert(carried.map_or(subjects.len(), |position| position + 1), Subject::Mesh(id));

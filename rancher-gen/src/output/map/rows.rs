@@ -17,7 +17,7 @@ use super::words::{Words, counted, part};
 use crate::answers::Analysis;
 use crate::output::docs::many;
 
-/// The thing that a row stands for.
+/// The thing that a row shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     FromInternet,
@@ -254,7 +254,7 @@ fn status(topology: &Topology, subject: Subject) -> [String; 2] {
     }
 }
 
-/// Gives each finding to the rows whose definitions it points at. A security group stands for its members, unless the
+/// Gives each finding to the rows whose definitions it points at. The finding of a security group goes to its members, unless the
 /// finding also points at a row.
 pub(super) fn add_findings(
     analysis: &Analysis<'_>,

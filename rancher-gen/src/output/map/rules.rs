@@ -40,7 +40,7 @@ pub(super) fn openings<'t>(analysis: &Analysis<'t>, subject: Subject) -> Vec<Ope
         .collect()
 }
 
-/// Returns the listener's ports behind those of `outer` that a rule allows.
+/// Maps the ports of `outer` that a rule allows to the listener's ports.
 fn behind(allowed: Traffic, outer: Ports, inner: Ports) -> Option<Ports> {
     let Traffic::Ports(allowed) = allowed else { return Some(inner) };
     let shifted = |port: u16| {

@@ -123,7 +123,7 @@ impl Page<'_> {
         let lost: BTreeSet<_> =
             flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect();
         for (position, edge) in self.map.edges.iter().enumerate() {
-            // A server without its quorum can still accept connections, but it serves nobody.
+            // A server without its quorum can still accept connections, but it cannot serve them.
             let flows = &edge.traffic.flows;
             if lost_rows.contains(&edge.to) || !flows.is_empty() && flows.iter().all(|id| lost.contains(id)) {
                 panel.marks.push((format!("e{position}"), "cut"));
