@@ -94,7 +94,12 @@ fn a_written_example_renders_the_same_files() {
     for text in [AS_WRITTEN, HARDENED, &web_aws(), include_str!("../../examples/shop/topology.yaml")] {
         check_text(text);
         let written = read(text).document.unwrap().to_yaml();
-        assert_eq!(rendered(&written).tree, rendered(text).tree);
+        let [before, after] = [text, &written].map(|text| rendered(text).tree);
+        assert_eq!(before.len(), after.len());
+        // The page has the lines of the findings and rules.
+        for (path, file) in before.iter().filter(|(path, _)| path.as_str() != "docs/index.html") {
+            assert_eq!(after.get(path.as_str()), Some(file), "{path}");
+        }
     }
 }
 

@@ -235,10 +235,14 @@ fn a_target_leaves_and_returns() {
         let haproxy = node.start(HAPROXY);
         eventually("both targets get clients", || answers() == both);
 
-        let mut sessions =
-            [(); 2].map(|()| client.net.inside(|| TcpStream::connect("10.99.0.100:5432").unwrap()));
-        let targets = sessions.each_mut().map(|session| exchange(session).unwrap());
-        has(&targets.concat(), "db-1");
+        // HAProxy can send several clients in a row to one target.
+        let mut sessions = Vec::new();
+        eventually("a session with the first target", || {
+            let mut session = client.net.inside(|| TcpStream::connect("10.99.0.100:5432").unwrap());
+            let is_first = exchange(&mut session).unwrap().contains("db-1");
+            sessions.push(session);
+            is_first
+        });
         has(&install(node, "--drain 10.99.0.11 1"), "still has open sessions");
         assert!(sessions.iter_mut().all(|session| exchange(session).is_some()));
         drop(sessions);
@@ -281,8 +285,10 @@ fn a_target_leaves_and_returns() {
                 .any(|line| line.starts_with("sql:5432,db-1,") && line.contains(",DRAIN,"))
         });
         assert_eq!(answers(), second);
+        has(&install(node, "--status --holder other"), r#""holder":"me""#);
         install(node, "--lock --holder me --lease 1");
         eventually("the target returns when the lock expires", || answers() == both);
+        assert!(!install(node, "--status --holder other").contains("holder"));
         node.net.ip("address del 10.99.0.100/32 dev lan7");
     }
 }
