@@ -92,6 +92,8 @@ fn deploy_names_what_it_needs_on_aws() {
         ),
         ("deploy --deployment site.json --image web=web:2", 2, "add --yes"),
         ("logs --since yesterday", 2, "expected a duration such as 10m"),
+        ("logs --since 2026-02-29", 2, "expected a duration such as 10m"),
+        ("logs --since 2026-13-01T10:00", 2, "expected a duration such as 10m"),
         ("deploy --deployment site.json --image web=web:2 --yes", 1, "has the new image now"),
     ] {
         assert_eq!(fs::read_to_string(folder.path().join("site.yaml")).unwrap(), SITE);

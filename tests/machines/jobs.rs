@@ -18,6 +18,7 @@ fn topology(version: u8, ending: &str, database: u8) -> String {
     command: [sh, -c, 'redis-cli -h db incr runs && echo \"the key is $KEY\" && {ending}']}}
   web: {{placement: n, image: 'lab/idle:1', after: migrate, {environment}, files: {{/version: {{text: '{version}'}}}}}}
   worker-{database}: {{placement: n-1, image: 'lab/idle:1', after: migrate}}
+  once: {{placement: n-2, image: 'lab/servers:1', restart: 'no', command: ['true']}}
   hang: {{placement: n-2, run: [sleep, infinity], schedule: '0 0 29 feb *', time-limit: 1s}}
   leap: {{placement: n-1, image: 'lab/servers:1', schedule: '0 0 29 feb *', command: [sh, -c, 'echo leaping; exit 4']}}
   tick: {{placement: n-2, run: [sh, -c, 'touch /tmp/ticked; echo tock'], user: nobody, schedule: '* * * * *'}}
@@ -44,9 +45,18 @@ fn a_migration_runs_once_before_the_replicas_and_timers_run_the_other_jobs() {
     let first = topology(1, "true", 10);
     let by_hand = pair.cluster.run("n-2", &install(&pair, "n-2", &first, "first"));
     assert_says(&by_hand, "still to do: web waits for the job migrate on n-1");
-    assert_eq!(pair.cluster.run("n-2", "docker ps -aq"), "");
+    assert_eq!(pair.cluster.run("n-2", "docker ps -aq --filter name=web"), "");
     assert_says(&pair.cluster.deploy(&first, "--secrets first"), "holds back web");
+    let logins = || {
+        pair.cluster
+            .run("n-2", "journalctl --sync; journalctl -u ssh | grep -c Accepted")
+            .parse::<u8>()
+            .unwrap()
+    };
+    let before = logins();
     assert_says(&pair.cluster.deploy(&first, ""), "nothing to do");
+    assert_eq!(logins(), before + 1);
+    assert_eq!(pair.cluster.run("n-2", "docker inspect -f '{{.State.Status}}' once"), "exited");
     assert_eq!(state(&pair), "1, 1 first 1, 1 first 1");
 
     // The second failure follows a change of the database on the node of a replica.

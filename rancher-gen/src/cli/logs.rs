@@ -47,10 +47,22 @@ fn start_time(text: &str) -> Result<String, String> {
     }
     let time = text.trim_end_matches('Z').replace('T', " ");
     let shape = time.replace(|one: char| one.is_ascii_digit(), "0");
-    if ["0000-00-00", "0000-00-00 00:00", "0000-00-00 00:00:00"].contains(&shape.as_str()) {
+    if ["0000-00-00", "0000-00-00 00:00", "0000-00-00 00:00:00"].contains(&shape.as_str()) && exists(&time) {
         return Ok(format!("$(date -ud '{time}' +%s)"));
     }
     Err("expected a duration such as 10m or 2h, or a time in UTC such as '2026-01-31 03:00'".to_owned())
+}
+
+/// Returns whether the numbers of a date and its time are in their ranges.
+fn exists(time: &str) -> bool {
+    let mut numbers = time.split(['-', ' ', ':']).map(|number| number.parse::<u16>().unwrap_or_default());
+    let [year, month, day, hour, minute, second] = [(); 6].map(|()| numbers.next().unwrap_or_default());
+    let days = match month {
+        2 => 28 + u16::from(year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)),
+        4 | 6 | 9 | 11 => 30,
+        _ => 31,
+    };
+    (1..=12).contains(&month) && (1..=days).contains(&day) && hour < 24 && minute < 60 && second < 60
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {

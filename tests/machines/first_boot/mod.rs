@@ -217,6 +217,7 @@ fn nodes_install_themselves_and_follow_later_changes() {
         "{stored}"
     );
     update_py_moves_the_data_back(&mut site);
+    a_job_runs_and_restarts_nothing(&mut site);
     assert_eq!(visitor.away(), Duration::ZERO);
     assert_eq!(site.read("moves"), "");
     assert!(!site.state.to_string().contains("$ecret") && !site.read("stored").contains("$ecret"));
@@ -312,4 +313,19 @@ fn update_py_moves_the_data_back(site: &mut Site) {
     site.expect("rendered/terraform/update.py --move db", 0, "Done: 3 of 3 nodes");
     let logs = site.cluster.run("n-1", "docker exec db cat /data/log /journal/log | xargs");
     assert_eq!(logs, ["started"; 6].join(" "));
+}
+
+fn a_job_runs_and_restarts_nothing(site: &mut Site) {
+    let before = [site.started("n-1"), site.started("n-2")];
+    site.topology += "  migrate: {placement: n-2, job: true, run: [sh, -c, 'echo ran >>/srv/runs'], environment: {KEY: {secret: KEY}}}\n";
+    site.render();
+    site.apply();
+    let printed = site.expect("rancher-gen deploy site.yaml --yes", 1, "aws ssm put-parameter");
+    let advice = &printed[printed.find("aws ssm put-parameter").unwrap()..];
+    run(&mut site
+        .as_operator(&advice[..advice.find("file://FILE").unwrap()].replace("--value", "--value key")));
+    site.expect("rancher-gen deploy site.yaml --yes", 0, "runs the job migrate");
+    site.expect("rancher-gen run site.yaml migrate", 0, "migrate has succeeded");
+    assert_eq!(site.cluster.run("n-2", "xargs </srv/runs"), "ran ran");
+    assert_eq!([site.started("n-1"), site.started("n-2")], before);
 }

@@ -152,10 +152,13 @@ impl<'a> Driver<'a> {
                 task(host, &|| {
                     self.leave(host)?;
                     self.call(host, Action::Restart)?;
-                    self.enter(host)
+                    self.enter(host, true)
                 })
             }
-            Step::Uninstall(host, _) => call(host, Action::Uninstall),
+            Step::Uninstall(host, _) => task(host, &|| {
+                self.leave(host)?;
+                self.call(host, Action::Uninstall).map(drop)
+            }),
         }
     }
 
@@ -179,10 +182,10 @@ impl<'a> Driver<'a> {
         })
     }
 
-    fn enter(&self, host: &Host) -> Result<(), Stop> {
+    fn enter(&self, host: &Host, is_complete: bool) -> Result<(), Stop> {
         self.each_balancer(|own| {
             self.progress.detail(&host.name, "returning to its load balancers");
-            own.enter(&[host])
+            if is_complete { own.enter(&[host]) } else { own.enter_early(host) }
         })
     }
 
@@ -264,7 +267,7 @@ impl<'a> Driver<'a> {
         let is_incomplete = reply.next == Some(Next::Restart) || !change.held.is_empty();
         let waits = reply.next == Some(Next::Quorum) || is_incomplete && !stops;
         if !waits && !self.survey.is_new() {
-            self.enter(host)?;
+            self.enter(host, !is_incomplete)?;
         }
         Ok(())
     }

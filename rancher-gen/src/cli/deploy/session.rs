@@ -46,7 +46,7 @@ impl Session<'_> {
         let held = survey.machines.iter().filter(|one| one.takes_part() && !choices.is_dry);
         holding(nodes, &held.map(|one| &one.host).collect::<Vec<_>>(), || {
             let mut proposal = Proposal::new(version, &survey, choices);
-            proposal.unchecked.extend(balancers.unchecked.clone().filter(|_| !proposal.steps.is_empty()));
+            proposal.unchecked.extend(balancers.doubts(&proposal.steps, &survey));
             let starts = decide(&proposal)? && proposal.obstacles.is_empty() && !choices.is_dry;
             let haproxies = Haproxies::new(nodes, &version.topology, &survey, choices, progress);
             let aws = balancers.aws.iter().map(|own| own as &dyn Balancer);

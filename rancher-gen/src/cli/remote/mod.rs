@@ -18,7 +18,7 @@ use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::topology::NodeId;
 
-pub(super) use aws::{AwsBalancers, SystemsManager};
+pub(super) use aws::{AwsBalancers, MustPass, SystemsManager};
 pub(super) use bundle::Bundle;
 pub(super) use installer::{Action, Installer, Nodes};
 pub(super) use reply::{ClusterRecord, JobState, Next, Problem, Reply, service_of};

@@ -1,6 +1,7 @@
 //! The order of the calls in a cluster behind `haproxy`.
 
-use std::sync::Mutex;
+use std::sync::{Condvar, Mutex};
+use std::time::Duration;
 
 use rancher_gen::template::Templates;
 
@@ -32,6 +33,7 @@ impl Nodes for Watched {
     fn watch(&self, host: &Host, action: Action<'_>, on_line: &dyn Fn(&str)) -> Result<Reply, Problem> {
         locked(&self.calls).extend(match (action, host.name.as_str()) {
             (Action::Install, name) => Some(name.to_owned()),
+            (Action::Uninstall, name) => Some(format!("remove {name}")),
             (Action::Drain(target, seconds), "lb-1") => {
                 Some(format!("out {} {seconds}s", target.octets()[3]))
             }
@@ -99,4 +101,32 @@ fn a_deployment_without_steps_returns_only_the_targets_that_were_left_out() {
 fn a_new_haproxy_node_comes_last_also_without_records() {
     let found = calls(SITE, &SITE.replace("lb: {count: 2", "lb: {count: 3"), |_, reply| reply.record = None);
     assert!(found.ends_with("lb-1, lb-3"), "{found}");
+}
+
+#[test]
+fn a_former_node_is_drained_before_its_services_go() {
+    let found = calls(SITE, &SITE.replace("n: {count: 3", "n: {count: 2"), |_, reply| {
+        reply.targets.push([10, 0, 1, 13].into());
+    });
+    assert!(found.ends_with("out 13 7s, remove n-3"), "{found}");
+}
+
+#[test]
+fn a_pause_separates_the_nodes() {
+    let (old, start) = (SITE.replace("active-passive: false", "update-delay: 1s"), std::time::Instant::now());
+    calls(&old, &old.replace("app:1", "app:2"), |_, _| {});
+    assert!(start.elapsed().as_secs() >= 2);
+}
+
+/// Each node answers only when all five have been asked.
+#[test]
+fn all_nodes_are_asked_at_once() {
+    static ASKED: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
+    calls(SITE, SITE, |_, _| {
+        let mut count = locked(&ASKED.0);
+        *count += 1;
+        ASKED.1.notify_all();
+        let waited = ASKED.1.wait_timeout_while(count, Duration::from_secs(60), |count| *count < 5).unwrap();
+        assert!(*waited.0 >= 5);
+    });
 }

@@ -115,7 +115,7 @@ impl Commands {
 
     fn command(&self, instance: &str, script: &str) -> Result<(), String> {
         let parameters =
-            json!({"commands": script.lines().collect::<Vec<_>>(), "executionTimeout": ["43200"]})
+            json!({"commands": script.lines().collect::<Vec<_>>(), "executionTimeout": ["172800"]})
                 .to_string();
         let mut words = vec!["ssm", "send-command", "--instance-ids", instance, "--parameters", &parameters];
         words.extend([

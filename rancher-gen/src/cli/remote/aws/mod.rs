@@ -19,7 +19,7 @@ use crate::cli::environment;
 use applied::Applied;
 use cli::Program;
 
-pub(in crate::cli) use balancers::AwsBalancers;
+pub(in crate::cli) use balancers::{AwsBalancers, MustPass};
 pub(in crate::cli) use systems_manager::SystemsManager;
 
 /// The options that lead to what Terraform has applied.

@@ -6,10 +6,10 @@ use std::time::Duration;
 use rancher_topology::Topology;
 use serde_json::{Value, json};
 
-use super::AwsBalancers;
 use super::applied::Applied;
 use super::cli::Cli;
 use super::commands::{Answer, Commands};
+use super::{AwsBalancers, MustPass};
 use crate::cli::remote::{Host, locked};
 
 const THROTTLED: &str = "An error occurred (ThrottlingException): Rate exceeded";
@@ -143,55 +143,106 @@ fn target_group(call: &str, earlier: &[String], broken: &str) -> String {
         .to_string()
 }
 
-fn balancers(cli: &Arc<Stub>, service: &str) -> (AwsBalancers, Vec<Host>) {
-    let topology: Topology = rancher_topology::load(&format!(
-        "name: a
-deploy: ansible
-network: {{name: n, provider: aws, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24, zone: eu-west-1a}}}}}}
-nodes: {{n: {{count: 2, os: debian-12, engine: docker-29, first-address: {{a: 10.0.1.11}}}}}}
-load-balancers: {{front: {{kind: network, targets: n, listeners: [{{listen: 80/tcp, forward: 80/tcp}}]}}}}
-services: {{web: {{image: 'web:1', placement: n, {service}}}}}"
-    ))
-    .unwrap();
+/// Returns the load balancers as Terraform's two kinds of outputs describe them, for an edit of the applied topology.
+fn balancers(cli: &Arc<Stub>, from: &str, to: &str) -> ([AwsBalancers; 2], Vec<Host>) {
+    let applied = "name: a
+network: {name: n, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
+nodes: {n: {count: 2, os: debian-12, engine: docker-29, first-address: {a: 10.0.1.11}}}
+load-balancers: {front: {kind: network, targets: n, listeners: [{listen: 80/tcp, forward: 80/tcp}]}}
+services:
+  web: {image: 'web:1', placement: n, publish: '80:80'}
+  cron: {image: 'cron:1', placement: n, active-passive: true}";
+    let topology: Topology = rancher_topology::load(&applied.replace(from, to)).unwrap();
     let key = topology.load_balancers[0].target_groups().next().unwrap().key();
     let outputs = json!({
         "nodes": {"value": {"n-1": {"id": "i-1", "private": "10.0.1.11"}, "n-2": {"id": "i-2", "private": "10.0.1.12"}}},
-        "load_balancers": {"value": {"front": {"name": "front", "target_group_arns": {key: "arn:web"}}}},
+        "load_balancers": {"value": {"front": {"name": "front", "target_group_arns": {&key: "arn:web"}}}},
     });
     let applied = Applied::read(outputs.to_string().as_bytes()).unwrap();
-    let hosts = topology.node_ids().map(|node| Host::of(&topology, node)).collect();
-    (AwsBalancers::of_outputs(cli.clone(), &topology, &applied).unwrap(), hosts)
+    let deployment = json!({
+        "region": "r", "bucket": "b", "digests": {}, "instances": {},
+        "nodes": [{"name": "n-1", "address": "10.0.1.11"}, {"name": "n-2", "address": "10.0.1.12"}],
+        "load_balancers": [{"name": format!("front:{key}"), "nodes": ["n-1", "n-2"], "target_group": "arn:web", "drain_timeout": 30}],
+    });
+    let deployment = serde_json::from_value(deployment).unwrap();
+    let both = [
+        AwsBalancers::of_outputs(cli.clone(), &topology, &applied).unwrap(),
+        AwsBalancers::of_deployment(cli.clone(), &topology, &deployment, &applied.instances),
+    ];
+    (both, topology.node_ids().map(|node| Host::of(&topology, node)).collect())
 }
 
-fn changes(cli: &Stub) -> Vec<String> {
-    let calls = &locked(&cli.seen).0;
-    let changes = calls.iter().filter(|call| !call.contains("describe"));
-    changes
-        .map(|call| call.replace("elbv2 ", "").replace("-targets --target-group-arn arn:web --targets", ""))
-        .collect()
+/// Runs some work with each kind of outputs. Returns its result, the changes in AWS and the seconds of waiting.
+fn with_group<R: PartialEq + std::fmt::Debug>(
+    answers: Answers,
+    (from, to): (&str, &str),
+    work: impl Fn(&AwsBalancers, [&Host; 2]) -> R,
+) -> (R, String, u64) {
+    let cli = stub(answers);
+    let (both, hosts) = balancers(&cli, from, to);
+    let [first, second] = both.map(|balancers| {
+        let result = work(&balancers, [&hosts[0], &hosts[1]]);
+        let (calls, time) = std::mem::take(&mut *locked(&cli.seen));
+        let changes: Vec<String> = calls.into_iter().filter(|call| !call.contains("describe")).collect();
+        let changes = changes.join(", ").replace("elbv2 ", "");
+        (result, changes.replace("-targets --target-group-arn arn:web --targets Id=", " "), time.as_secs())
+    });
+    assert_eq!(first, second);
+    first
 }
+
+const HEALTHY: Answers = |call, earlier, _| Ok(target_group(call, earlier, ""));
+const SECOND_FAILS: Answers = |call, earlier, _| Ok(target_group(call, earlier, "i-2"));
+const AS_APPLIED: (&str, &str) = ("", "");
 
 #[test]
 fn all_but_the_last_serving_target_leave_and_return() {
-    let cli = stub(|call, earlier, _| Ok(target_group(call, earlier, "")));
-    let (balancers, hosts) = balancers(&cli, "");
-    balancers.deregister(&hosts[0]).unwrap();
-    assert_eq!(locked(&cli.seen).1.as_secs(), 6, "it waits while the target drains");
-    balancers.deregister(&hosts[1]).unwrap();
-    balancers.register(&[&hosts[0], &hosts[1]], false).unwrap();
-    balancers.deregister(&hosts[1]).unwrap();
-    assert_eq!(changes(&cli), ["deregister Id=i-1", "register Id=i-1", "deregister Id=i-2"]);
+    let ((), changes, seconds) = with_group(HEALTHY, AS_APPLIED, |balancers, [first, second]| {
+        balancers.deregister(first).unwrap();
+        balancers.deregister(second).unwrap();
+        balancers.register(&[first, second], MustPass::None).unwrap();
+        balancers.deregister(second).unwrap();
+    });
+    assert_eq!(changes, "deregister i-1, register i-1, deregister i-2");
+    assert!(seconds >= 12, "it waits while the targets drain");
 }
 
 #[test]
-fn only_a_passive_member_may_fail_the_health_check() {
-    for (service, is_strict, succeeds) in
-        [("", true, false), ("", false, true), ("active-passive: true", true, true)]
-    {
-        let cli = stub(|call, earlier, _| Ok(target_group(call, earlier, "i-2")));
-        let (balancers, hosts) = balancers(&cli, service);
-        let result = balancers.register(&[&hosts[0], &hosts[1]], is_strict);
-        assert_eq!(result.is_ok(), succeeds, "{service}: {result:?}");
-        assert_eq!(locked(&cli.seen).1.is_zero(), succeeds);
+fn the_next_node_leaves_only_when_the_last_one_serves_again() {
+    for edit in [AS_APPLIED, ("'80:80'", "'80:80', active-passive: true")] {
+        let ((), changes, _) = with_group(HEALTHY, edit, |balancers, hosts| {
+            for host in hosts {
+                balancers.deregister(host).unwrap();
+                balancers.register(&[host], MustPass::All).unwrap();
+            }
+        });
+        assert_eq!(changes, "deregister i-1, register i-1, deregister i-2, register i-2");
     }
+}
+
+#[test]
+fn a_node_may_fail_the_health_check_only_with_a_reason() {
+    for (edit, must_pass, succeeds) in [
+        (AS_APPLIED, MustPass::All, false),
+        (AS_APPLIED, MustPass::None, true),
+        (AS_APPLIED, MustPass::AsBefore, true),
+        (("'80:80'", "'80:80', active-passive: true"), MustPass::All, true),
+        // A rollback to a version with fewer targets.
+        (("targets: n", "targets: n-1"), MustPass::All, true),
+    ] {
+        let (result, _, seconds) = with_group(SECOND_FAILS, edit, |balancers, hosts| {
+            balancers.deregister(hosts[1]).unwrap();
+            balancers.register(&hosts, must_pass)
+        });
+        assert_eq!(result.is_ok(), succeeds, "{edit:?}: {result:?}");
+        assert_eq!(seconds < 60, succeeds && must_pass != MustPass::None, "{edit:?}");
+    }
+}
+
+#[test]
+fn the_only_healthy_target_is_named_before_it_stops() {
+    let reasons =
+        |answers| with_group(answers, AS_APPLIED, |own, hosts| own.without_spare(&hosts).unwrap()).0;
+    assert_eq!(reasons(HEALTHY), [""; 0]);
+    assert!(reasons(SECOND_FAILS).concat().starts_with("n-1 is the only healthy target of front:"));
 }
