@@ -52,6 +52,17 @@ fn each_form_has_its_place_in_the_topology() {
         ("environment: {A: 'pg://u:pa/ss@h/x'}", "pg://u:${{ secret A_PASSWORD }}@h/x"),
         ("volumes_from: [b]", "volumes: shop_own:/data"),
         ("ports: ['80', '9000-9009:90']", "publish: [\"80:80\", \"9000:90\"]"),
+        ("ports: ['80', '80:81', '22']", "publish: [\"30000:80\", \"80:81\", \"30001:22\"]"),
+        ("ports: ['9000-9009:80', '9000-9009:90']", "publish: [\"9000:80\", \"9001:90\"]"),
+        (
+            "environment: {A: 'pg://u:p%40ss@h/x', B_PASSWORD: 'p@ss'}",
+            "pg://u:${{ secret B_PASSWORD url }}@h/x",
+        ),
+        ("environment: {A: 'pg://u:p%4a@h/x'}", "pg://u:${{ secret A_PASSWORD }}@h/x"),
+        (
+            "environment: {SA_PASSWORD: abc12}, command: [sqlcmd, -P, abc12]",
+            "-P, \"${{ secret SA_PASSWORD }}\"]",
+        ),
         ("network_mode: host, ports: ['80:80']", "traffic-to: a:80/tcp"),
         ("network_mode: 'container:other'", "network-of: b"),
         ("networks: {proxy: {ipv4_address: 172.30.0.200}}", "existing: true"),
@@ -88,6 +99,8 @@ fn each_loss_is_listed_with_its_line() {
         ("hostnam: x", "did you mean `hostname`?"),
         ("command: migrate && serve", "the end of the `command` of `a`"),
         ("cap_add: [NET_ADMIN, FLY]", "a part of `cap-add` of `a`: unknown capability `FLY`"),
+        ("deploy: {mode: global}", "`deploy.mode` of `a`"),
+        ("deploy: {resources: {reservations: {cpus: 1}}}", "`deploy.resources.reservations.cpus` of `a`"),
         ("mem_limit: plenty", "`mem-limit` of `a`"),
         ("ports: ['80:80/sctp']", "`publish` of `a`"),
         ("labels: {widget.password: hunter2}", "`widget.password` of `a`: it seems to have a secret"),
@@ -283,4 +296,16 @@ fn each_project_gets_its_own_folder_on_the_node() {
     assert_says(&imported.text, "/srv/a/data:/data");
     assert_says(&imported.text, "/opt/b/data:/data");
     assert_says(&import_files(&files, "one two --project-directory /srv/a").ran.err, "once for each project");
+}
+
+#[test]
+fn several_nodes_share_one_network_or_are_refused() {
+    let compose = b"services: {db: {image: 'db:1'}}".as_slice();
+    let files = [("one/compose.yaml", compose), ("two/compose.yaml", compose)];
+    let near = import_files(&files, "one two --node other=10.0.3.10");
+    assert_says(&near.text, "the smallest range with all subnets");
+    assert_says(&near.text, "cidr: 10.0.0.0/22");
+    let far = import_files(&files, "one two --node other=192.168.1.10");
+    assert_says(&far.ran.err, "no range of addresses holds all nodes");
+    assert_eq!(far.text, "");
 }

@@ -77,6 +77,11 @@ pub(super) fn document(name: &str, nodes: &[Node], services: &Value, layout: &mu
     while let Some(wider) = whole.supernet().filter(|_| !subnets.iter().all(|own| whole.contains(own))) {
         whole = wider;
     }
+    if whole.prefix_len() == 0 {
+        let advice =
+            "give --node their addresses in a shared network, or import each host into a file of its own";
+        return Err(format!("no range of addresses holds all nodes: {advice}").into());
+    }
     let mut file = Document::new(name.parse()?, Network::new("lan".parse()?, whole));
     let subnet_name = |at: usize| {
         format!("servers{}", if subnets.len() > 1 { format!("-{}", at + 1) } else { String::new() })
@@ -84,8 +89,20 @@ pub(super) fn document(name: &str, nodes: &[Node], services: &Value, layout: &mu
     for (at, subnet) in subnets.iter().enumerate() {
         file.network.subnets.insert(subnet_name(at).parse()?, Subnet::new(*subnet).into());
     }
-    if nodes.iter().any(|node| node.address.prefix_len() > 29) {
-        layout.comment(&["network"], "A guess: the 256 addresses around each node.");
+    let guesses = [
+        (
+            nodes.iter().any(|node| node.address.prefix_len() > 29),
+            "A guess: the 256 addresses around each node.",
+        ),
+        (
+            subnets.len() > 1,
+            "A guess: the smallest range with all subnets. `internet` is everything outside it.",
+        ),
+    ];
+    let guesses: Vec<&str> =
+        guesses.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect();
+    if !guesses.is_empty() {
+        layout.comment(&["network"], &guesses.join("\n"));
     }
     for node in nodes {
         let at = subnets.iter().position(|own| own.contains(&node.address.addr())).unwrap_or_default();
@@ -109,6 +126,14 @@ fn pool(node: &Node, subnet: Name, layout: &mut Layout) -> Built<Pool> {
     match node.survey.as_ref().and_then(|survey| survey.engine.clone()) {
         Some(engine) => pool.engine = engine.into(),
         None => comment("engine", "a guess: see `docker version`"),
+    }
+    let ssh: Vec<Ports> = node
+        .other_ports()
+        .into_iter()
+        .filter_map(|(port, owner)| (owner == "sshd").then_some(port))
+        .collect();
+    if let Some(port) = ssh.first().filter(|_| ssh.iter().all(|port| port.to_string() != "22/tcp")) {
+        pool.allow.insert("administrators-blocked".parse()?, format!("sshd listens on {port}").parse()?);
     }
     for project in &node.projects {
         pool.takes_over.push(project.parse()?);
@@ -136,7 +161,8 @@ fn add_endpoints(file: &mut Document, nodes: &[Node], services: &Value, layout: 
                 admins.insert(format!("{pool}:{port}"));
             } else if !admins.contains(&format!("{pool}:22")) || port.to_string() != "22/tcp" {
                 others.insert(format!("{pool}:{port}"));
-                owners.push(format!("{port} ({owner})"));
+                let place = if nodes.len() > 1 { format!(" on {}", node.name) } else { String::new() };
+                owners.push(format!("{port} ({owner}{place})"));
             }
         }
     }

@@ -165,6 +165,9 @@ fn convert(nodes: &[Node], projects: &[(usize, Project)], files: &mut Files) -> 
     }
     let (mut draft, mut taken) = (Draft::default(), HashSet::new());
     for (at, project) in projects {
+        draft.ports.reserve(&nodes[*at].name, project);
+    }
+    for (at, project) in projects {
         let mut name = |key: &str| {
             let is_free = uses[key] == 1 && !RESERVED.contains(&key);
             let wanted = if is_free { key.to_owned() } else { format!("{}-{key}", project.name) };
@@ -269,11 +272,7 @@ fn summary(args: &Args, nodes: &[Node], files: &Files, report: &Report, secrets:
             "the node's address is a placeholder: edit it, or import again with --node or --from\n",
         );
     }
-    let findings = if report.findings.is_empty() {
-        "no findings".to_owned()
-    } else {
-        counted(report.findings.len(), "finding")
-    };
+    let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };
     let _ = write!(
         text,
         "

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::ops::Range;
 
 use indexmap::IndexMap;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use rancher_topology::foreign::{self, literal};
 
 use super::compose::{Project, Value, words};
@@ -22,6 +23,8 @@ pub(super) struct Secrets {
     known: HashMap<String, String>,
     /// The lengths of the known values that are searched in all texts, by their first bytes.
     searched: HashMap<[u8; SHORTEST], BTreeSet<usize>>,
+    /// The shorter ones, which count only after an option.
+    short: HashSet<String>,
 }
 
 /// The place of a secret in a list of arguments, and the name of its setting.
@@ -64,9 +67,12 @@ impl Secrets {
             }
         }
         self.searched.clear();
+        self.short.clear();
         for value in self.known.keys().filter(|value| !public.contains(value.as_str())) {
             if let Some(start) = value.as_bytes().first_chunk() {
                 self.searched.entry(*start).or_default().insert(value.len());
+            } else {
+                self.short.insert(value.clone());
             }
         }
     }
@@ -163,9 +169,27 @@ impl Secrets {
         })
     }
 
+    /// Returns the short known values that follow an option.
+    fn after_options<'t>(&self, texts: &'t [String]) -> Vec<Found<'t>> {
+        let (mut all, mut follows_option) = (Vec::new(), false);
+        for (at, text) in texts.iter().enumerate().filter(|_| !self.short.is_empty()) {
+            let mut start = 0;
+            for part in text.split_inclusive([' ', '"', '\'', ';']) {
+                let word = part.trim_end_matches([' ', '"', '\'', ';']);
+                if follows_option && self.short.contains(word) {
+                    all.push((at, start..start + word.len(), ""));
+                }
+                follows_option = if word.is_empty() { follows_option } else { word.starts_with('-') };
+                start += part.len();
+            }
+        }
+        all
+    }
+
     /// Returns texts with a reference for each secret. All other text stays literal.
     pub(super) fn replaced(&mut self, texts: &[String], owner: &str, service: &str) -> Vec<String> {
         let mut all = found(texts);
+        all.extend(self.after_options(texts));
         for (at, text) in texts.iter().enumerate() {
             all.extend(self.occurrences(text).map(|range| (at, range, "")));
         }
@@ -177,11 +201,12 @@ impl Secrets {
                 let Some(before) = text.get(done..range.start) else { continue };
                 // A dollar sign before a reference would escape it.
                 let before = before.trim_end_matches('$');
-                let name = self.name(
-                    &text[done + before.len()..range.end],
-                    if name.is_empty() { owner } else { name },
-                    service,
-                );
+                let value = &text[done + before.len()..range.end];
+                let plain = decoded(value).filter(|_| text[range.end..].starts_with('@'));
+                let wanted =
+                    self.known.get(value).map_or(if name.is_empty() { owner } else { name }, String::as_str);
+                let name = self.name(plain.as_deref().unwrap_or(value), &wanted.to_owned(), service);
+                let name = if plain.is_some() { name + " url" } else { name };
                 out.extend([literal(before), reference(&name)]);
                 done = range.end;
             }
@@ -212,6 +237,14 @@ pub(super) fn file(secrets: &[(&str, &str)]) -> String {
 
 fn reference(name: &str) -> String {
     format!("${{{{ secret {name} }}}}")
+}
+
+/// Returns the password behind one with escapes such as `%40`, if the encoding `url` gives the same text again.
+fn decoded(value: &str) -> Option<String> {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'~').remove(b'-');
+    let plain = percent_decode_str(value).decode_utf8().ok()?;
+    let is_same = plain != value && utf8_percent_encode(&plain, ESCAPED).to_string() == value;
+    (is_same && !plain.contains(char::is_control)).then(|| plain.into_owned())
 }
 
 /// Drops the line break after a single line, which the readers of secrets take for a mistake.

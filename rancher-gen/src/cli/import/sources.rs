@@ -171,6 +171,9 @@ fn on_hosts(args: &Args, files: &mut Files) -> Result<Found, Failure> {
                 ),
             );
         }
+        if remotes.len() > 1 {
+            files.prefix = format!("{}:", remote.host.name);
+        }
         let own = projects_on(args, remote, &survey, files)?;
         let host = remote.host.name.rsplit('@').next().unwrap_or_default();
         let asked =

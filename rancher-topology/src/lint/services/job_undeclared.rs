@@ -52,7 +52,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 LINT.finding(format!("`{name}` does not wait for the end of `{job}`"), word.span)
                     .also(first.span, "has `restart: \"no\"`, but is no job")
                     .why(format!("`{name}` starts while `{job}` still runs, and also if `{job}` fails"))
-                    .help(format!("write `job: true` in `{job}`, and install with `rancher-gen deploy`"))
+                    .help(format!(
+                        "write `job: true` in `{job}`, and install with `rancher-gen deploy`. If it is a server, remove its `restart`"
+                    ))
                     .suggest(vec![edit::set(["services", job], "job", "true")]),
             );
         }

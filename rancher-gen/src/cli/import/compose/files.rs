@@ -36,6 +36,8 @@ impl File {
 #[derive(Default)]
 pub(in crate::cli::import) struct Files {
     pub(in crate::cli::import) names: Vec<String>,
+    /// The text before the names of the next files: their host, if there are several.
+    pub(in crate::cli::import) prefix: String,
     read: usize,
     expanded: usize,
     errors: BTreeSet<(Option<Place>, String)>,
@@ -77,7 +79,7 @@ impl Files {
             return None;
         }
         let name = if path == "-" { "<stdin>" } else { path };
-        let input::Text { source, broken, .. } = input::decoded(name.to_owned(), bytes);
+        let input::Text { source, broken, .. } = input::decoded(format!("{}{name}", self.prefix), bytes);
         let line_end = if source.text.contains('\n') { "\r\n" } else { "\r" };
         let number = self.names.len();
         self.names.push(source.name);

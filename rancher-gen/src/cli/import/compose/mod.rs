@@ -276,7 +276,10 @@ impl Loader<'_> {
             let reason = match (&request.running, profiles.first()) {
                 (Some(running), _) if running.contains(name) => return true,
                 // The container of a job can be removed after its run.
-                (Some(_), _) if !jobs.contains(name) => "it has no running container".to_owned(),
+                (Some(_), _) if !jobs.contains(name) => {
+                    "it has no running container. If it runs once for each version, add it with `job: true`"
+                        .to_owned()
+                }
                 (_, Some(first)) if !profiles.iter().any(is_active) => {
                     format!("its profile is not active. To import it, pass --profile {}", first.word())
                 }

@@ -31,6 +31,7 @@ pub(super) struct Draft {
     pub(super) bridges: Map,
     pub(super) layout: Layout,
     pub(super) secrets: Secrets,
+    pub(super) ports: ports::NodePorts,
 }
 
 /// A project in its surroundings.
@@ -327,12 +328,30 @@ impl Converter<'_> {
         if !devices.is_null() {
             self.leave_out(service, devices, "the reserved `devices`", "for a GPU, write `runtime: nvidia`");
         }
+        self.rest_of_deploy(service);
         let scale = [&old["deploy"]["replicas"], &old["scale"]]
             .into_iter()
             .find(|own| !matches!(own.word(), "" | "0" | "1"));
         if let Some(scale) = scale {
             service.new.set("scale", scale.clone());
             service.new.set("naming", scale.with("numbered"));
+        }
+    }
+
+    /// Lists the keys below `deploy` that are not converted.
+    fn rest_of_deploy(&mut self, service: &Service<'_>) {
+        const READ: [(&str, &str); 5] = [
+            ("deploy", "replicas resources restart_policy"),
+            ("deploy.resources", "limits reservations"),
+            ("deploy.resources.limits", "cpus memory pids"),
+            ("deploy.resources.reservations", "memory devices"),
+            ("deploy.restart_policy", "condition max_attempts"),
+        ];
+        for (path, read) in READ {
+            let section = path.split('.').fold(service.old, |value, key| &value[key]);
+            for (key, value) in section.entries().filter(|(key, _)| !read.split(' ').any(|own| own == *key)) {
+                self.leave_out(service, value, &format!("`{path}.{key}`"), "a topology has no such key");
+            }
         }
     }
 
@@ -398,7 +417,7 @@ impl Converter<'_> {
             self.comment(
                 service,
                 "restart",
-                "Compose's default; remove this line to restart it when it ends",
+                "Compose's default. Remove it from a server; write `job: true` for a migration",
             );
         } else if restart.word() != "always" {
             service.new.set("restart", restart);

@@ -1,9 +1,48 @@
 //! Published ports. A firewall rule needs a fixed port, so each one gets one.
 
+use std::collections::{HashMap, HashSet};
+
 use rancher_topology::scalar::{PortRange, Publish};
 
+use super::super::compose::Project;
 use super::super::host::{Binding, Container};
 use super::{Converter, Service};
+
+/// The replacements for taken ports start here, below those that Linux gives to outgoing connections.
+const FIRST_SPARE: u16 = 30_000;
+
+/// The published ports of each node, and its next spare one.
+#[derive(Default)]
+pub(in crate::cli::import) struct NodePorts(HashMap<String, (HashSet<u16>, u16)>);
+
+impl NodePorts {
+    fn of(&mut self, node: &str) -> &mut (HashSet<u16>, u16) {
+        self.0.entry(node.to_owned()).or_insert_with(|| (HashSet::from([22]), FIRST_SPARE))
+    }
+
+    /// Records the ports that a project has fixed.
+    pub(in crate::cli::import) fn reserve(&mut self, node: &str, project: &Project) {
+        for port in project.file["services"].entries().flat_map(|(_, service)| service["ports"].items()) {
+            let [published, container] = ["published", "container"].map(|key| range(port[key].word()));
+            if let Some(own) = published.filter(|own| Some(own.len()) == container.map(PortRange::len)) {
+                self.of(node).0.extend(own.iter());
+            }
+        }
+    }
+
+    /// Takes the first free one of the wanted ports, or else a spare one.
+    fn take(&mut self, node: &str, wanted: PortRange) -> Option<u16> {
+        let (taken, spare) = self.of(node);
+        wanted.iter().find(|port| taken.insert(*port)).or_else(|| {
+            *spare = (*spare..=u16::MAX).find(|port| taken.insert(*port))?;
+            Some(*spare)
+        })
+    }
+}
+
+fn range(ports: &str) -> Option<PortRange> {
+    ports.parse().ok()
+}
 
 impl Converter<'_> {
     pub(super) fn ports(&mut self, service: &mut Service<'_>) {
@@ -15,13 +54,11 @@ impl Converter<'_> {
         for written in service.old["ports"].items() {
             let [address, published, container, protocol] =
                 ["host_ip", "published", "container", "protocol"].map(|key| written[key].word());
-            let length = |ports: &str| ports.parse::<PortRange>().ok().map(PortRange::len);
+            let length = |ports: &str| range(ports).map(PortRange::len);
             let mut port = written.with(text(&Binding { address, published, container, protocol }));
             if length(published) != length(container) {
                 let chosen =
                     running.iter().find(|own| own.container == container && own.protocol == protocol);
-                let first = published.split('-').next().filter(|first| !matches!(*first, "" | "0"));
-                let published = chosen.map(|own| own.published).or(first).unwrap_or(container);
                 if !service.new["scale"].is_null() {
                     self.leave_out(
                         service,
@@ -31,6 +68,10 @@ impl Converter<'_> {
                     );
                     continue;
                 }
+                let wanted = range(published).or(range(container)).filter(|_| length(container) == Some(1));
+                let free = || Some(self.draft.ports.take(self.site.node, wanted?)?.to_string());
+                let published = chosen.map(|own| own.published.to_owned()).or_else(free);
+                let published = published.as_deref().unwrap_or(container);
                 self.comment(
                     service,
                     "publish",
