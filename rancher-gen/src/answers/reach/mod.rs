@@ -320,7 +320,7 @@ fn way(analysis: &Analysis<'_>, way: &Way, ports: Option<Ports>) -> OneWay {
         verdict: Said::of(way.verdict),
         hops: hops.map(|(position, hop)| packet(analysis, hop, way.hops.get(position + 1), ports)).collect(),
         changes: way.changes().into_iter().map(|change| to_write(analysis, change)).collect(),
-        description: words::via(topology, way.via),
+        description: words::via(topology, way),
         notes: words::unsolved(way),
         kind: way.via,
     }

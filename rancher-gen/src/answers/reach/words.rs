@@ -2,7 +2,7 @@
 
 use rancher_topology::Topology;
 use rancher_topology::policy::Verdict;
-use rancher_topology::reach::{Alike, Hop, HopKind, Via, Way};
+use rancher_topology::reach::{Alike, Cause, Hop, HopKind, Refusal, Via, Way};
 
 use crate::answers::Analysis;
 use crate::answers::names::all_names;
@@ -26,7 +26,7 @@ pub(super) fn reason(analysis: &Analysis<'_>, alike: &Alike) -> String {
 }
 
 fn because(analysis: &Analysis<'_>, way: &Way) -> String {
-    if let Some(refusal) = way.refusals().next() {
+    if let Some(refusal) = unpublished(way).or(way.refusals().next()) {
         return refusal.words.clone();
     }
     if let Some(doubt) = way.hops.iter().flat_map(|hop| &hop.doubts).next() {
@@ -47,7 +47,7 @@ fn because(analysis: &Analysis<'_>, way: &Way) -> String {
             format!("through load balancer {}:{port}; {rule}", analysis.topology[id].name)
         }
         (Some(rule), _) => rule.clone(),
-        (None, _) => via(analysis.topology, way.via),
+        (None, _) => via(analysis.topology, way),
     }
 }
 
@@ -83,14 +83,21 @@ pub(super) fn unsolved(way: &Way) -> Vec<String> {
     notes
 }
 
-pub(super) fn via(topology: &Topology, via: Via) -> String {
-    match via {
+fn unpublished(way: &Way) -> Option<&Refusal> {
+    way.refusals().find(|refusal| refusal.cause == Cause::NotPublished)
+}
+
+pub(super) fn via(topology: &Topology, way: &Way) -> String {
+    match way.via {
         Via::Loopback => "inside one network namespace".to_owned(),
         Via::Tunnels(mesh) => format!("through the tunnels of {}", topology[mesh].name),
         Via::TunnelEntry(mesh) => {
             format!("at the entry port of {}, which requires the tunnel key", topology[mesh].name)
         }
         Via::Overlay(overlay) => format!("over the overlay {}", topology[overlay].name),
+        Via::Published(range) if unpublished(way).is_some() => {
+            format!("through port {range}, if it were published")
+        }
         Via::Published(range) => format!("through published port {range}"),
         Via::Direct => "directly".to_owned(),
         Via::Bridge => "over the Docker bridge".to_owned(),
