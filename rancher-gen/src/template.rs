@@ -174,17 +174,17 @@ numeric!(
     rancher_topology::scalar::Version
 );
 
+/// The name and the text of each built-in template.
+const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/templates.rs"));
+
 impl Templates {
     /// Returns the built-in templates.
     #[must_use]
-    #[expect(
-        clippy::expect_used,
-        clippy::missing_panics_doc,
-        reason = "the embedded templates parse: every test renders them"
-    )]
     pub fn embedded() -> Self {
         let mut environment = environment();
-        minijinja_embed::load_templates!(&mut environment);
+        // Most commands need few of the templates, so each is compiled at its first use.
+        environment
+            .set_loader(|name| Ok(EMBEDDED.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)));
         Self { environment }
     }
 
@@ -195,10 +195,9 @@ impl Templates {
     pub fn from_dir(dir: &Path) -> Result<Self, TemplateError> {
         let mut templates = Self::embedded();
         let unreadable = |path: &Path, source| TemplateError::Unreadable { path: path.to_owned(), source };
-        let known: Vec<String> = templates.environment.templates().map(|(name, _)| name.to_owned()).collect();
         std::fs::read_dir(dir).map_err(|error| unreadable(dir, error))?;
-        for name in known {
-            let path = dir.join(&name);
+        for &(name, _) in EMBEDDED {
+            let path = dir.join(name);
             match std::fs::read(&path) {
                 Ok(source) => {
                     let Decoded { text, invalid, .. } = decode(&source);
@@ -207,8 +206,8 @@ impl Templates {
                             std::io::Error::new(std::io::ErrorKind::InvalidData, "not saved as UTF-8");
                         return Err(unreadable(&path, error));
                     }
-                    let added = templates.environment.add_template_owned(name.clone(), text);
-                    added.map_err(|source| TemplateError::Broken { template: name, source })?;
+                    let added = templates.environment.add_template_owned(name, text);
+                    added.map_err(|source| TemplateError::Broken { template: name.to_owned(), source })?;
                 }
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
                 Err(error) => return Err(unreadable(&path, error)),
@@ -221,7 +220,7 @@ impl Templates {
     /// Hidden files are left out.
     #[must_use]
     pub fn ignored(&self, dir: &Path) -> BTreeMap<PathBuf, Option<&str>> {
-        let paths = self.environment.templates().flat_map(|(name, _)| Path::new(name).ancestors());
+        let paths = EMBEDDED.iter().flat_map(|(name, _)| Path::new(name).ancestors());
         let known: BTreeSet<&Path> = paths.collect();
         let names = || known.iter().copied().filter_map(Path::to_str);
         let mut all = BTreeMap::new();
