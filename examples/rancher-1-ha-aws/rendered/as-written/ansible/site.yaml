@@ -234,7 +234,7 @@
 
     - name: Nodes that left the topology
       ansible.builtin.debug:
-        msg: "{{ item }} runs on until you run there: {{ state_folder }}/folder/install.sh --uninstall"
+        msg: "{{ item }} has left the topology, but still runs. To uninstall it, run there: {{ state_folder }}/folder/install.sh --uninstall"
       loop: "{{ recorded.nodes | reject('in', groups.all) | list }}"
       when: is_complete and recorded.nodes[item] not in node_addresses.values()
       run_once: true

@@ -3759,7 +3759,7 @@ install_all() {
     # shellcheck disable=SC2086
     after=$(snapshot $names)
     if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
-    # With earlier configuration files, containers say nothing about this version.
+    # Do not mark this version as healthy while containers still use the old files.
     if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
     new=$(printf '%s\n' "$after" | grep -vxF -- "$before" | cut -d' ' -f1 | paste -sd' ')
     if [ -n "$new" ]; then
