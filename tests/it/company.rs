@@ -89,6 +89,33 @@ fn edits_are_announced() {
 }
 
 #[test]
+fn the_password_of_a_cache_is_checked_and_its_changes_are_announced() {
+    let client = "placement: web, traffic-to: sessions, environment: {AUTH: {secret: FIRST}},";
+    let open = edited(production(), &[("placement: web,", client)])
+        + "databases:\n  sessions: {engine: valkey-8.2}\n";
+    let locked = open.replace("valkey-8.2", "valkey-8.2, password: {secret: FIRST}");
+    for (from, to, expected) in [
+        ("valkey-8.2", "postgres-17", "only a cache has a `password`"),
+        ("valkey-8.2", "valkey-8.2, tls: false", "only with TLS"),
+        ("AUTH: {secret: FIRST}", "AUTH: {secret: OTHER}", "no client of this cache has the password"),
+        ("databases:", "deploy: ansible\ndatabases:", "`password` has no effect here"),
+    ] {
+        let found = validate(&edited(&locked, &[(from, to)])).findings;
+        assert!(found.iter().any(|own| own.message.contains(expected)), "{to}: {found:#?}");
+    }
+    let project = Project::new();
+    for (old, new, expected) in [
+        (&open, &locked, "the cache gets a `password`"),
+        (&locked, &locked.replace("FIRST", "SECOND"), "`password` changes from FIRST to SECOND"),
+        (&locked, &open, "this cache login is deleted: sessions"),
+    ] {
+        let plan = project.compare(&["plan"], old, new);
+        assert_says(&plan, expected);
+        assert!(!plan.contains("all services stay available"), "{plan}");
+    }
+}
+
+#[test]
 fn a_replaced_node_loses_only_the_data_outside_its_disk() {
     let old = format!(
         "{}  cache: {{image: \"example.com/cache:1\", placement: web, volumes: \"cache:/data\"}}\n",

@@ -41,7 +41,11 @@ fn mistakes_have_a_remedy() {
             ("valkey-8.2", "valkey-8.2, storage: 5", "`storage` has no effect"),
             ("valkey-8.2", "valkey-8.2, subnets: a", "the standby needs a second zone"),
             ("valkey-8.2", "valkey-8.2, instance-type: db.t3.small", "cache.t4g.small"),
-            ("valkey-8.2", "valkey-8.2, users: {a: {password: {secret: A}}}", "a cache has no users"),
+            (
+                "valkey-8.2",
+                "valkey-8.2, users: {a: {password: {secret: A}}}",
+                "a cache has one password for all clients",
+            ),
             ("valkey-8.2, tls: true", "valkey-8.2", "write `tls: true`"),
             ("backup-days: 14", "backup-days: 36", "from 1 to 35"),
             ("backup-days: 14", "character-set: utf8", "only MySQL and MariaDB"),

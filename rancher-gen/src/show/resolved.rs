@@ -352,6 +352,7 @@ fn database(topology: &Topology, database: &Database) -> Shown {
         own.add("backup-days", known(&database.backup_days, number));
     }
     own.maybe("endpoint-in-secret", database.host_secret.as_ref().map(text));
+    own.maybe("password-in-secret", database.password.as_ref().map(text));
     own.maybe("maintenance-window", database.maintenance_window.as_ref().map(text));
     own.list(
         "users",

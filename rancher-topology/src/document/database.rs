@@ -19,7 +19,7 @@ pub struct DatabaseUser {
     pub database: Option<Spanned<Name>>,
 }
 
-/// The password of a database user.
+/// The password of a database user or a cache.
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]

@@ -247,6 +247,10 @@ pub struct Database {
     /// Users for applications, by name, each with a database. Nodes on AWS create them; not for caches.
     #[serde(default)]
     pub users: super::Named<super::DatabaseUser>,
+    /// The password of a cache: `{secret: CACHE_PASSWORD}`. Terraform reads it from Parameter Store, and keeps it out of
+    /// its state. By default, a cache has none.
+    #[serde(default)]
+    pub password: Option<Spanned<super::DatabasePassword>>,
     /// A short description.
     #[serde(default)]
     pub title: Option<Spanned<Text>>,

@@ -1,4 +1,4 @@
-//! AWS resources that are described by rows: data disks, their snapshots, public records and certificates.
+//! AWS resources that are described by rows: data disks, their snapshots, public records, certificates and the users of caches.
 //!
 //! A row has an attribute's value, its place in Terraform, and the effect of a change with its remedy. The Terraform output,
 //! `change::resources` and `audit` read the same row, so a new attribute needs only its row and a line in its template.
@@ -7,12 +7,18 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{DataDisk, Listener, NodeId, Pool, Topology};
+use super::{DataDisk, Database, Listener, NodeId, Pool, Topology};
 use crate::change::resources::Effect;
 use crate::scalar::Name;
 
 /// An effect of an apply, and the safe way.
 pub(crate) type Consequence = (Effect, &'static str);
+
+/// The consequence if a cache gets its first password, or another one.
+pub(crate) const NEW_CACHE_PASSWORD: Consequence = (
+    Effect::Interrupted,
+    "clients cannot log in from the apply until their update. Create the parameter first, and deploy directly after the apply",
+);
 
 /// A resource with its attributes.
 #[derive(Debug, Clone)]
@@ -38,8 +44,8 @@ pub struct Described {
 pub struct Address {
     /// The resource type.
     pub resource: &'static str,
-    /// The pool that names the block. `None` for the block `_domain`.
-    pub pool: Option<Name>,
+    /// The pool or cache that names the block. `None` for the block `_domain`.
+    pub owner: Option<Name>,
     /// The key in `for_each`.
     pub key: String,
 }
@@ -92,6 +98,7 @@ impl Topology {
                 (*disk.snapshots > 0).then(|| snapshots(&self[id], &self.former_pool_names(id), disk)),
             );
         }
+        all.extend(self.databases.iter().filter_map(cache_user).flatten());
         let listeners = self.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
         let issued: BTreeSet<_> = listeners.flat_map(Listener::issued).map(|domain| &domain.name).collect();
         for (name, (domain, _)) in self.domains() {
@@ -106,7 +113,7 @@ impl Topology {
         let described = |kind, resource, attributes, removal| {
             let address = |name: super::NodeName| Address {
                 resource,
-                pool: Some(name.pool),
+                owner: Some(name.pool),
                 key: name.node.to_string(),
             };
             let former = self[node].renamed_from.iter().cloned().map(address).collect();
@@ -150,7 +157,7 @@ impl Topology {
 fn snapshots(pool: &Pool, former: &[&Name], disk: &DataDisk) -> Described {
     let address = |pool: &Name| Address {
         resource: "aws_dlm_lifecycle_policy",
-        pool: Some(pool.clone()),
+        owner: Some(pool.clone()),
         key: "daily".to_owned(),
     };
     let count = Some("/policy_details/0/schedule/0/retain_rule/0/count");
@@ -173,13 +180,47 @@ fn snapshots(pool: &Pool, former: &[&Name], disk: &DataDisk) -> Described {
     }
 }
 
+/// A replication group keeps its own password in the state, but a user does not.
+fn cache_user(cache: &Database) -> Option<[Described; 2]> {
+    let described = |kind, resource, attributes, removal| {
+        let address =
+            |name: &Name| Address { resource, owner: Some(name.clone()), key: "default".to_owned() };
+        let former = cache.renamed_from.iter().map(address).collect();
+        Described {
+            kind,
+            name: cache.name.to_string(),
+            address: address(&cache.name),
+            former,
+            attributes,
+            removal,
+        }
+    };
+    let attributes = vec![
+        Attribute::new("`password`", "secret", None, cache.password.as_ref()?.as_str())
+            .changing(|_, _| Some(NEW_CACHE_PASSWORD)),
+        Attribute::new("the user name", "name", Some("/user_name"), "default"),
+        Attribute::new(
+            "the authentication",
+            "authentication",
+            Some("/authentication_mode/0/type"),
+            "password",
+        ),
+    ];
+    let removal = "only the security groups protect the cache then. Some clients fail if they still send a password, so deploy \
+                   directly after the apply";
+    Some([
+        described("cache login", "aws_elasticache_user", attributes, Some((Effect::Deleted, removal))),
+        described("user group", "aws_elasticache_user_group", Vec::new(), None),
+    ])
+}
+
 fn of_domain(
     kind: &'static str,
     resource: &'static str,
     name: &str,
     attributes: Vec<Attribute>,
 ) -> Described {
-    let address = Address { resource, pool: None, key: name.to_owned() };
+    let address = Address { resource, owner: None, key: name.to_owned() };
     Described { kind, name: name.to_owned(), address, former: Vec::new(), attributes, removal: None }
 }
 

@@ -265,6 +265,8 @@ pub struct Database {
     pub maintenance_window: Option<crate::scalar::WeeklyWindow>,
     /// The users for applications.
     pub users: Vec<super::DatabaseUser>,
+    /// The secret with the password of a cache.
+    pub password: Option<Name>,
     /// A short description.
     pub title: Option<Text>,
     /// The location in the topology file.

@@ -1,4 +1,4 @@
-# The network, the groups and the DNS zone of company.yaml, as their owner manages them.
+# The network, the groups, the DNS zone and a secret of company.yaml, as their owner manages them.
 provider "aws" {
   region = "eu-west-1"
 }
@@ -28,6 +28,12 @@ resource "aws_security_group" "company" {
 
 resource "aws_route53_zone" "company" {
   name = "example.com"
+}
+
+resource "aws_ssm_parameter" "cache" {
+  name  = "/rancher-gen/production-shop/CACHE_PASSWORD"
+  type  = "SecureString"
+  value = "only-in-the-parameter"
 }
 
 output "ids" {

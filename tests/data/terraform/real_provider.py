@@ -95,8 +95,35 @@ def correct_mock():
             parameter["Source"] = "user"
 
 
+def add_user_groups():
+    """The mock has the users of ElastiCache, but not their groups."""
+    from moto.core.exceptions import ServiceException
+    from moto.core.responses import ActionResult
+    from moto.elasticache.responses import ElastiCacheResponse
+
+    groups = {}
+
+    def create(response):
+        group = response._get_params()
+        name = group["UserGroupId"]
+        arn = f"arn:aws:elasticache:{response.region}:{response.current_account}:usergroup:{name}"
+        response.elasticache_backend.add_tags_to_resource(arn, group.get("Tags", []))
+        groups[name] = group | {"ARN": arn, "Status": "active"}
+        return ActionResult(groups[name])
+
+    def find(response):
+        name = response._get_param("UserGroupId")
+        if name not in groups:
+            raise ServiceException("UserGroupNotFound", name)
+        return groups[name]
+
+    ElastiCacheResponse.create_user_group = create
+    ElastiCacheResponse.describe_user_groups = lambda own: ActionResult({"UserGroups": [find(own)]})
+    ElastiCacheResponse.delete_user_group = lambda own: ActionResult(groups.pop(find(own)["UserGroupId"]))
+
+
 def record_calls(path):
-    """Writes the IAM action of each call into a file. The names of REST calls, such as those of S3, are not in the request."""
+    """Writes the IAM action of each call into a file, with its password. The names of REST calls, such as those of S3, are not in the request."""
     from moto.core.responses import BaseResponse
 
     @after(BaseResponse, "setup_class")
@@ -105,7 +132,7 @@ def record_calls(path):
         action = response.querystring.get("Action", [response.headers.get("X-Amz-Target", "").rpartition(".")[2]])[0]
         if action and len(scope) > 3:
             with open(path, "a") as calls:
-                print(f"{scope[3]}:{action}", file=calls)
+                print(f"{scope[3]}:{action}", *response.querystring.get("Passwords.member.1", []), file=calls)
 
 
 def serve(provider, folder):
@@ -118,6 +145,7 @@ def serve(provider, folder):
     from moto.server import ThreadedMotoServer
 
     correct_mock()
+    add_user_groups()
     record_calls(os.path.join(folder, "calls"))
     logging.getLogger("werkzeug").setLevel(logging.ERROR)
     server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)

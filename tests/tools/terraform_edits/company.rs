@@ -1,4 +1,4 @@
-//! Two environments in a VPC that another configuration owns, with domains and data disks.
+//! Two environments in a VPC that another configuration owns, with domains, data disks and a cache.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,9 +16,16 @@ const UNALLOWED_CALLS: &str = r#"python -c 'if True:
     import fnmatch, json, os
     statements = json.load(open("production/terraform/terraform-policy.json"))["Statement"]
     allowed = [action for one in statements for action in one["Action"]] + ["sts:GetCallerIdentity", "iam:GetUser"]
-    calls = set(open(os.environ["CALLS"]).read().split())
+    calls = {line.split()[0] for line in open(os.environ["CALLS"])}
     assert "ec2:AttachVolume" in calls
     print(*(call for call in calls if not any(fnmatch.fnmatch(call, one) for one in allowed)), end="")'"#;
+
+const CACHE: &str = "production:
+    databases: {sessions: {engine: redis-7.1, password: {secret: CACHE_PASSWORD}}}
+    services: {site: {traffic-to: sessions, environment: {AUTH: {secret: CACHE_PASSWORD}}}}";
+
+/// The password of the cache, which company.tf stores.
+const PASSWORD: &str = "only-in-the-parameter";
 
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
@@ -31,7 +38,8 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
     let ids = shell("terraform apply >&2; : >\"$CALLS\"; terraform output -json ids");
     let ids: BTreeMap<String, String> = serde_json::from_str(&ids).unwrap();
     let ids: Vec<(&str, &str)> = ids.iter().map(|(from, to)| (from.as_str(), to.as_str())).collect();
-    let text = edited(&fs::read_to_string(data("company.yaml")).unwrap(), &ids);
+    let text =
+        edited(&fs::read_to_string(data("company.yaml")).unwrap(), &ids).replace("production: {}", CACHE);
     let command = |text: &str, words: &str| {
         fs::write(project.path().join("shop.yaml"), text).unwrap();
         rancher_gen(project.path(), &words.split(' ').collect::<Vec<_>>())
@@ -50,6 +58,13 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
     render(&text, "staging");
     shell(&format!("terraform fmt -check -diff -recursive; {staging} apply & {production} apply && wait $!"));
     let before = state();
+    let cache = values(&before, "aws_elasticache_replication_group.sessions");
+    assert_eq!(
+        cache["user_group_ids"][0],
+        values(&before, r#"aws_elasticache_user_group.sessions["default"]"#)["id"]
+    );
+    assert!(!shell("cat production/terraform/terraform.tfstate").contains(PASSWORD));
+    assert!(shell("cat \"$CALLS\"").contains(&format!("elasticache:CreateUser {PASSWORD}\n")));
     let certificate = &values(&before, r#"aws_acm_certificate._domain["shop.example.com"]"#)["arn"];
     assert_eq!(&values(&before, r#"aws_lb_listener.front["443"]"#)["certificate_arn"], certificate);
 

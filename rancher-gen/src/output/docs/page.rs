@@ -125,6 +125,7 @@ struct DatabaseView {
     maintenance_window: Option<String>,
     /// Name, database and secret.
     users: Vec<[Name; 3]>,
+    password: Option<Name>,
     standby: Setting,
     groups: Groups,
 }
@@ -327,6 +328,7 @@ fn database(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: Database
         host_secret: database.host_secret.clone(),
         backup_days: (!database.backup_days.is_assumed()).then_some(*database.backup_days),
         maintenance_window: database.maintenance_window.map(|window| window.to_string()),
+        password: database.password.clone(),
         users: database
             .users
             .iter()

@@ -43,7 +43,8 @@ pub fn target_group_address(balancer: &LoadBalancer, group: &TargetGroup) -> Str
 
 /// Returns the address of a resource that is described by rows.
 #[must_use]
-pub fn described_address(Address { resource, pool, key, .. }: &Address) -> String {
-    pool.as_ref()
-        .map_or_else(|| format!("{resource}._domain[\"{key}\"]"), |pool| address(resource, pool, Some(key)))
+pub fn described_address(Address { resource, owner, key, .. }: &Address) -> String {
+    owner
+        .as_ref()
+        .map_or_else(|| format!("{resource}._domain[\"{key}\"]"), |name| address(resource, name, Some(key)))
 }

@@ -1,13 +1,15 @@
 //! Databases: an RDS instance or an ElastiCache replication group each, with its subnet group and its parameters.
 
 use rancher_topology::policy::Member;
-use rancher_topology::topology::{DatabaseId, Known, Origin};
+use rancher_topology::topology::{DatabaseId, Described, Known, Origin};
 use serde::Serialize;
 
 use super::assumed::{Assumed, assumed};
+use super::described::{Maps, maps};
 use super::label::label;
 use super::{groups_of, heading, names_of};
 use crate::output::Context;
+use crate::quote::Unquotable;
 use crate::template::Raw;
 
 #[derive(Serialize)]
@@ -44,6 +46,8 @@ pub(super) struct Database {
     groups: Vec<Raw>,
     existing_groups: Vec<String>,
     assumed: Vec<Assumed>,
+    /// The user of a cache with a password.
+    user: Maps,
 }
 
 /// A setting that the engine lacks has no default to report.
@@ -51,7 +55,11 @@ fn origin<T>(setting: Option<&Known<T>>) -> Origin {
     setting.map_or(Origin::Stated, |known| known.origin)
 }
 
-pub(super) fn view(cx: &Context<'_>, id: DatabaseId) -> Database {
+pub(super) fn view(
+    cx: &Context<'_>,
+    id: DatabaseId,
+    described: &[Described],
+) -> Result<Database, Unquotable> {
     let topology = cx.topology;
     let database = &topology[id];
     let engine = &*database.create_as;
@@ -64,7 +72,7 @@ pub(super) fn view(cx: &Context<'_>, id: DatabaseId) -> Database {
     let [class, multi_az] =
         if engine.is_cache() { ["node_type", "multi_az_enabled"] } else { ["instance_class", "multi_az"] };
     let identifier = database.name.to_ascii_lowercase();
-    Database {
+    Ok(Database {
         label: label(&database.name),
         name: database.name.to_string(),
         heading: heading(&database.name, database.title.as_ref()),
@@ -106,5 +114,6 @@ pub(super) fn view(cx: &Context<'_>, id: DatabaseId) -> Database {
             ("max_connections", origin(database.connection_limit())),
             ("character_set_server", origin(database.server_character_set())),
         ]),
-    }
+        user: maps(described, Some(&database.name))?,
+    })
 }

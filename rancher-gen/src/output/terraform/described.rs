@@ -28,10 +28,10 @@ enum Literal {
     Text(String),
 }
 
-/// Returns the maps of a pool's blocks, or of the blocks `_domain`.
-pub(super) fn maps(all: &[Described], pool: Option<&Name>) -> Result<Maps, Unquotable> {
+/// Returns the maps of the blocks of a pool or a cache, or of the blocks `_domain`.
+pub(super) fn maps(all: &[Described], owner: Option<&Name>) -> Result<Maps, Unquotable> {
     let mut by_type: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for own in all.iter().filter(|own| own.address.pool.as_ref() == pool) {
+    for own in all.iter().filter(|own| own.address.owner.as_ref() == owner) {
         let arguments = own.attributes.iter().map(|one| Argument {
             name: Raw::word(one.argument),
             value: match &one.value {

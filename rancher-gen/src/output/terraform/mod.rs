@@ -223,7 +223,10 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
         domain_targets: load_balancer::domain_targets(topology)?,
         partition: rancher_topology::topology::partition(region).0,
         groups: own_groups().map(|group| group::view(cx, group)).collect::<Result<_, _>>()?,
-        databases: topology.database_ids().map(|id| database::view(cx, id)).collect(),
+        databases: topology
+            .database_ids()
+            .map(|id| database::view(cx, id, described))
+            .collect::<Result<_, _>>()?,
         database_hosts: database_hosts(false)?,
         cache_hosts: database_hosts(true)?,
         has_roles: permissions::has_roles(topology),

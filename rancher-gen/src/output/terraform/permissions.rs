@@ -114,6 +114,8 @@ const ROWS: &[Row] = &[
          *CacheSubnetGroup",
         Any,
     ),
+    row("CacheUsers", has_cache_password, "elasticache", "*User *UserGroup", Any),
+    row("CachePasswords", has_cache_password, "ssm", "GetParameter", Arns("ssm:*:*:parameter/rancher-gen/*")),
     row(
         "HostNames",
         has_host_names,
@@ -154,6 +156,10 @@ const ROWS: &[Row] = &[
 
 fn has_rds(topology: &Topology) -> bool {
     topology.databases.iter().any(|own| !own.create_as.is_cache())
+}
+
+fn has_cache_password(topology: &Topology) -> bool {
+    topology.databases.iter().any(|own| own.password.is_some())
 }
 
 fn has_host_names(topology: &Topology) -> bool {

@@ -1,11 +1,11 @@
 //! Databases. Source: Amazon RDS API Reference, ModifyDBInstance and ModifyDBSubnetGroup.
 
 use super::renames::removed;
-use super::{Comparison, Effect, Resource, Setting, changed, kept};
+use super::{Comparison, DescribedChange, Effect, Resource, Setting, changed, kept};
 use crate::change::ends;
 use crate::provider::aws::has_data_tiering;
 use crate::scalar::Name;
-use crate::topology::{Database, DatabaseId};
+use crate::topology::{Database, DatabaseId, NEW_CACHE_PASSWORD};
 
 impl Comparison<'_> {
     pub(super) fn databases(&mut self) {
@@ -123,6 +123,18 @@ impl Comparison<'_> {
             return;
         }
         self.add(&cache, Effect::Refused, tls);
+        if was.password.is_none() && is.password.is_some() {
+            let (effect, remedy) = NEW_CACHE_PASSWORD;
+            self.found.described.push(DescribedChange {
+                kind: "cache login",
+                name: is.name.to_string(),
+                address: None,
+                effect,
+                reason: "the cache gets a `password`".to_owned(),
+                remedy,
+                needs_preparation: true,
+            });
+        }
         if !was.subnets.iter().all(|id| self.stays_among(*id, &is.subnets)) {
             self.add(&cache, Effect::Refused, Some(self.other_subnets(&was.subnets, &is.subnets)));
         }

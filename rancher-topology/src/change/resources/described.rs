@@ -11,7 +11,7 @@ pub struct DescribedChange {
     pub kind: &'static str,
     /// Its name.
     pub name: String,
-    /// Its address in Terraform. `None` for a resource that another configuration owns.
+    /// Its address in Terraform. `None` for a resource that is new, or that another configuration owns.
     pub address: Option<Address>,
     /// The effect of the apply.
     pub effect: Effect,

@@ -265,8 +265,9 @@ const DATABASE: Rows = &[
     ("security_groups vpc_security_group_ids", Key("groups")),
     ("db_subnet_group_name subnet_ids", Key("subnets")),
     ("host address endpoint", Key("observed-address")),
+    ("auth_token requirepass", Key("password")),
     (
-        "username password db_name",
+        "username db_name",
         Help(
             "AWS manages the administrator; for an application, write `users: {shop: {password: {secret: NAME}}}`",
         ),

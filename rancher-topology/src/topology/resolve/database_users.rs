@@ -1,4 +1,4 @@
-//! The users that nodes create in a database.
+//! The users that nodes create in a database, and the password of a cache.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +30,9 @@ impl Resolver<'_> {
         // After another error, a client may be missing from the topology.
         let has_all_clients = self.diagnostics.is_empty() && self.lost.names.is_empty() && !self.lost.values;
         for (position, (server, spec)) in self.document.databases.iter().enumerate() {
+            if let Some(password) = &spec.password {
+                self.cache_password(topology, DatabaseId(position), password, has_all_clients);
+            }
             if !self.can_have_users(spec, *topology.deploy) {
                 continue;
             }
@@ -86,10 +89,49 @@ impl Resolver<'_> {
         }
     }
 
+    fn cache_password(
+        &mut self,
+        topology: &Topology,
+        id: DatabaseId,
+        password: &Spanned<document::DatabasePassword>,
+        has_all_clients: bool,
+    ) {
+        let (cache, secret) = (&topology[id], &password.secret);
+        self.check_password(secret);
+        let mut traffic = topology.services.iter().flat_map(|service| &service.traffic_to);
+        let (message, help) = if !cache.create_as.is_cache() {
+            (
+                "only a cache has a `password`",
+                "AWS manages the administrator; for an application, write `users: {shop: {password: {secret: NAME}}}`".to_owned(),
+            )
+        } else if *topology.deploy != Deploy::SystemsManager {
+            (
+                "`password` has no effect here",
+                "set the password yourself and remove the key: it needs `provider: aws` and `deploy: systems-manager`".to_owned(),
+            )
+        } else if !*cache.tls {
+            ("ElastiCache accepts a password only with TLS", "write `tls: true`".to_owned())
+        } else if has_all_clients
+            && traffic.any(|one| one.to == TrafficTarget::Database(id))
+            && creators(topology, id, secret).is_empty()
+        {
+            (
+                "no client of this cache has the password",
+                format!(
+                    "give them a variable with `{{secret: {0}}}` or `${{{{ secret {0} }}}}`",
+                    secret.value
+                ),
+            )
+        } else {
+            return;
+        };
+        self.error(Diagnostic::error("wrong-value", message, password.span).help(help));
+    }
+
     fn can_have_users(&mut self, spec: &document::Database, deploy: Deploy) -> bool {
         let Some(first) = spec.users.keys().next() else { return false };
         let help = if spec.engine.is_cache() {
-            "remove the key: a cache has no users, and its security groups decide who connects"
+            "a cache has one password for all clients: write `password: {secret: NAME}` instead"
         } else if deploy == Deploy::SystemsManager {
             return true;
         } else {

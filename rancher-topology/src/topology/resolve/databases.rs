@@ -48,6 +48,7 @@ impl Resolver<'_> {
                 backup_days: Known::or(spec.backup_days.as_ref().map(|days| days.value), || 7, "one week"),
                 maintenance_window: spec.maintenance_window.as_ref().map(|window| window.value),
                 users: Vec::new(),
+                password: spec.password.as_ref().map(|own| own.secret.value.clone()),
                 observed_address: spec.observed_address.as_ref().map(|address| address.value),
                 create_as,
                 subnets: super::vpc::database_subnets(own, subnets, is_cache),
