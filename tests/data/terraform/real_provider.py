@@ -8,6 +8,7 @@ process serves all commands, because its start takes seconds.
 import json
 import logging
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -107,6 +108,7 @@ def add_user_groups():
         group = response._get_params()
         name = group["UserGroupId"]
         arn = f"arn:aws:elasticache:{response.region}:{response.current_account}:usergroup:{name}"
+        response.elasticache_backend.arn_regex = re.compile("arn:aws:elasticache:")
         response.elasticache_backend.add_tags_to_resource(arn, group.get("Tags", []))
         groups[name] = group | {"ARN": arn, "Status": "active"}
         return ActionResult(groups[name])
