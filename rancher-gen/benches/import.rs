@@ -1,4 +1,4 @@
-//! Times `rancher-gen import` for compose files up to its limit of 10 MiB.
+//! Times `rancher-gen import` for compose files up to its limit of 10 MiB. An error in the last line ends it after the reading.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 
@@ -28,15 +28,19 @@ fn project(bytes: usize, variables: usize) -> (String, usize) {
 
 fn main() {
     let folder = tempfile::tempdir().unwrap();
-    println!("| input | services | time |\n| ---: | ---: | ---: |");
-    for (megabytes, variables) in [(1, 200), (5, 200), (10, 200), (1, 20), (5, 20), (10, 20)] {
-        let (text, services) = project(megabytes * 1_000_000, variables);
+    let seconds = |text: &str, code: i32| {
         std::fs::write(folder.path().join("compose.yaml"), text).unwrap();
         let mut import = Command::new(env!("CARGO_BIN_EXE_rancher-gen"));
         import.args(["import", "--out", "-"]).current_dir(folder.path()).stdout(Stdio::null());
         let start = Instant::now();
         let output = import.output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        println!("| {megabytes} MB | {services} | {:.2} s |", start.elapsed().as_secs_f64());
+        assert_eq!(output.status.code(), Some(code), "{}", String::from_utf8_lossy(&output.stderr));
+        start.elapsed().as_secs_f64()
+    };
+    println!("| input | services | reading | whole import |\n| ---: | ---: | ---: | ---: |");
+    for (megabytes, variables) in [(1, 200), (10, 200), (1, 20), (10, 20)] {
+        let (text, services) = project(megabytes * 1_000_000, variables);
+        let reading = seconds(&format!("{text}  last: {{image: '${{MISSING:?}}'}}\n"), 3);
+        println!("| {megabytes} MB | {services} | {reading:.1} s | {:.1} s |", seconds(&text, 0));
     }
 }

@@ -63,6 +63,12 @@ fn each_form_has_its_place_in_the_topology() {
             "environment: {SA_PASSWORD: abc12}, command: [sqlcmd, -P, abc12]",
             "-P, \"${{ secret SA_PASSWORD }}\"]",
         ),
+        ("ports: ['53/tcp', '53/udp']", "publish: [\"53:53\", \"53:53/udp\"]"),
+        ("environment: {A_PASSWORD: test}, command: [run, --env, test]", "[run, --env, test]"),
+        (
+            "environment: {A: 'pg://u:ab%2Fcd%40ef@h'}, command: [run, ab/cd@ef]",
+            "[run, \"${{ secret A_PASSWORD }}\"]",
+        ),
         ("network_mode: host, ports: ['80:80']", "traffic-to: a:80/tcp"),
         ("network_mode: 'container:other'", "network-of: b"),
         ("networks: {proxy: {ipv4_address: 172.30.0.200}}", "existing: true"),

@@ -23,7 +23,7 @@ pub(super) struct Secrets {
     known: HashMap<String, String>,
     /// The lengths of the known values that are searched in all texts, by their first bytes.
     searched: HashMap<[u8; SHORTEST], BTreeSet<usize>>,
-    /// The shorter ones, which count only after an option.
+    /// The shorter ones, which count only after some options.
     short: HashSet<String>,
 }
 
@@ -83,10 +83,13 @@ impl Secrets {
 
     fn know_within(&mut self, texts: &[String], owner: &str) {
         for (at, range, name) in found(texts) {
-            self.know(
+            let (value, name) = (
                 &texts[at][range],
-                &if name.is_empty() { format!("{owner}_PASSWORD") } else { name.to_owned() },
+                if name.is_empty() { format!("{owner}_PASSWORD") } else { name.to_owned() },
             );
+            for value in decoded(value).as_deref().into_iter().chain([value]) {
+                self.know(value, &name);
+            }
         }
     }
 
@@ -169,17 +172,21 @@ impl Secrets {
         })
     }
 
-    /// Returns the short known values that follow an option.
+    /// Returns the short known values after an option that can take a password. After `-p`, a number is a port.
     fn after_options<'t>(&self, texts: &'t [String]) -> Vec<Found<'t>> {
         let (mut all, mut follows_option) = (Vec::new(), false);
         for (at, text) in texts.iter().enumerate().filter(|_| !self.short.is_empty()) {
             let mut start = 0;
             for part in text.split_inclusive([' ', '"', '\'', ';']) {
                 let word = part.trim_end_matches([' ', '"', '\'', ';']);
-                if follows_option && self.short.contains(word) {
+                if follows_option && self.short.contains(word) && word.parse::<u16>().is_err() {
                     all.push((at, start..start + word.len(), ""));
                 }
-                follows_option = if word.is_empty() { follows_option } else { word.starts_with('-') };
+                follows_option = if word.is_empty() {
+                    follows_option
+                } else {
+                    ["-p", "-P", "-a", "-w", "-W"].contains(&word)
+                };
                 start += part.len();
             }
         }

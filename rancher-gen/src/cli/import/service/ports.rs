@@ -11,13 +11,15 @@ use super::{Converter, Service};
 /// The replacements for taken ports start here, below those that Linux gives to outgoing connections.
 const FIRST_SPARE: u16 = 30_000;
 
-/// The published ports of each node, and its next spare one.
+/// The published ports of each node and protocol, and the next spare one.
 #[derive(Default)]
-pub(in crate::cli::import) struct NodePorts(HashMap<String, (HashSet<u16>, u16)>);
+pub(in crate::cli::import) struct NodePorts(HashMap<[String; 2], (HashSet<u16>, u16)>);
 
 impl NodePorts {
-    fn of(&mut self, node: &str) -> &mut (HashSet<u16>, u16) {
-        self.0.entry(node.to_owned()).or_insert_with(|| (HashSet::from([22]), FIRST_SPARE))
+    fn of(&mut self, node: &str, protocol: &str) -> &mut (HashSet<u16>, u16) {
+        self.0
+            .entry([node, protocol].map(str::to_owned))
+            .or_insert_with(|| (HashSet::from([22]), FIRST_SPARE))
     }
 
     /// Records the ports that a project has fixed.
@@ -25,14 +27,14 @@ impl NodePorts {
         for port in project.file["services"].entries().flat_map(|(_, service)| service["ports"].items()) {
             let [published, container] = ["published", "container"].map(|key| range(port[key].word()));
             if let Some(own) = published.filter(|own| Some(own.len()) == container.map(PortRange::len)) {
-                self.of(node).0.extend(own.iter());
+                self.of(node, port["protocol"].word()).0.extend(own.iter());
             }
         }
     }
 
     /// Takes the first free one of the wanted ports, or else a spare one.
-    fn take(&mut self, node: &str, wanted: PortRange) -> Option<u16> {
-        let (taken, spare) = self.of(node);
+    fn take(&mut self, node: &str, protocol: &str, wanted: PortRange) -> Option<u16> {
+        let (taken, spare) = self.of(node, protocol);
         wanted.iter().find(|port| taken.insert(*port)).or_else(|| {
             *spare = (*spare..=u16::MAX).find(|port| taken.insert(*port))?;
             Some(*spare)
@@ -69,7 +71,7 @@ impl Converter<'_> {
                     continue;
                 }
                 let wanted = range(published).or(range(container)).filter(|_| length(container) == Some(1));
-                let free = || Some(self.draft.ports.take(self.site.node, wanted?)?.to_string());
+                let free = || Some(self.draft.ports.take(self.site.node, protocol, wanted?)?.to_string());
                 let published = chosen.map(|own| own.published.to_owned()).or_else(free);
                 let published = published.as_deref().unwrap_or(container);
                 self.comment(
