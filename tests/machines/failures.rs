@@ -30,7 +30,10 @@ fn crashes(shop: &mut Shop) {
     assert_says(&printed, "a service has kept crashing");
     assert_says(&printed, "rancher-gen rollback");
     assert_says(&shop.cluster.ends_with(1, "status"), "NOT HEALTHY");
-    shop.cluster.ends_with(0, "rollback --yes");
+    assert_says(
+        &shop.cluster.ends_with(0, "rollback --yes"),
+        "this undoes the deployment that did not finish",
+    );
     assert_eq!(shop.started("n-3", "app"), before);
     shop.topology = good;
 }

@@ -57,7 +57,14 @@ pub(in crate::cli) fn run(Args { common }: &Args) -> Result<Exit, Failure> {
     let project = common.sources.project(&common.input);
     let templates: Templates = common.templates()?;
     let version = Version::restore(record, &records, |path| project.read(path), &templates)?;
-    let mut notes = vec!["no job runs, and migrations of the data stay".to_owned()];
+    let goal = match &history.versions[..] {
+        [newest] if newest.is_same(record) => "this undoes the deployment that did not finish",
+        [newest, ..] if newest.is_same(record) => {
+            "this undoes the deployment that did not finish. Another rollback would go back one more version"
+        }
+        _ => "this installs the version before the one that runs",
+    };
+    let mut notes = vec![goal.to_owned(), "no job runs, and migrations of the data stay".to_owned()];
     if common.input.text()?.source.text != record.topology {
         notes.push(
             "the file still describes the newer version, and the next `deploy` installs that again"
