@@ -33,7 +33,7 @@ resource "aws_route53_zone" "company" {
 resource "aws_ssm_parameter" "cache" {
   name  = "/rancher-gen/production-shop/CACHE_PASSWORD"
   type  = "SecureString"
-  value = "only-in-the-parameter"
+  value = "only-in-the-parameter\r\n"
 }
 
 output "ids" {

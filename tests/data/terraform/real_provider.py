@@ -96,11 +96,30 @@ def correct_mock():
             parameter["Source"] = "user"
 
 
-def add_user_groups():
-    """The mock has the users of ElastiCache, but not their groups."""
+def complete_caches():
+    """The mock of ElastiCache lacks the members of a replication group, and the groups of users."""
     from moto.core.exceptions import ServiceException
     from moto.core.responses import ActionResult
+    from moto.elasticache.models import ElastiCacheBackend
     from moto.elasticache.responses import ElastiCacheResponse
+
+    @after(ElastiCacheBackend, "create_replication_group")
+    def add_members(backend, cache, **asked):
+        cache.member_clusters = [f"{cache.replication_group_id}-00{number + 1}" for number in range(asked["num_cache_clusters"])]
+        for name in cache.member_clusters:
+            backend.cache_clusters[name] = {
+                "CacheClusterId": name, "CacheClusterStatus": "available", "CacheNodeType": cache.cache_node_type,
+                "Engine": cache.engine, "EngineVersion": cache.engine_version + ".0",
+                "CacheParameterGroup": {"CacheParameterGroupName": cache.cache_parameter_group_name},
+                "CacheSubnetGroupName": cache.cache_subnet_group_name,
+                "SecurityGroups": [{"SecurityGroupId": one} for one in cache.security_group_ids],
+                "AutoMinorVersionUpgrade": cache.auto_minor_version_upgrade,
+                "AtRestEncryptionEnabled": cache.at_rest_encryption_enabled, "TransitEncryptionEnabled": cache.transit_encryption_enabled,
+            }
+
+    @after(ElastiCacheBackend, "delete_replication_group")
+    def forget(backend, cache, *_, **__):
+        del backend.replication_groups[cache.replication_group_id]
 
     groups = {}
 
@@ -134,7 +153,7 @@ def record_calls(path):
         action = response.querystring.get("Action", [response.headers.get("X-Amz-Target", "").rpartition(".")[2]])[0]
         if action and len(scope) > 3:
             with open(path, "a") as calls:
-                print(f"{scope[3]}:{action}", *response.querystring.get("Passwords.member.1", []), file=calls)
+                print(f"{scope[3]}:{action}", *map(repr, response.querystring.get("Passwords.member.1", [])), file=calls)
 
 
 def serve(provider, folder):
@@ -147,7 +166,7 @@ def serve(provider, folder):
     from moto.server import ThreadedMotoServer
 
     correct_mock()
-    add_user_groups()
+    complete_caches()
     record_calls(os.path.join(folder, "calls"))
     logging.getLogger("werkzeug").setLevel(logging.ERROR)
     server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)

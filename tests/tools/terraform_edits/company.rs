@@ -64,7 +64,7 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
         values(&before, r#"aws_elasticache_user_group.sessions["default"]"#)["id"]
     );
     assert!(!shell("cat production/terraform/terraform.tfstate").contains(PASSWORD));
-    assert!(shell("cat \"$CALLS\"").contains(&format!("elasticache:CreateUser {PASSWORD}\n")));
+    assert!(shell("cat \"$CALLS\"").contains(&format!("elasticache:CreateUser '{PASSWORD}'\n")));
     let certificate = &values(&before, r#"aws_acm_certificate._domain["shop.example.com"]"#)["arn"];
     assert_eq!(&values(&before, r#"aws_lb_listener.front["443"]"#)["certificate_arn"], certificate);
 

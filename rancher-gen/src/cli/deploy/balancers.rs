@@ -45,6 +45,7 @@ impl Balancers {
                     stopping.extend(stops.map(|one| &survey.of(one.node).host));
                 }
                 Step::Restart(node, _) => stopping.push(&survey.of(*node).host),
+                Step::Uninstall(host, _) => stopping.push(host),
                 _ => {}
             }
         }

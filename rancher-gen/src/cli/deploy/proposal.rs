@@ -189,6 +189,16 @@ impl Proposal {
                 self.interruptions.push(row);
             }
         }
+        for cache in new.databases.iter().filter(|_| choices.rollback_from.is_some()) {
+            if old.databases.iter().any(|own| own.name == cache.name && own.password != cache.password) {
+                let text = format!(
+                    "the earlier version has another `password` of {}, and a rollback does not change the cache\n\
+                     Apply and deploy the earlier file",
+                    cache.name
+                );
+                add(&mut self.obstacles, text);
+            }
+        }
         for (change, said) in plan.data.iter().zip(crate::cli::diff::data::all(old, new, &plan.data)) {
             let (name, message) = (new[change.service].name.to_string(), said.message);
             match change.risk {

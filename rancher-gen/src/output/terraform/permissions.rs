@@ -23,9 +23,11 @@ enum Scope {
     Tagged,
     /// ARNs, without `arn:PARTITION:`.
     Arns(&'static str),
+    /// The parameters with the names of the caches' secrets, below any `secrets_path`.
+    CachePasswords,
 }
 
-use Scope::{Any, Arns, Tagged};
+use Scope::{Any, Arns, CachePasswords, Tagged};
 
 const fn row(
     name: &'static str,
@@ -115,7 +117,7 @@ const ROWS: &[Row] = &[
         Any,
     ),
     row("CacheUsers", has_cache_password, "elasticache", "*User *UserGroup", Any),
-    row("CachePasswords", has_cache_password, "ssm", "GetParameter", Arns("ssm:*:*:parameter/rancher-gen/*")),
+    row("CachePasswords", has_cache_password, "ssm", "GetParameter", CachePasswords),
     row(
         "HostNames",
         has_host_names,
@@ -191,6 +193,12 @@ pub(super) fn policy(topology: &Topology, region: &str) -> String {
                     statement["Condition"]["StringEqualsIfExists"] =
                         json!({"aws:ResourceTag/Environment": name});
                 }
+            }
+            CachePasswords => {
+                let names = topology.databases.iter().filter_map(|own| own.password.as_ref());
+                statement["Resource"] = names
+                    .map(|name| format!("arn:{}:ssm:{region}:*:parameter/*/{name}", partition(region).0))
+                    .collect();
             }
             Arns(all) => {
                 statement["Resource"] =

@@ -110,7 +110,7 @@ struct Reader {
 }
 
 /// Type prefixes of resources that do not affect traffic.
-const ASIDE: [&str; 23] = [
+const ASIDE: [&str; 24] = [
     "aws_acm_",
     "aws_backup_",
     "aws_budgets_",
@@ -120,6 +120,7 @@ const ASIDE: [&str; 23] = [
     "aws_dynamodb_",
     "aws_ebs_",
     "aws_ecr_",
+    "aws_elasticache_user",
     "aws_iam_",
     "aws_key_pair",
     "aws_kms_",

@@ -50,7 +50,7 @@ impl Nodes for Watched {
     }
 }
 
-/// Installs `old`, and returns the calls that lead to `new`, with the reasons for a stop.
+/// Installs `old`, and returns the calls that lead to `new`, with the reasons for a stop and the notes.
 fn calls(old: &str, new: &str, edit: fn(&str, &mut Reply)) -> String {
     let [old, new] = [old, new].map(|text| {
         Version::new(rancher_topology::load(text).unwrap(), text.to_owned(), &Templates::embedded()).unwrap()
@@ -66,7 +66,7 @@ fn calls(old: &str, new: &str, edit: fn(&str, &mut Reply)) -> String {
         progress: &Progress::new(|_| {}),
     };
     let stop = session.run(&|_| Ok(true)).unwrap().result.unwrap().err().unwrap_or_default();
-    [locked(&nodes.calls).clone(), stop].concat().join(", ")
+    [locked(&nodes.calls).clone(), stop, session.progress.take().notes].concat().join(", ")
 }
 
 #[test]
@@ -113,9 +113,9 @@ fn a_former_node_is_drained_before_its_services_go() {
 
 #[test]
 fn a_pause_separates_the_nodes() {
-    let (old, start) = (SITE.replace("active-passive: false", "update-delay: 1s"), std::time::Instant::now());
-    calls(&old, &old.replace("app:1", "app:2"), |_, _| {});
-    assert!(start.elapsed().as_secs() >= 2);
+    let old = SITE.replace("active-passive: false", "update-delay: 1s");
+    let found = calls(&old, &old.replace("app:1", "app:2"), |_, _| {});
+    assert_eq!(found.matches("s for `update-delay`").count(), 2, "{found}");
 }
 
 /// Each node answers only when all five have been asked.

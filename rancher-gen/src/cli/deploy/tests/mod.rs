@@ -243,6 +243,23 @@ fn without_a_change_each_node_gets_two_calls() {
 }
 
 #[test]
+fn a_rollback_does_not_lock_clients_out_of_their_cache() {
+    let with = |secret: &str| {
+        version_of(format!(
+            "name: a
+network: {{name: n, provider: aws, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24, zone: eu-west-1a}}}}}}
+nodes: {{n: {{os: debian-13, engine: docker-29, first-address: 10.0.1.11}}}}
+databases: {{cache: {{engine: valkey-8.2, password: {{secret: {secret}}}}}}}
+services: {{web: {{image: 'web:{secret}', placement: n}}}}"
+        ))
+    };
+    let nodes = Simulation::default();
+    deploy(&nodes, &with("NEW"), &choices());
+    let (outcome, plan) = deploy(&nodes, &with("OLD"), &Choices { rollback_from: Some(2), ..choices() });
+    assert!(outcome.result.is_none() && plan.contains("another `password` of cache"), "{plan}");
+}
+
+#[test]
 fn a_rollback_starts_no_older_database() {
     let with = |tag: &str| {
         let db = format!(

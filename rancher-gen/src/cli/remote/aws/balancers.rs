@@ -134,15 +134,20 @@ impl AwsBalancers {
     /// Returns a reason for each of these nodes that no other target can stand in for, although the topology has one.
     pub(in crate::cli) fn without_spare(&self, hosts: &[&Host]) -> Result<Vec<String>, String> {
         let check = |group: &Group| {
-            let serves = |host: &&&Host| group.targets.get(&host.address) == Some(&Role::Serves);
-            if group.targets.len() < 2 || !hosts.iter().any(|host| serves(&host)) {
+            let serves = |host: &&&Host| group.targets.get(&host.address) != Some(&Role::MayBePassive);
+            let is_only_target = |host: &&Host| group.targets.keys().eq([&host.address]);
+            if hosts.iter().all(is_only_target) {
                 return Ok(None);
             }
             let mut states = self.states(group)?;
             states.retain(|_, state| *state == State::Serving);
             let is_serving =
                 |host: &&&Host| group.members.get(&host.address).is_some_and(|id| states.contains_key(id));
-            let only = hosts.iter().filter(serves).find(is_serving).filter(|_| states.len() == 1);
+            let only = hosts
+                .iter()
+                .filter(serves)
+                .find(is_serving)
+                .filter(|host| states.len() == 1 && !is_only_target(host));
             Ok(only.map(|host| format!("{} is the only healthy target of {}", host.name, group.name)))
         };
         on_all(&self.groups, check).into_iter().filter_map(Result::transpose).collect()
