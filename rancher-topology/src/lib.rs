@@ -165,15 +165,17 @@ fn resolved(text: &str, environment: Option<&str>) -> Resolved {
     let read = document::read_in(text, environment);
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();
-    let resolution = read.document.as_ref().map(|document| topology::resolve(document, &read.lost));
+    let mut document = read.document;
+    let resolution = document.as_ref().map(|document| topology::resolve(document, &read.lost));
     let topology = resolution.and_then(|resolution| {
         refused.extend(resolution.refused);
         accepted = resolution.accepted;
+        document = resolution.expanded.or(document.take());
         resolution.topology.filter(|_| !read.lost.values)
     });
     topology::references::locate(text, &mut refused);
     refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
-    Resolved { document: read.document, topology, refused, accepted }
+    Resolved { document, topology, refused, accepted }
 }
 
 #[cfg(test)]

@@ -189,7 +189,7 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
     for instance in topology.instances_on(node) {
         let (service, name) = (&topology[topology[*instance].service], topology.container_name(*instance));
         let is_ours = service.started_by == rancher_topology::topology::StartedBy::Person
-            && !service.process.as_ref().is_some_and(rancher_topology::topology::Process::is_engine);
+            && service.process.as_ref().is_none_or(rancher_topology::topology::Process::is_installed);
         if is_ours && !all.iter().any(|one| one.name == name.as_str()) {
             all.push(row(name.as_str(), Some("it is in the file, and not installed".to_owned())));
         }

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
-use rancher_topology::scalar::{ListenerProtocol, Name};
+use rancher_topology::scalar::{Distribution, ListenerProtocol, Name};
 use rancher_topology::topology::{ConfigFile, Haproxy, Listener, LoadBalancer, NodeId};
 use serde::Serialize;
 
@@ -19,6 +19,15 @@ struct Node {
     peers: Vec<Raw>,
     routers: Vec<Router>,
     proxies: Vec<Proxy>,
+    kubernetes: Option<Server>,
+}
+
+/// A server of Kubernetes that holds the virtual address itself.
+#[derive(Serialize)]
+struct Server {
+    program: Raw,
+    is_k3s: bool,
+    join_port: u16,
 }
 
 /// A virtual router of VRRP.
@@ -69,6 +78,7 @@ pub(super) fn contents(
         Haproxy::INITIAL_STATE => "haproxy/initial.state.j2",
         Haproxy::KEEPALIVED_CONFIG => "keepalived/keepalived.conf.j2",
         Haproxy::KEEPALIVED_DROP_IN => "keepalived/interface.service.j2",
+        Haproxy::KEEPALIVED_CHECK => "keepalived/ready.sh.j2",
         other => return Err(RenderError::Source(other.to_owned())),
     };
     let view = view(cx.topology, node);
@@ -104,10 +114,15 @@ fn view(topology: &Topology, node: NodeId) -> Node {
             name: Raw::name(&balancer.name),
             id: own.router_id(),
             address: Raw::number(own.address),
-            script: listener_check(own.address),
+            script: if own.is_direct {
+                Haproxy::KEEPALIVED_CHECK.to_owned()
+            } else {
+                listener_check(own.address)
+            },
         });
         proxies.extend(balancer.listeners.iter().map(|listener| proxy(topology, balancer, own, listener)));
     }
+    let is_direct = topology.haproxies().any(|(_, own)| own.is_direct && own.nodes.contains(&node));
     let peers = nodes.iter().filter(|peer| **peer != node);
     Node {
         name: topology[node].name.to_string(),
@@ -116,6 +131,11 @@ fn view(topology: &Topology, node: NodeId) -> Node {
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
         routers,
         proxies,
+        kubernetes: topology.kubernetes_on(node).filter(|_| is_direct).map(|cluster| Server {
+            program: Raw::word(cluster.distribution.as_str()),
+            is_k3s: cluster.distribution == Distribution::K3s,
+            join_port: cluster.distribution.join_port(),
+        }),
     }
 }
 

@@ -7,6 +7,7 @@
 //! **Not stable:** the submodules, [`Context`] and [`Rendering`]. See [Stability](crate#stability).
 
 pub mod ansible;
+mod charts;
 pub mod compose;
 pub mod docs;
 mod haproxy;

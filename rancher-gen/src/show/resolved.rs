@@ -232,7 +232,7 @@ fn pool(topology: &Topology, pool: &Pool) -> Shown {
         "interfaces",
         known(&pool.interfaces, |_| Shown::List(pool.interface_patterns().iter().map(text).collect())),
     );
-    if pool.has_engine() {
+    if pool.has_docker() {
         own.add(
             "container-networks",
             known(&pool.container_networks, |nets| Shown::List(nets.iter().map(text).collect())),

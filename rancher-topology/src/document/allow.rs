@@ -58,6 +58,9 @@ impl Document {
         all.named(&self.starters, |starter| &starter.allow);
         all.named(&self.services, |service| &service.allow);
         all.named(&self.tunnels, |tunnel| &tunnel.allow);
+        if let Some(cluster) = &self.kubernetes {
+            all.take(&cluster.allow, cluster.span);
+        }
         if let Some(rancher) = &self.rancher_1 {
             all.take(&rancher.allow, rancher.span);
         }

@@ -24,9 +24,11 @@ pub struct LoadBalancer {
     /// For the kind `haproxy`: the virtual address for clients, a free address in the subnet of its nodes.
     #[serde(default)]
     pub address: Option<Spanned<Ipv4Addr>>,
-    /// The pools or nodes that receive the connections.
+    /// The pools or nodes that receive the connections. Required unless `kubernetes` names the load balancer.
+    #[schemars(default)]
     pub targets: OneOrMany<Spanned<Name>>,
-    /// The ports to forward: `{listen: 80/tcp, forward: 8080/tcp}`.
+    /// The ports to forward: `{listen: 80/tcp, forward: 8080/tcp}`. Required unless `kubernetes` names the load balancer.
+    #[schemars(default)]
     pub listeners: Vec<Spanned<Listener>>,
     /// The load balancer's subnets. Default: the first subnet of each zone.
     #[serde(default)]

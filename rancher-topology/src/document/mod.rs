@@ -18,6 +18,7 @@ mod environments;
 mod external;
 mod files;
 mod forms;
+mod kubernetes;
 mod logging;
 mod merge;
 mod needs;
@@ -49,6 +50,7 @@ pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind
 pub use environments::{ChosenEnvironment, Overrides, environments};
 pub use external::External;
 pub use files::ConfigFile;
+pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
 pub use logging::Logging;
 pub use needs::{
     FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductPeers,
@@ -132,6 +134,9 @@ pub struct Document {
     /// Tunnel meshes. Each mesh forwards a service's port between all nodes of its pool.
     #[serde(default)]
     pub tunnels: Named<Tunnel>,
+    /// A cluster of RKE2 or K3s, with or without Rancher 2: `{version: v1.35.7+rke2r1, servers: server, address: 10.0.1.100}`.
+    #[serde(default)]
+    pub kubernetes: Option<Spanned<Kubernetes>>,
     /// Settings for Rancher 1.0 and 1.1 with the cluster manager. This key also enables the Rancher lints.
     #[serde(default)]
     pub rancher_1: Option<Spanned<Rancher1>>,

@@ -19,6 +19,7 @@ pub mod document;
 pub mod entrances;
 pub(crate) mod environments;
 pub mod implied;
+mod kubernetes;
 pub mod load_balancer;
 pub mod names;
 pub mod placement;
@@ -208,6 +209,7 @@ const GENERAL: &[Family] = &[
     entrances::FAMILY,
     load_balancer::FAMILY,
     database::FAMILY,
+    kubernetes::FAMILY,
     environments::FAMILY,
     allow::FAMILY,
 ];

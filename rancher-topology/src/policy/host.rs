@@ -81,13 +81,19 @@ pub struct PeerSet {
 ///
 /// Sources: moby, `libnetwork/drivers/bridge` (`docker0`, `br-` and the network's ID) and "Swarm mode overlay networks"
 /// (`docker_gwbridge`); libvirt, "Network XML format" (`virbr`); the defaults of `lxc-net`, `lxd init` and `incus admin init`.
-fn guest_interfaces(has_engine: bool) -> Vec<InterfacePattern> {
+///
+/// The network plug-ins of Kubernetes follow `rke2-killall.sh`. That script deletes each rule that contains `flannel` or
+/// `cali-`, so the prefixes end before these words do.
+fn guest_interfaces(engine: &crate::scalar::Engine) -> Vec<InterfacePattern> {
     let docker = ["docker0", "docker_gwbridge"].map(|name| InterfacePattern::Name(name.to_owned()));
     let docker = docker.into_iter().chain([InterfacePattern::Prefix("br-".to_owned())]);
     let others = ["virbr", "lxcbr", "lxdbr", "incusbr"];
+    let pods = ["cni", "flann", "cali", "vxlan.cali", "cilium_", "lxc"]
+        .into_iter()
+        .filter(|_| engine.distribution().is_some());
     docker
-        .filter(|_| has_engine)
-        .chain(others.map(|prefix| InterfacePattern::Prefix(prefix.to_owned())))
+        .filter(|_| engine.is_docker())
+        .chain(pods.chain(others).map(|prefix| InterfacePattern::Prefix(prefix.to_owned())))
         .collect()
 }
 
@@ -119,14 +125,14 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
             HostPolicy {
                 interfaces: pool.interfaces.value.clone(),
                 interface_patterns: pool.interface_patterns(),
-                guest_interfaces: guest_interfaces(pool.has_engine()),
+                guest_interfaces: guest_interfaces(&pool.engine),
                 container_networks: pool
                     .container_networks
                     .iter()
                     .copied()
                     .chain(topology.service_network_of(id))
                     .chain(topology.bridge_ranges(id).into_iter().map(|(_, range)| range))
-                    .chain(overlays.clone().filter(|_| pool.has_engine()))
+                    .chain(overlays.clone().filter(|_| pool.has_docker()))
                     .collect(),
                 routed: pool.routed.clone(),
                 virtual_addresses: balancers().map(|(_, own)| own.address).collect(),

@@ -103,7 +103,7 @@ impl NodeUpdate {
         let mut services =
             topology.instances_on(self.node).iter().map(|one| &topology[topology[*one].service]);
         self.created.iter().all(|name| has(waiting, name))
-            && (!topology.pool_of(self.node).has_engine()
+            && (!topology.pool_of(self.node).has_docker()
                 || services.any(|own| own.is_container() && !own.is_job()))
     }
 }

@@ -12,6 +12,7 @@ use crate::topology::{NodeId, ServiceId, Topology};
 /// - Passive members of an active-passive service come before the active one, so that the service fails over once. The active member is
 ///   the first instance.
 /// - Servers come before their clients. In a cycle, as few clients as possible come before their servers.
+/// - The servers of Kubernetes come before its agents, because a kubelet must not be newer than the API server.
 /// - Otherwise, nodes keep the order of the topology file.
 ///
 /// One node at a time is also what keeps a majority of each quorum running.
@@ -48,6 +49,14 @@ pub fn order(topology: &Topology) -> Vec<NodeId> {
             }
             Part::Open(group) => waiting.extend(constraints.split(&group).into_iter().rev()),
         }
+    }
+    if let Some(cluster) = &topology.kubernetes {
+        // The members need each other, so they form a cycle. They swap places, and the other nodes keep theirs.
+        let mut members: Vec<NodeId> =
+            all.iter().copied().filter(|node| topology.kubernetes_on(*node).is_some()).collect();
+        members.sort_by_key(|node| !cluster.is_server(*node));
+        let places = all.iter_mut().filter(|node| topology.kubernetes_on(**node).is_some());
+        places.zip(members).for_each(|(place, member)| *place = member);
     }
     all
 }

@@ -279,7 +279,10 @@ pub(super) fn containers_on(topology: &Topology, node: NodeId) -> BTreeMap<Name,
 /// True if the rendered files start a service and keep it running.
 fn is_installed(topology: &Topology, service: ServiceId) -> bool {
     match topology[service].started_by {
-        StartedBy::Person => !topology[service].is_job(),
+        StartedBy::Person => {
+            !topology[service].is_job()
+                && !topology[service].process.as_ref().is_some_and(|own| own.is_in_pods)
+        }
         StartedBy::Starter(id) => topology[id].replaceable,
     }
 }

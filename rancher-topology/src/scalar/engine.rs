@@ -5,12 +5,13 @@
 use std::fmt;
 use std::str::FromStr;
 
+use super::Distribution;
 use super::software::{InvalidSoftware, Version, version, version_of};
 
-/// A container engine: `docker-29.4.0`, or `none`.
+/// A container engine: `docker-29.4.0`, `rke2`, `k3s`, or `none`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Engine {
-    /// The engine's version. It is 0 for `none`.
+    /// The engine's version. It is 0 unless the engine is Docker.
     pub version: Version,
     /// The product.
     pub product: EngineProduct,
@@ -24,6 +25,10 @@ pub enum EngineProduct {
     Docker,
     /// The node runs no containers.
     None,
+    /// RKE2, with the version of the section `kubernetes`.
+    Rke2,
+    /// K3s, with the version of the section `kubernetes`.
+    K3s,
 }
 
 /// The Docker releases of one major version.
@@ -77,6 +82,22 @@ impl Engine {
         self.product == EngineProduct::None
     }
 
+    /// Returns whether this is Docker.
+    #[must_use]
+    pub fn is_docker(&self) -> bool {
+        self.product == EngineProduct::Docker
+    }
+
+    /// Returns the distribution, if the engine is Kubernetes.
+    #[must_use]
+    pub const fn distribution(&self) -> Option<Distribution> {
+        match self.product {
+            EngineProduct::Rke2 => Some(Distribution::Rke2),
+            EngineProduct::K3s => Some(Distribution::K3s),
+            EngineProduct::Docker | EngineProduct::None => None,
+        }
+    }
+
     /// The day on which the support for this version ended, as `2026-05-13`.
     ///
     /// `None` if it had not ended on the day [`Self::CHECKED`].
@@ -124,6 +145,8 @@ impl FromStr for Engine {
     fn from_str(word: &str) -> Result<Self, InvalidSoftware> {
         let (product, version) = match word {
             "none" => (EngineProduct::None, version("0")),
+            "rke2" => (EngineProduct::Rke2, version("0")),
+            "k3s" => (EngineProduct::K3s, version("0")),
             _ => (EngineProduct::Docker, version_of("docker", word)),
         };
         version
@@ -137,6 +160,8 @@ impl fmt::Display for Engine {
         match self.product {
             EngineProduct::Docker => write!(f, "docker-{}", self.version),
             EngineProduct::None => f.write_str("none"),
+            EngineProduct::Rke2 => f.write_str("rke2"),
+            EngineProduct::K3s => f.write_str("k3s"),
         }
     }
 }
@@ -144,8 +169,8 @@ impl fmt::Display for Engine {
 super::one_word!(
     Engine,
     "string",
-    "^(none|docker[-_ ][0-9]+(\\.[0-9]+){0,2})$",
-    "`docker-` with a version, as in `docker-29.4.0`, or `none`: only Docker is supported"
+    "^(none|rke2|k3s|docker[-_ ][0-9]+(\\.[0-9]+){0,2})$",
+    "`docker-` with a version, as in `docker-29.4.0`; `rke2` or `k3s` without a version; or `none`"
 );
 
 #[cfg(test)]

@@ -14,6 +14,10 @@ pub struct Haproxy {
     pub nodes: Vec<NodeId>,
     /// The host processes `haproxy` and `keepalived`. Load balancers on the same nodes share them.
     pub services: [ServiceId; 2],
+    /// True if the nodes are also the targets, and serve the address themselves, as the servers of Kubernetes can.
+    ///
+    /// Then `haproxy` does not run, both `services` are `keepalived`, and one node is enough.
+    pub is_direct: bool,
 }
 
 impl Haproxy {
@@ -25,6 +29,8 @@ impl Haproxy {
     pub const KEEPALIVED_CONFIG: &str = "/etc/keepalived/keepalived.conf";
     /// The path of the drop-in that finds the interface for `keepalived`.
     pub const KEEPALIVED_DROP_IN: &str = "/etc/systemd/system/keepalived.service.d/interface.conf";
+    /// The path of the check for a direct address. SELinux does not confine the scripts in this folder.
+    pub const KEEPALIVED_CHECK: &str = "/usr/libexec/keepalived/kubernetes-ready";
 
     /// Returns the id of the virtual router, from 1 to 255 (keepalived.conf(5), `virtual_router_id`).
     ///
@@ -46,7 +52,7 @@ impl LoadBalancer {
 
     /// Returns the services that run the load balancer. A provider's load balancer has none.
     pub fn services(&self) -> impl Iterator<Item = ServiceId> {
-        self.haproxy.iter().flat_map(|own| own.services)
+        self.haproxy.iter().flat_map(|own| own.services.into_iter().skip(usize::from(own.is_direct)))
     }
 }
 

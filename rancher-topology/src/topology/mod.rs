@@ -19,6 +19,7 @@ mod host_names;
 mod instances;
 mod job;
 mod known;
+mod kubernetes;
 mod membership;
 mod mounted;
 mod network;
@@ -52,6 +53,7 @@ pub use host_names::{HostName, HostTarget};
 pub use instances::{Instance, Namespace};
 pub use job::Job;
 pub use known::{Known, Origin};
+pub use kubernetes::{AirGap, Kubernetes, Rancher, RancherCertificate, Snapshots};
 pub use membership::Membership;
 pub use mounted::MountedFile;
 pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, made_writable};
@@ -170,12 +172,14 @@ pub struct Topology {
     pub starters: Vec<Starter>,
     /// The products that the file defines.
     pub products: Vec<(Name, std::sync::Arc<crate::document::Product>)>,
-    /// The declared services, followed by the services generated for tunnel meshes and load balancers.
+    /// The declared services and those of `kubernetes`, followed by the services generated for tunnel meshes and load balancers.
     pub services: Vec<Service>,
     /// The tunnel meshes.
     pub meshes: Vec<Mesh>,
     /// The containers, grouped by service.
     pub instances: Vec<Instance>,
+    /// The cluster of RKE2 or K3s.
+    pub kubernetes: Option<Kubernetes>,
     /// The settings of a Rancher 1.0 or 1.1 cluster.
     pub rancher_1: Option<Rancher1>,
     /// The reachability assertions.

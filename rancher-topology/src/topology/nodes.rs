@@ -37,7 +37,7 @@ pub struct Pool {
     pub interfaces: Known<Vec<Name>>,
     /// The prefixes of the external interfaces, if the instance type decides their names.
     pub(crate) interface_prefixes: &'static [&'static str],
-    /// The address ranges of the engine's bridge networks.
+    /// The address ranges of the engine's bridge networks, or of the pods and services of Kubernetes.
     pub container_networks: Known<Vec<Ipv4Net>>,
     /// Address ranges that may connect directly to container addresses.
     pub routed: Vec<Ipv4Net>,
@@ -70,6 +70,12 @@ impl Pool {
     #[must_use]
     pub fn has_engine(&self) -> bool {
         !self.engine.is_none()
+    }
+
+    /// Returns whether the engine is Docker.
+    #[must_use]
+    pub fn has_docker(&self) -> bool {
+        self.engine.is_docker()
     }
 
     /// Returns the interfaces that the host firewall filters. Empty means all except loopback and the bridges of

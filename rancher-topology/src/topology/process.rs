@@ -17,6 +17,8 @@ pub struct Process {
     pub on_change: Known<OnChange>,
     /// The folders on the node in which the process stores data.
     pub data: Vec<String>,
+    /// `true` if the service stands for pods of Kubernetes, which have no unit.
+    pub is_in_pods: bool,
 }
 
 impl Process {
@@ -24,6 +26,12 @@ impl Process {
     #[must_use]
     pub fn is_engine(&self) -> bool {
         self.unit == "docker.service"
+    }
+
+    /// Returns whether the rendered files install and start the process. Otherwise the service only describes traffic.
+    #[must_use]
+    pub fn is_installed(&self) -> bool {
+        !self.is_engine() && !self.is_in_pods
     }
 
     /// The path of the rendered drop-in, behind the name of a package's unit.
@@ -67,11 +75,11 @@ impl Topology {
         self.instances_on(node).iter().copied().filter(|one| self[self[*one].service].is_container())
     }
 
-    /// Returns the host processes on a node, in file order. The engine is not among them, because the pool sets it up.
+    /// Returns the host processes on a node, in file order. The engine and its pods are not among them.
     pub fn processes_on(&self, node: NodeId) -> impl Iterator<Item = (InstanceId, &Process)> {
         let all = self.instances_on(node).iter();
         all.filter_map(|one| {
-            Some((*one, self[self[*one].service].process.as_ref().filter(|own| !own.is_engine())?))
+            Some((*one, self[self[*one].service].process.as_ref().filter(|own| own.is_installed())?))
         })
     }
 }

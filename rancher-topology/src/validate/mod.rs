@@ -14,7 +14,7 @@ pub(crate) use mend::largest;
 pub use mend::{Mended, mend, mend_with};
 
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
-use crate::document::{Allowance, Document};
+use crate::document::{Allowance, Document, Kubernetes};
 use crate::lint::allow::{unknown_lint, unused_allow};
 use crate::lint::{Allowed, Context, Findings, Found, Lint, Report, Rest, SETS, Set};
 use crate::topology::{Sources, Topology, references};
@@ -169,6 +169,7 @@ fn report(
     let allowances = document.allowances();
     let mut used = vec![false; allowances.len()];
     let mut report = Report { findings: refused, ..Report::default() };
+    found.iter_mut().for_each(|finding| drop_fix_of_derived(document, finding));
     for finding in found {
         let silenced = allowances.iter().position(|allow| silences(allow, &finding));
         match silenced {
@@ -195,6 +196,19 @@ fn report(
     report.unchecked = unchecked;
     report.topology = topology;
     report
+}
+
+/// Drops a fix that would edit a service or listener of the Kubernetes cluster. The file has no text for those.
+fn drop_fix_of_derived(document: &Document, finding: &mut Diagnostic) {
+    let Some(cluster) = &document.kubernetes else { return };
+    let is_derived = |span: &Span| Kubernetes::is_at(cluster, *span);
+    let edits_derived = |edit: &Edit| match edit {
+        Edit::Replace { span, .. } | Edit::Remove { span } | Edit::Insert { after: span, .. } => {
+            is_derived(span)
+        }
+        Edit::Set { within, .. } | Edit::Append { within, .. } => within.as_ref().is_some_and(is_derived),
+    };
+    finding.fix.take_if(|fix| fix.edits.iter().any(edits_derived));
 }
 
 fn place(finding: &Diagnostic) -> Option<Span> {

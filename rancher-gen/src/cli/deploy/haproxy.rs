@@ -40,14 +40,21 @@ impl<'a> Haproxies<'a> {
     ) -> Option<Self> {
         let out =
             Mutex::new(survey.members().flat_map(|(_, one)| one.reply.drained.iter().copied()).collect());
-        topology.haproxies().next().map(|_| Self { nodes, topology, survey, choices, progress, out })
+        topology.haproxies().find(|(_, own)| !own.is_direct).map(|_| Self {
+            nodes,
+            topology,
+            survey,
+            choices,
+            progress,
+            out,
+        })
     }
 
     /// Returns the nodes that may send clients to an address, each with the longest `drain-timeout` there in seconds.
     /// A standby counts too, because it can get the virtual address at any time.
     fn in_front_of(&self, address: Ipv4Addr) -> Vec<(NodeId, u64)> {
         let mut all = Vec::new();
-        for (id, own) in self.topology.haproxies() {
+        for (id, own) in self.topology.haproxies().filter(|(_, own)| !own.is_direct) {
             let balancer = &self.topology[id];
             let is_target = balancer.targets.iter().any(|node| self.topology[*node].address == address);
             let nodes = own.nodes.iter().filter(|node| {
@@ -67,7 +74,7 @@ impl<'a> Haproxies<'a> {
         let topology = self.topology;
         let Some(node) = topology.node_named(&host.name) else { return false };
         let mut services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
-        topology.haproxies().any(|(id, _)| topology[id].targets.contains(&node))
+        topology.haproxies().any(|(id, own)| !own.is_direct && topology[id].targets.contains(&node))
             && !services.any(|own| {
                 (*own.active_passive && own.kind != ServiceKind::Balancer)
                     || self.choices.interrupt.iter().any(|name| name == own.name.as_str())

@@ -111,9 +111,9 @@ impl Planned<'_> {
 /// Returns a reminder for each pool whose existing nodes need another version of Docker.
 pub(super) fn engine_versions(planned: &Planned<'_>) -> Vec<String> {
     let mut lines = Vec::new();
-    for pool in planned.new.pools.iter().filter(|pool| pool.has_engine()) {
+    for pool in planned.new.pools.iter().filter(|pool| pool.has_docker()) {
         if let Some(old) = planned.old.pools.iter().find(|old| old.name == pool.name)
-            && old.has_engine()
+            && old.has_docker()
             && old.engine.version != pool.engine.version
         {
             lines.push(format!("# pool {}: replace {} with {} yourself", pool.name, old.engine, pool.engine));

@@ -156,7 +156,7 @@ impl Shared {
             engine: Raw::number(pool.engine.version.clone()),
             groups: many::listed(pool.groups.iter().map(|group| &topology[*group].name)),
             containers: containers(topology, &in_containers, &tunnels),
-            has_engine: pool.has_engine(),
+            has_engine: pool.has_docker(),
             processes: processes(topology, id),
             starters: starters(topology, &declared),
             files: in_containers.iter().flat_map(|instance| files(topology, *instance)).collect(),

@@ -280,7 +280,7 @@ fn pool(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: PoolId) -> P
         title: title(pool.title.as_ref(), "Nodes", &pool.name),
         os: Raw::word(pool.os.title()),
         engine: Raw::number(pool.engine.version.clone()),
-        has_engine: pool.has_engine(),
+        has_engine: pool.has_docker(),
         installable: pool.engine.has_compose_plugin(),
         nodes: if large {
             Vec::new()

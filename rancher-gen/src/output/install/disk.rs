@@ -22,10 +22,10 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
     let services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
     let processes = services.filter_map(|service| match &service.process {
         Some(_) if service.is_job() => Some(format!("rancher-gen-job@{}.service", service.name)),
-        Some(process) if !process.is_engine() => Some(process.unit.clone()),
+        Some(process) if process.is_installed() => Some(process.unit.clone()),
         _ => None,
     });
-    let units = pool.has_engine().then(|| "docker.service".to_owned()).into_iter().chain(processes).collect();
+    let units = pool.has_docker().then(|| "docker.service".to_owned()).into_iter().chain(processes).collect();
     let view = Disk { device: DataDisk::DEVICE, mount: &disk.mount, size: disk.size, units };
     let folder = format!("nodes/{}", topology[node].name);
     out.file(&format!("{folder}/disk.sh"), cx.templates.render("disk/disk.sh.j2", &view)?, Mode::Executable)?;

@@ -125,6 +125,7 @@ impl Output for Install {
         let secrets = own().flat_map(|stack| {
             stack.secrets(topology).into_iter().map(|name| format!("{} {name}", stack.name))
         });
+        super::charts::render(cx, node, out)?;
         let mut processes = Vec::new();
         for (instance, own) in topology.processes_on(node) {
             process::render(cx, instance, own, out)?;
@@ -140,11 +141,11 @@ impl Output for Install {
             // Without it, HAProxy may bind and connect to a few web ports only. Source: fedora-selinux/selinux-policy, rhcs.te.
             selinux_booleans: topology
                 .haproxies()
-                .any(|(_, own)| own.nodes.contains(&node))
+                .any(|(_, own)| !own.is_direct && own.nodes.contains(&node))
                 .then_some("haproxy_connect_any"),
             modes: systemd::modes(topology, node).join(" "),
             processes: process::in_order(topology, node).join(" "),
-            has_engine: !engine.is_none(),
+            has_engine: engine.is_docker(),
             started: started
                 .map(|one| topology.container_name(*one).to_string())
                 .collect::<Vec<_>>()

@@ -79,7 +79,7 @@ fn script_of(topology: &Topology, flows: &FlowGraph, probes: &Probes, nodes: &[N
         attempts: probes.attempts(topology, flows, *id).into_iter().map(|one| row(topology, one)).collect(),
     };
     Script {
-        has_engine: nodes.iter().any(|node| topology.pool_of(*node).has_engine()),
+        has_engine: nodes.iter().any(|node| topology.pool_of(*node).has_docker()),
         most_declared: MOST_DECLARED,
         most_blocked: MOST_BLOCKED,
         nodes: nodes.iter().map(node).collect(),

@@ -105,7 +105,7 @@ impl Output for Systemd {
         let all: Vec<Stack> =
             compose::stacks(topology, node).into_iter().filter(|stack| stack.startable).collect();
         let modes = modes(topology, node);
-        let has_engine = topology.pool_of(node).has_engine();
+        let has_engine = topology.pool_of(node).has_docker();
 
         let firewall = Plain {
             node: name.clone(),

@@ -210,7 +210,7 @@ fn note_obstacles(cx: &Context<'_>, out: &mut Rendering) {
                 pool.name
             ));
         }
-        if pool.has_engine() && !pool.engine.has_compose_plugin() {
+        if pool.has_docker() && !pool.engine.has_compose_plugin() {
             out.note(format!(
                 "terraform: nodes cannot install Docker {} themselves. Name an image that has it in the variable `image_ids`",
                 pool.engine.version

@@ -110,7 +110,7 @@ impl Comparison<'_> {
             // Terraform keeps the machine, but the new files do not fit it.
             self.loses_disk(before, Some(after), Effect::Ignored, cause);
         }
-        if was.has_engine() && is.has_engine() {
+        if was.has_docker() && is.has_docker() {
             self.add(
                 &node,
                 Effect::Ignored,

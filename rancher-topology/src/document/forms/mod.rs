@@ -9,6 +9,7 @@
 //! | a rule with `port: [80/tcp, 443/tcp]` | one rule for each port |
 //! | `files: {PATH: TEXT}` | `files: [{path: PATH, text: TEXT}]` |
 //! | `first-address: 10.0.1.10`, where there is one subnet | `first-address: {SUBNET: 10.0.1.10}` |
+//! | a load balancer that `kubernetes` names, without `targets` or `listeners` | with empty lists |
 
 mod containers;
 mod long;
@@ -56,6 +57,7 @@ pub(super) fn unfold(tree: &mut Tree) -> Vec<Diagnostic> {
             forms.each(pool, &["first-address"], |forms, value| forms.address(value, subnet));
         }
     }
+    forms.balancers_of_kubernetes();
     forms.errors
 }
 
@@ -120,6 +122,28 @@ impl Forms<'_> {
 
     fn refuse(&mut self, node: NodeId, message: impl Into<String>, help: impl Into<String>) {
         self.errors.push(Diagnostic::error("wrong-value", message, self.span(node)).help(help));
+    }
+
+    /// Adds the required keys to the load balancers whose targets and listeners are derived.
+    fn balancers_of_kubernetes(&mut self) {
+        for key in ["address", "ingress"] {
+            let value = |mapping, key: &str| Some(self.find(mapping, &[key])?.1);
+            let name =
+                value(self.tree.root, "kubernetes").and_then(|cluster| self.text(value(cluster, key)?));
+            let found = name.and_then(|name| value(value(self.tree.root, "load-balancers")?, name.trim()));
+            let Some(balancer) = found else { continue };
+            for missing in ["targets", "listeners"] {
+                if self.find(balancer, &[missing]).is_some() {
+                    continue;
+                }
+                let span = self.span(balancer);
+                let entry =
+                    (self.part(balancer, None, missing), self.tree.add(span, Kind::Sequence(Vec::new())));
+                if let Kind::Mapping(entries) = &mut self.tree.nodes[balancer].kind {
+                    entries.push(entry);
+                }
+            }
+        }
     }
 
     /// Reports services without `image`, `unit` or `run`. After decoding, a key with a wrong value would look missing.

@@ -75,7 +75,8 @@ type Holder = (PoolId, Option<Span>);
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     // Pools with the same range and the same overlaps share one finding.
     let mut causes: BTreeMap<(Own, Vec<Other>), Vec<Holder>> = BTreeMap::new();
-    for id in cx.topology.pool_ids() {
+    // `kubernetes-network` covers the other pools.
+    for id in cx.topology.pool_ids().filter(|id| cx.topology[*id].engine.distribution().is_none()) {
         let engine = cx.topology[id].container_networks.iter().enumerate();
         let engine = engine.map(|(position, net)| (Own::Engine(*net), stated(cx, id, position)));
         let place = cx.document.network.service_network.as_ref().map(|range| range.span);

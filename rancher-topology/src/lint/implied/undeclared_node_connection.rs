@@ -147,13 +147,13 @@ fn of_packages(gaps: &Gaps<'_>, id: PoolId) -> Vec<Gap> {
     let has_packages =
         |own: &ServiceId| topology[*own].process.as_ref().is_some_and(|own| !own.packages.is_empty());
     let installs = *topology.deploy == Deploy::SystemsManager
-        || pool.has_engine()
+        || pool.has_docker()
         || topology.services_on(id).iter().any(has_packages);
     if *topology.network.provider != Provider::Aws || !installs || !topology.has_internet_route(id) {
         return Vec::new();
     }
     let system = pool.platform().package_ports_on_aws.iter().map(|port| (*port, pool.os.title()));
-    let docker = pool.platform().docker_repository.filter(|_| pool.has_engine()).map(|_| (443, "Docker"));
+    let docker = pool.platform().docker_repository.filter(|_| pool.has_docker()).map(|_| (443, "Docker"));
     let all = system.chain(docker).map(|(port, title)| Gap {
         connection: to_internet("packages.example", port),
         purpose: format!("the package mirror of {title}"),

@@ -60,7 +60,7 @@ endpoints:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    for (id, own) in topology.haproxies() {
+    for (id, own) in topology.haproxies().filter(|(_, own)| !own.is_direct) {
         for listener in &topology[id].listeners {
             let port = listener.listen.port;
             let has_port = |service: &&Service| {

@@ -34,7 +34,7 @@ nodes:
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    for declared in cx.document.nodes.values().filter(|pool| !pool.engine.is_none()) {
+    for declared in cx.document.nodes.values().filter(|pool| pool.engine.is_docker()) {
         let engine = &declared.engine;
         let version = &engine.version;
         if version.major() > NEWEST_DOCKER {

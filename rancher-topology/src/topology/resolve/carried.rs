@@ -68,7 +68,7 @@ impl Resolver<'_> {
     fn engines(&mut self) {
         let document = self.document;
         for spec in document.nodes.values() {
-            if !spec.engine.is_none() && !spec.engine.has_api_1_22() {
+            if spec.engine.is_docker() && !spec.engine.has_api_1_22() {
                 self.error(
                     Diagnostic::error(
                         "engine-too-old",

@@ -35,7 +35,7 @@ impl Resolver<'_> {
                 );
             }
             let mut pools = service.placement.iter().map(|node| topology.pool_of(*node));
-            if let Some(pool) = pools.find(|pool| !pool.has_engine()) {
+            if let Some(pool) = pools.find(|pool| !pool.has_docker()) {
                 self.error(
                     Diagnostic::error(
                         "no-engine",

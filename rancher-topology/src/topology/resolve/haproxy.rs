@@ -26,13 +26,16 @@ impl Resolver<'_> {
         for (id, spec) in topology.load_balancer_ids().zip(self.document.load_balancers.values()) {
             let Some((address, nodes)) = self.haproxy_keys(topology, id, spec) else { continue };
             let place = first(&spec.placement).unwrap_or(topology[id].span);
-            self.haproxy_nodes(topology, &nodes, place);
+            let is_direct = super::kubernetes::is_virtual_address(self.document, &topology[id].name);
+            self.haproxy_nodes(topology, &nodes, if is_direct { address.span } else { place }, is_direct);
             self.virtual_address(topology, address, &nodes);
-            let shares = |other: &Haproxy| other.nodes.iter().any(|node| nodes.contains(node));
+            let shares = |other: &Haproxy| {
+                other.is_direct == is_direct && other.nodes.iter().any(|node| nodes.contains(node))
+            };
             let shared =
                 topology.haproxies().find(|(_, other)| shares(other)).map(|(_, other)| other.services);
-            let services = shared.unwrap_or_else(|| add_processes(topology, id, &nodes));
-            let own = Haproxy { address: address.value, nodes, services };
+            let services = shared.unwrap_or_else(|| add_processes(topology, id, &nodes, is_direct));
+            let own = Haproxy { address: address.value, nodes, services, is_direct };
             self.shared_nodes(topology, &own, place, address.span);
             let subnets = own.nodes.iter().take(1).map(|node| topology[*node].subnet).collect();
             let balancer = &mut topology.load_balancers[id.0];
@@ -113,8 +116,8 @@ impl Resolver<'_> {
         spec.address.as_ref().filter(|_| !nodes.is_empty()).map(|address| (address, nodes))
     }
 
-    fn haproxy_nodes(&mut self, topology: &Topology, nodes: &[NodeId], place: Span) {
-        if nodes.len() < 2 {
+    fn haproxy_nodes(&mut self, topology: &Topology, nodes: &[NodeId], place: Span, is_direct: bool) {
+        if nodes.len() < 2 && !is_direct {
             self.error(
                 misplaced("the virtual address has no second node to move to", place)
                     .help("place the load balancer on two or more nodes"),
@@ -127,7 +130,11 @@ impl Resolver<'_> {
             self.error(
                 misplaced(format!("`{one}` and `{other}` are in different subnets"), place)
                     .why("a virtual address can move only within its subnet")
-                    .help("place the load balancer on nodes of one subnet"),
+                    .help(if is_direct {
+                        "put the servers into one subnet, or name a load balancer here"
+                    } else {
+                        "place the load balancer on nodes of one subnet"
+                    }),
             );
         }
         // The table of platforms has no package versions. Systems as old as systemd 219 have HAProxy 1.5.
@@ -193,16 +200,25 @@ fn misplaced(message: impl Into<String>, span: Span) -> Diagnostic {
 }
 
 /// Appends the services for the load balancers on `nodes`, of which `id` is the first.
-fn add_processes(topology: &mut Topology, id: LoadBalancerId, nodes: &[NodeId]) -> [ServiceId; 2] {
+fn add_processes(
+    topology: &mut Topology,
+    id: LoadBalancerId,
+    nodes: &[NodeId],
+    is_direct: bool,
+) -> [ServiceId; 2] {
     let ids = [0, 1].map(|offset| ServiceId(topology.services.len() + offset));
-    let haproxy = process(topology, id, nodes, "haproxy", [Haproxy::CONFIG, Haproxy::INITIAL_STATE]);
     let files = [Haproxy::KEEPALIVED_CONFIG, Haproxy::KEEPALIVED_DROP_IN];
+    let mut keepalived =
+        Service { peer_protocols: vec![VRRP], ..process(topology, id, nodes, "keepalived", files) };
+    if is_direct {
+        let (path, mode) = (Haproxy::KEEPALIVED_CHECK.to_owned(), Known::stated(FileMode::EXECUTABLE));
+        keepalived.files.push(ConfigFile { path, mode, ..keepalived.files[0].clone() });
+        topology.services.push(keepalived);
+        return [ids[0]; 2];
+    }
+    let haproxy = process(topology, id, nodes, "haproxy", [Haproxy::CONFIG, Haproxy::INITIAL_STATE]);
     // At shutdown, this order hands the address over before `haproxy` stops.
-    let keepalived = Service {
-        after: vec![ids[0]],
-        peer_protocols: vec![VRRP],
-        ..process(topology, id, nodes, "keepalived", files)
-    };
+    keepalived.after.push(ids[0]);
     topology.services.extend([haproxy, keepalived]);
     ids
 }
@@ -256,6 +272,7 @@ fn process(
             packages: vec![program.to_owned()],
             on_change: Known::stated(OnChange::Reload),
             data: Vec::new(),
+            is_in_pods: false,
         }),
         user: None,
         product: None,

@@ -20,6 +20,7 @@ mod external;
 mod files;
 mod haproxy;
 mod jobs;
+mod kubernetes;
 mod listener;
 mod listener_keys;
 mod logging;
@@ -65,12 +66,17 @@ pub struct Resolution {
     pub refused: Vec<Diagnostic>,
     /// The errors that `allow` accepts.
     pub(crate) accepted: Vec<Diagnostic>,
+    /// The document with the entries that follow from `kubernetes`. The topology has its items in the same positions.
+    pub(crate) expanded: Option<Document>,
 }
 
 /// Resolves a document. Errors caused only by the `lost` parts are not reported.
 #[must_use]
 pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
-    let mut resolver = Resolver::new(document, lost);
+    let mut errors = Vec::new();
+    let expanded = kubernetes::expand(document, lost, &mut errors);
+    let document = expanded.as_ref().unwrap_or(document);
+    let mut resolver = Resolver { diagnostics: errors, ..Resolver::new(document, lost) };
     let topology = resolver.topology();
     let mut refused = resolver.diagnostics;
     let accepted = secret::take_accepted(document, &mut refused);
@@ -80,7 +86,7 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
     // A YAML alias repeats the errors of its anchor. Report each once.
     let mut reported = BTreeSet::new();
     refused.retain(|d| reported.insert((d.id, d.message.clone(), d.labels.first().map(|label| label.span))));
-    Resolution { topology: is_whole.then_some(topology), refused, accepted }
+    Resolution { topology: is_whole.then_some(topology), refused, accepted, expanded }
 }
 
 struct Resolver<'d> {
@@ -143,6 +149,7 @@ impl<'d> Resolver<'d> {
             services,
             meshes,
             instances: Vec::new(),
+            kubernetes: None,
             rancher_1: None,
             assertions: Vec::new(),
             instances_of_nodes: Vec::new(),
@@ -156,6 +163,7 @@ impl<'d> Resolver<'d> {
         self.database_clients(&mut topology);
         self.member_traffic(&mut topology);
         self.haproxies(&mut topology);
+        self.kubernetes(&mut topology);
         self.populate(&mut topology);
         if self.diagnostics.is_empty() {
             products::needs::apply(document, &mut topology);

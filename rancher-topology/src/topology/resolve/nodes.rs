@@ -239,7 +239,14 @@ impl Resolver<'_> {
                      virtual machines",
                 )
             },
-            container_networks: if spec.engine.is_none() {
+            container_networks: if let Some(cluster) =
+                spec.engine.distribution().and(self.document.kubernetes.as_ref())
+            {
+                Known::assumed(
+                    cluster.networks().map(|net| net.value).into(),
+                    "the pod network and the service network",
+                )
+            } else if spec.engine.is_none() {
                 Known::stated(Vec::new())
             } else {
                 Known::or(

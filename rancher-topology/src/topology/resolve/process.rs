@@ -43,6 +43,7 @@ impl Resolver<'_> {
             packages: spec.packages.iter().map(|package| self.package(package)).collect(),
             on_change: Known::or(on_change, OnChange::default, "not every program can reload its files"),
             data: spec.data.iter().map(|folder| self.data_folder(folder)).collect(),
+            is_in_pods: false,
         });
         service.network = ServiceNetwork::Host;
         service.in_service_network = false;

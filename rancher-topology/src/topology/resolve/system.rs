@@ -40,7 +40,7 @@ impl Resolver<'_> {
     /// Rejects an engine that cannot start on the system. Source: Docker Engine 20.10 release notes, "Support cgroup2".
     pub(super) fn check_cgroups(&mut self, pool: &Pool, spec: &document::Pool) {
         let has_v1 = pool.platform().cgroup_v1 && pool.systemd < WITHOUT_CGROUP_V1;
-        if pool.has_engine() && !has_v1 && pool.engine.version.major() < 20 {
+        if pool.has_docker() && !has_v1 && pool.engine.version.major() < 20 {
             self.error(
                 Diagnostic::error(
                     "engine-too-old",

@@ -35,8 +35,14 @@ impl Resolver<'_> {
     fn without_engine(&mut self, topology: &Topology) {
         let document = self.document;
         for (pool, spec) in
-            topology.pools.iter().zip(document.nodes.values()).filter(|(pool, _)| !pool.has_engine())
+            topology.pools.iter().zip(document.nodes.values()).filter(|(pool, _)| !pool.has_docker())
         {
+            let is_kubernetes = pool.engine.distribution().is_some();
+            let (missing, label) = if is_kubernetes {
+                ("Docker", "the pool has no Docker")
+            } else {
+                ("containers", "the pool has no engine")
+            };
             let networks = spec.container_networks.as_ref().and_then(first);
             for (key, span) in [
                 ("container-networks", networks),
@@ -45,8 +51,8 @@ impl Resolver<'_> {
             ] {
                 let Some(span) = span else { continue };
                 self.error(
-                    Diagnostic::error("no-engine", format!("`{key}` has no effect without containers"), span)
-                        .also(spec.engine.span, "the pool has no engine")
+                    Diagnostic::error("no-engine", format!("`{key}` has no effect without {missing}"), span)
+                        .also(spec.engine.span, label)
                         .help("remove the key"),
                 );
             }
@@ -58,12 +64,15 @@ impl Resolver<'_> {
                 }
                 let message =
                     format!("the containers of `{}` cannot run on `{}`", topology[id].name, pool.name);
-                self.error(
-                    Diagnostic::error("no-engine", message, topology[id].span)
-                        .also(spec.engine.span, "the pool has no engine")
+                let error =
+                    Diagnostic::error("no-engine", message, topology[id].span).also(spec.engine.span, label);
+                self.error(if is_kubernetes {
+                    error.help("place the service on a pool with Docker, or run the image with `kubectl` or Rancher")
+                } else {
+                    error
                         .help("give the pool an engine, change `placement`, or replace `image` with `unit` or `run`")
-                        .suggest(vec![Edit::replace(spec.engine.span, format!("docker-{NEWEST_DOCKER}"))]),
-                );
+                        .suggest(vec![Edit::replace(spec.engine.span, format!("docker-{NEWEST_DOCKER}"))])
+                });
             }
         }
     }

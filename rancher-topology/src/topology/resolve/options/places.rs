@@ -138,7 +138,7 @@ fn conflict(topology: &Topology, id: ServiceId, key: &str) -> Option<(String, St
         _ => service_key(key)?.since?,
     };
     let mut pools = service.placement.iter().map(|node| topology.pool_of(*node));
-    let old = pools.find(|pool| pool.has_engine() && !pool.engine.version.at_least(major, minor))?;
+    let old = pools.find(|pool| pool.has_docker() && !pool.engine.version.at_least(major, minor))?;
     let help = format!("this value needs Docker {major}.{minor:02} or later on `{}`", old.name);
     Some((format!("with {}", old.engine), help))
 }

@@ -1,0 +1,164 @@
+//! The manifests that install cert-manager and Rancher. Each server has all of them, and applies them in name order.
+
+use rancher_topology::document::IngressController;
+use rancher_topology::topology::{Kubernetes, NodeId, Rancher, RancherCertificate};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{Context, RenderError, Rendering};
+use crate::quote::{Format, Unquotable, yaml};
+use crate::template::{Piece, Raw};
+
+/// The number of Rancher's pods, if the cluster has that many nodes.
+const REPLICAS: usize = 3;
+
+#[derive(Serialize)]
+struct Chart {
+    name: Raw,
+    namespace: Raw,
+    repository: &'static str,
+    version: String,
+    /// In an air gap: `@` and the name of the file that the node inserts.
+    archive: Option<String>,
+    values: Vec<Raw>,
+}
+
+#[derive(Serialize)]
+struct Secrets {
+    names: [Raw; 3],
+}
+
+pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+    let Some(cluster) = cx.topology.kubernetes.as_ref().filter(|own| own.is_server(node)) else {
+        return Ok(());
+    };
+    let Some(rancher) = &cluster.rancher else { return Ok(()) };
+    let path = |name: &str| format!("nodes/{}/charts/{name}.yaml", cx.topology[node].name);
+    let chart = |name, namespace, repository, version: String, values: Value| {
+        let mut lines = Vec::new();
+        block(&values, 0, &mut lines)?;
+        Ok::<_, Unquotable>(Chart {
+            name: Raw::word(name),
+            namespace: Raw::word(namespace),
+            repository,
+            archive: cluster.air_gap.as_ref().map(|_| format!("@{name}-{version}.tgz")),
+            version,
+            values: lines,
+        })
+    };
+    if let Some(version) = &rancher.cert_manager {
+        let (version, values) = (format!("v{}", version.value), cert_manager_values(cluster));
+        let view = chart("cert-manager", "cert-manager", "https://charts.jetstack.io", version, values)?;
+        out.template(cx, &path("10-cert-manager"), "charts/chart.yaml.j2", &view)?;
+    } else {
+        let view = Secrets { names: Rancher::TLS_SECRETS.map(Raw::word) };
+        out.template(cx, &path("10-certificate"), "charts/certificate.yaml.j2", &view)?;
+    }
+    // Unlike `stable`, this repository gets each release at once. The version is pinned either way.
+    let repository = "https://releases.rancher.com/server-charts/latest";
+    let view = chart(
+        "rancher",
+        "cattle-system",
+        repository,
+        rancher.version.to_string(),
+        rancher_values(cluster, rancher),
+    )?;
+    out.template(cx, &path("20-rancher"), "charts/chart.yaml.j2", &view)
+}
+
+fn registry(cluster: &Kubernetes) -> Option<&str> {
+    cluster.air_gap.as_ref()?.registry.as_deref()
+}
+
+/// Source: Rancher's documentation, "Air-Gapped Helm CLI Install".
+fn cert_manager_values(cluster: &Kubernetes) -> Value {
+    let mut values = json!({"crds": {"enabled": true}});
+    if let Some(registry) = registry(cluster) {
+        let image =
+            |part: &str| json!({"repository": format!("{registry}/quay.io/jetstack/cert-manager-{part}")});
+        values["image"] = image("controller");
+        for part in ["webhook", "cainjector", "startupapicheck", "acmesolver"] {
+            values[part]["image"] = image(part);
+        }
+    }
+    values
+}
+
+/// Source: `chart/values.yaml` in rancher/rancher.
+fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
+    let is_nginx = *cluster.ingress_controller == IngressController::IngressNginx;
+    let class = if is_nginx { "nginx" } else { "traefik" };
+    let nodes = cluster.servers.len() + cluster.agents.len();
+    let mut values = json!({
+        "hostname": rancher.hostname,
+        "replicas": nodes.min(REPLICAS),
+        "ingress": {"ingressClassName": class},
+    });
+    if is_nginx {
+        // They raise the timeouts that would close the connections of Rancher's agents.
+        values["ingress"]["includeDefaultExtraAnnotations"] = true.into();
+    }
+    values["ingress"]["tls"]["source"] = match &rancher.certificate {
+        RancherCertificate::Own => "rancher".into(),
+        RancherCertificate::LetsEncrypt(email) => {
+            values["letsEncrypt"] = json!({"email": email, "ingress": {"class": class}});
+            // By default, agents trust only an authority that Rancher itself names.
+            values["agentTLSMode"] = "system-store".into();
+            "letsEncrypt".into()
+        }
+        RancherCertificate::Private => {
+            values["privateCA"] = true.into();
+            "secret".into()
+        }
+    };
+    if let Some(registry) = registry(cluster) {
+        values["systemDefaultRegistry"] = registry.into();
+        values["useBundledSystemChart"] = true.into();
+    }
+    for (key, value) in &rancher.values {
+        merge(&mut values[key], value);
+    }
+    // By default, all pods can land on one node. A single pod needs room for its successor during an upgrade.
+    let replicas = values["replicas"].as_u64().and_then(|count| usize::try_from(count).ok());
+    if values["antiAffinity"].is_null() && replicas.is_some_and(|count| (2..=nodes).contains(&count)) {
+        values["antiAffinity"] = "required".into();
+    }
+    values
+}
+
+fn merge(own: &mut Value, written: &Value) {
+    match written {
+        Value::Object(entries) if own.is_object() => {
+            entries.iter().for_each(|(key, value)| merge(&mut own[key], value))
+        }
+        _ => own.clone_from(written),
+    }
+}
+
+/// Appends the entries of a mapping as lines of YAML.
+fn block(mapping: &Value, depth: usize, lines: &mut Vec<Raw>) -> Result<(), Unquotable> {
+    for (key, value) in mapping.as_object().into_iter().flatten() {
+        let is_nested = value.as_object().is_some_and(|entries| !entries.is_empty());
+        let rest = if is_nested { String::new() } else { format!(" {}", inline(value)?) };
+        let line = format!("{}{}:{rest}", "  ".repeat(depth), yaml(key)?);
+        lines.push(Raw::quoted(Format::Yaml, &[Piece::Checked(&line)])?);
+        block(value, depth + 1, lines)?;
+    }
+    Ok(())
+}
+
+/// Returns a value as one line of YAML.
+fn inline(value: &Value) -> Result<String, Unquotable> {
+    Ok(match value {
+        Value::String(text) => yaml(text)?,
+        Value::Array(items) => {
+            format!("[{}]", items.iter().map(inline).collect::<Result<Vec<_>, _>>()?.join(", "))
+        }
+        Value::Object(entries) => {
+            let entries =
+                entries.iter().map(|(key, value)| Ok(format!("{}: {}", yaml(key)?, inline(value)?)));
+            format!("{{{}}}", entries.collect::<Result<Vec<_>, Unquotable>>()?.join(", "))
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) => value.to_string(),
+    })
+}

@@ -1,0 +1,353 @@
+//! Writes the services, listeners and connections of a Kubernetes cluster into a copy of the document.
+//!
+//! Each derived value has the location of the key that causes it.
+
+use std::net::Ipv4Addr;
+use std::str::FromStr;
+
+use super::{WEB_PORTS, process, refused};
+use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
+use crate::document::{
+    Document, Kubernetes, Listener, LoadBalancer, LoadBalancerKind, Lost, OneOrMany, Provider, Scheme, Scope,
+    Service, Spanned, TrafficTo,
+};
+use crate::scalar::{
+    Connection, Duration, EndpointKind, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber,
+};
+use crate::topology;
+
+const API_PORT: u16 = topology::Kubernetes::API_PORT;
+
+/// The names of the load balancers that stand for an IP address in `address` and in `ingress`.
+const VIRTUAL: [&str; 2] = ["kubernetes-address", "ingress-address"];
+
+/// Parses a text of this module, and gives it a location.
+pub(super) fn at<T: FromStr<Err: std::fmt::Debug>>(text: &str, span: Span) -> Spanned<T> {
+    #[expect(clippy::expect_used, reason = "literals of this program and checked names")]
+    Spanned::new(text.parse().expect("derived values are valid"), span)
+}
+
+/// Returns the names of the load balancers of `address` and `ingress`.
+pub(super) fn balancers(spec: &Kubernetes) -> [Spanned<Name>; 2] {
+    let ingress = spec.ingress.as_ref().unwrap_or(&spec.address);
+    [&spec.address, ingress].map(|written| match written.parse::<Ipv4Addr>() {
+        Ok(_) => at(VIRTUAL[usize::from(*written != spec.address)], written.span),
+        Err(_) => written.clone(),
+    })
+}
+
+/// Returns whether a load balancer is only an address that moves between the servers.
+pub(in super::super) fn is_virtual_address(document: &Document, name: &Name) -> bool {
+    document.kubernetes.is_some() && VIRTUAL.contains(&name.as_str())
+}
+
+/// Returns the document with the derived entries, or `None` if it has no cluster.
+pub(in super::super) fn expand(
+    written: &Document,
+    lost: &Lost,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<Document> {
+    let spec = written.kubernetes.as_ref()?;
+    let pools = written.nodes.iter().filter(|(_, pool)| pool.engine.distribution().is_some());
+    let names = pools.map(|(name, _)| Spanned::new(name.value.clone(), spec.version.span));
+    let (servers, agents) = names.partition(|name| spec.servers.contains(name));
+    let mut all =
+        Expansion { spec, lost, errors, servers, agents, routes: Vec::new(), document: written.clone() };
+    all.reserved_names();
+    all.listeners();
+    all.services();
+    all.lead_through_addresses();
+    all.snapshot_access();
+    all.cis_sysctls();
+    Some(all.document)
+}
+
+struct Expansion<'a> {
+    spec: &'a Kubernetes,
+    lost: &'a Lost,
+    errors: &'a mut Vec<Diagnostic>,
+    /// The pools of the servers.
+    servers: Vec<Spanned<Name>>,
+    /// The pools of the agents.
+    agents: Vec<Spanned<Name>>,
+    /// The ports that have a listener, each with its load balancer.
+    routes: Vec<(u16, Spanned<Name>)>,
+    document: Document,
+}
+
+impl Expansion<'_> {
+    fn is_on_aws(&self) -> bool {
+        self.document.network.provider.as_deref() == Some(&Provider::Aws)
+    }
+
+    fn all_pools(&self) -> OneOrMany<Spanned<Name>> {
+        self.servers.iter().chain(&self.agents).cloned().collect()
+    }
+
+    fn reserved_names(&mut self) {
+        let own = ["server", "agent"].map(|role| self.spec.service(role));
+        let ingress = self.spec.ingress_service().into_iter().flat_map(|name| [name, "ingress"]);
+        let reserved: Vec<&str> =
+            own.iter().map(String::as_str).chain(VIRTUAL).chain(["kubernetes"]).chain(ingress).collect();
+        let document = &self.document;
+        let roles = document.services.values().filter_map(|service| service.role.as_ref());
+        let names = document.services.keys().chain(roles).chain(document.load_balancers.keys());
+        for name in names.chain(document.databases.keys()).chain(document.endpoints.keys()) {
+            if reserved.contains(&name.as_str()) {
+                self.errors.push(
+                    Diagnostic::error(
+                        "reserved-name",
+                        format!("`{}` is a reserved name", name.value),
+                        name.span,
+                    )
+                    .why("it names a part of the Kubernetes cluster")
+                    .help("choose another name"),
+                );
+            }
+        }
+    }
+
+    fn listeners(&mut self) {
+        let spec = self.spec;
+        let [address, ingress] = balancers(spec);
+        let mut ports = vec![API_PORT, spec.distribution().join_port()];
+        ports.dedup();
+        let web = if spec.ingress_service().is_some() { &WEB_PORTS[..] } else { &[] };
+        match &spec.ingress {
+            Some(written) if ingress != address => {
+                self.balancer(&spec.address, &address, &ports);
+                self.balancer(written, &ingress, web);
+            }
+            _ => self.balancer(&spec.address, &address, &[&ports, web].concat()),
+        }
+    }
+
+    /// Gives a load balancer its targets and a listener for each port.
+    fn balancer(&mut self, written: &Spanned<Name>, name: &Spanned<Name>, ports: &[u16]) {
+        let span = written.span;
+        let has_api = ports.contains(&API_PORT);
+        let address = written.parse::<Ipv4Addr>().ok();
+        let servers = OneOrMany(self.servers.clone());
+        // The ingress controller runs on every node, so the servers can serve all ports.
+        let targets = if has_api || address.is_some() { servers.clone() } else { self.all_pools() };
+        let kind = if self.is_on_aws() { LoadBalancerKind::Network } else { LoadBalancerKind::Haproxy };
+        if let Some(address) = address {
+            if self.is_on_aws() {
+                return self.errors.push(
+                    refused("a virtual address does not work on AWS", span)
+                        .why("a VPC ignores the ARP announcements that move the address")
+                        .help("write `load-balancers: {api: {kind: network}}`, and name `api` here"),
+                );
+            }
+            let own = LoadBalancer {
+                placement: servers,
+                address: Some(Spanned::new(address, span)),
+                targets: OneOrMany::default(),
+                ..LoadBalancer::new(name.value.clone())
+            };
+            self.document.load_balancers.insert(name.clone(), Spanned::new(own, span));
+        }
+        let Some(balancer) = self.document.load_balancers.get_mut(name) else {
+            return self.unknown_balancer(written);
+        };
+        self.errors.extend(contradictions(balancer, ports));
+        balancer.kind.get_or_insert(Spanned::new(kind, span));
+        balancer.targets = targets;
+        if has_api {
+            balancer.scheme.get_or_insert(Spanned::new(Scheme::Internal, span));
+        }
+        // `kubectl logs --follow` and the tunnels of Rancher's agents can be silent for a long time.
+        balancer.idle_timeout.get_or_insert(Spanned::new(Duration { milliseconds: 3_600_000 }, span));
+        for &port in ports {
+            let tcp = Spanned::new(ListenerPort { port, protocol: ListenerProtocol::Tcp }, span);
+            // RKE2 answers on the port for joining before it is a member. Source: rancher/rke2-docs, pull request 231.
+            let checked = if WEB_PORTS.contains(&port) { port } else { API_PORT };
+            let check = HealthTarget { protocol: ListenerProtocol::Tcp, port: checked, path: String::new() };
+            let listener = Listener {
+                listen: tcp.clone(),
+                health_check: Some(Spanned::new(check, span)),
+                forward: tcp.clone(),
+                ..Listener::new(tcp.value)
+            };
+            balancer.listeners.retain(|own| own.listen.port != port);
+            balancer.listeners.push(Spanned::new(listener, span));
+            self.routes.push((port, name.clone()));
+        }
+    }
+
+    fn unknown_balancer(&mut self, name: &Spanned<Name>) {
+        if self.lost.names.iter().any(|section| section == "load-balancers") {
+            return;
+        }
+        let message = format!("`{}` is neither an IP address nor a load balancer", name.value);
+        let error = Diagnostic::error("unknown-name", message, name.span);
+        self.errors.push(match nearest(name, self.document.load_balancers.keys().map(|own| own.as_str())) {
+            Some(near) => error.help(format!("did you mean `{near}`?")).suggest(vec![Edit::replace(name.span, near)]),
+            None => error.help(
+                "write a free IP address in the subnet of the servers, or an entry of `load-balancers`; a DNS name \
+                 belongs under `names`",
+            ),
+        });
+    }
+
+    /// Returns a connection to each port of `service` that has a listener and passes the filter.
+    fn connections(
+        &self,
+        service: &Name,
+        span: Span,
+        is_wanted: impl Fn(u16) -> bool,
+    ) -> Vec<Spanned<TrafficTo>> {
+        let is_api = service.as_str() == "kubernetes";
+        let routes =
+            self.routes.iter().filter(|(port, _)| WEB_PORTS.contains(port) != is_api && is_wanted(*port));
+        let connection = |(port, balancer): &(u16, Spanned<Name>)| {
+            let ports = Some(PortNumber::saturating(*port).tcp());
+            let to = |name: &Name| Connection { kind: None, to: name.clone(), ports };
+            let through = Some(Spanned::new(to(balancer), span));
+            Spanned::new(TrafficTo { to: to(service), through, scope: Scope::EveryNode }, span)
+        };
+        routes.map(connection).collect()
+    }
+
+    fn services(&mut self) {
+        let spec = self.spec;
+        let place = spec.servers.first().map_or(spec.version.span, |name| name.span);
+        let ingress = spec.ingress_service().map(|name| at::<Name>(name, spec.version.span));
+        // Nodes join through the fixed address. Pods have the address of their node when they connect to the ingress.
+        let mut traffic = self.connections(&at::<Name>("kubernetes", place), spec.address.span, |_| true);
+        traffic.extend(ingress.iter().flat_map(|name| self.connections(name, spec.address.span, |_| true)));
+        for (role, pools, span) in
+            [("server", &self.servers, place), ("agent", &self.agents, spec.version.span)]
+        {
+            if pools.is_empty() && role == "agent" {
+                continue;
+            }
+            let mut service = Service {
+                product: Some(at(spec.distribution().as_str(), span)),
+                product_role: OneOrMany(vec![at(role, span)]),
+                cluster: Some(at("kubernetes", span)),
+                features: features(spec).into_iter().map(|name| at(name, span)).collect(),
+                placement: OneOrMany(pools.clone()),
+                traffic_to: OneOrMany(traffic.clone()),
+                ..process::process(spec, role == "server", span)
+            };
+            if role == "server" {
+                service.role = Some(at("kubernetes", span));
+                process::add_secrets(&mut service, spec, &mut self.document, span);
+            }
+            self.document.services.insert(at(&spec.service(role), span), Spanned::new(service, span));
+        }
+        let Some(name) = ingress else { return };
+        let span = name.span;
+        let service = Service {
+            role: Some(at("ingress", span)),
+            unit: Some(at("pods", span)),
+            placement: self.all_pools(),
+            listen: Some(WEB_PORTS.map(|port| Spanned::new(PortNumber::saturating(port).tcp(), span)).into()),
+            // Rancher stores everything in the API. Other pods go on without it.
+            requires: spec.rancher.iter().map(|_| at("kubernetes", span)).collect(),
+            ..Service::default()
+        };
+        self.document.services.insert(name, Spanned::new(service, span));
+    }
+
+    /// Makes the user's connections to `kubernetes`, `ingress` and `rancher` go through their load balancers.
+    fn lead_through_addresses(&mut self) {
+        let mut document = self.document.clone();
+        let of_pools = document.nodes.values_mut().filter_map(|pool| pool.traffic_to.as_mut());
+        let of_services = document.services.values_mut().map(|service| &mut service.value.traffic_to);
+        let of_endpoints = document.endpoints.values_mut().map(|endpoint| &mut endpoint.value.traffic_to);
+        for list in of_pools.chain(of_services).chain(of_endpoints) {
+            *list = list.iter().flat_map(|written| self.through_address(written)).collect();
+        }
+        self.document = document;
+    }
+
+    fn through_address(&self, written: &Spanned<TrafficTo>) -> Vec<Spanned<TrafficTo>> {
+        let Connection { kind, to, ports } = &written.to;
+        let is_ingress =
+            self.spec.ingress_service().is_some_and(|name| [name, "ingress"].contains(&to.as_str()));
+        let is_ours = (is_ingress || to.as_str() == "kubernetes")
+            && matches!(kind, None | Some(EndpointKind::Service))
+            && written.through.is_none()
+            && written.scope == Scope::EveryNode;
+        let is_wanted = |port| match ports {
+            Some(ports) => *ports == PortNumber::saturating(port).tcp(),
+            None => is_ingress || port == API_PORT,
+        };
+        let all = self.connections(to, written.span, is_wanted);
+        if is_ours && !all.is_empty() { all } else { vec![written.clone()] }
+    }
+
+    /// Sets the kernel parameters without which RKE2 refuses the CIS profile. Source: docs.rke2.io, "CIS Hardening Guide".
+    fn cis_sysctls(&mut self) {
+        let Some(profile) = &self.spec.profile else { return };
+        let all = [
+            ("vm.panic_on_oom", "0"),
+            ("vm.overcommit_memory", "1"),
+            ("kernel.panic", "10"),
+            ("kernel.panic_on_oops", "1"),
+        ];
+        for pool in self.document.nodes.values_mut().filter(|pool| pool.engine.distribution().is_some()) {
+            for (name, value) in all {
+                let entry = pool.sysctls.entry(at(name, profile.span));
+                let span = entry.key().span;
+                if entry.or_insert_with(|| value.to_owned()).trim() != value {
+                    let error = refused(format!("the CIS profile needs `{name}: {value}`"), span);
+                    self.errors.push(error.help("remove the entry"));
+                }
+            }
+        }
+    }
+
+    /// Lets the servers on AWS write to the bucket for snapshots.
+    fn snapshot_access(&mut self) {
+        let Some(bucket) = self.spec.bucket().filter(|_| self.is_on_aws()) else { return };
+        for (_, pool) in self.document.nodes.iter_mut().filter(|(name, _)| self.servers.contains(name)) {
+            let access = pool
+                .access
+                .get_or_insert_with(|| Spanned::new(crate::document::Access::default(), bucket.span));
+            if !access.write_buckets.contains(bucket) {
+                access.write_buckets.push(bucket.clone());
+            }
+        }
+    }
+}
+
+/// Returns the features of the product that the cluster uses.
+fn features(spec: &Kubernetes) -> Vec<&'static str> {
+    if spec.distribution() == crate::scalar::Distribution::K3s {
+        return Vec::new();
+    }
+    let plug_in = Some(spec.plug_in().as_str()).filter(|name| *name != "canal");
+    let is_exposed = |(key, value): (&Spanned<crate::scalar::Key>, &Spanned<serde_json::Value>)| {
+        key.as_str() == "etcd-expose-metrics" && value.value == true
+    };
+    let has_metrics = spec.datastore.is_none() && spec.server_config.iter().any(is_exposed);
+    plug_in.into_iter().chain(has_metrics.then_some("metrics")).collect()
+}
+
+/// Returns an error for each written key of a load balancer that does not fit the cluster's ports.
+fn contradictions(balancer: &LoadBalancer, ports: &[u16]) -> Vec<Diagnostic> {
+    let derived = |what: &str, span| {
+        refused(format!("`kubernetes` sets {what} of this load balancer"), span).help("remove it here")
+    };
+    let listeners = balancer.listeners.iter().filter(|own| ports.contains(&own.listen.port));
+    let mut all: Vec<_> = listeners.map(|own| derived("this listener", own.span)).collect();
+    all.extend(balancer.targets.first().map(|name| derived("the targets", name.span)));
+    all.extend(balancer.health_check.as_ref().map(|check| derived("the health checks", check.span)));
+    let is_tcp =
+        |kind: LoadBalancerKind| matches!(kind, LoadBalancerKind::Network | LoadBalancerKind::Haproxy);
+    all.extend(balancer.kind.as_ref().filter(|kind| !is_tcp(kind.value)).map(|kind| {
+        refused(format!("`kind: {}` does not suit a Kubernetes cluster", kind.as_str()), kind.span)
+            .why("the servers and the ingress controller terminate TLS themselves, and each port needs its own check")
+            .help("write `kind: network` on AWS, and `kind: haproxy` elsewhere")
+    }));
+    let public = balancer.scheme.as_ref().filter(|scheme| scheme.value == Scheme::InternetFacing);
+    all.extend(public.filter(|_| ports.contains(&API_PORT)).map(|scheme| {
+        refused("the fixed address of the cluster would be open to the internet", scheme.span)
+            .why("nodes join through this load balancer, and it serves the Kubernetes API")
+            .help("remove `scheme`, and name a second load balancer in `ingress` for the ports 80 and 443")
+    }));
+    all
+}
