@@ -25,6 +25,7 @@ mod arbitrary;
 mod audit;
 mod aws_load_balancers;
 mod certificates;
+mod charts;
 mod cli;
 mod compose;
 mod containers;

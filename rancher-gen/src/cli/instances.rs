@@ -33,6 +33,10 @@ pub(super) struct Instance {
 /// Returns the instances of a service, on one node or on all. There is at least one.
 pub(super) fn find(topology: &Topology, service: &str, node: Option<&str>) -> Result<Vec<Instance>, Failure> {
     let id = self::service(topology, service)?;
+    if topology[id].is_in_pods() {
+        let failure = Failure::said(Exit::Usage, format!("{service} runs in pods of Kubernetes"));
+        return Err(failure.and("use kubectl: `rancher-gen kubernetes kubeconfig` fetches its configuration"));
+    }
     let only = node.map(|name| super::render::node(name, topology)).transpose()?;
     let nodes = topology.node_ids().filter(|node| only.is_none_or(|only| only == *node));
     let instances =

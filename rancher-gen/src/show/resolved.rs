@@ -7,9 +7,9 @@ use rancher_topology::document::Provider;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
 use rancher_topology::topology::{
-    Certificate, ConfigFile, Database, EnvironmentValue, Health, Known, Listener, LoadBalancer, Logging,
-    Mesh, NodeId, OptionValue, Origin, Pool, Probe, Service, ServiceId, ServiceNetwork, StartedBy, SubnetId,
-    TargetGroup, Traffic, TrafficTarget,
+    Certificate, ConfigFile, Database, EnvironmentValue, Health, Known, Kubernetes, Listener, LoadBalancer,
+    Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe, RancherCertificate, Service, ServiceId,
+    ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic, TrafficTarget,
 };
 use serde::Serialize;
 
@@ -59,6 +59,7 @@ pub fn resolved(topology: &Topology) -> Shown {
         "load-balancers",
         topology.load_balancers.iter().map(|own| (own.name.to_string(), load_balancer(topology, own))),
     );
+    all.maybe("kubernetes", topology.kubernetes.as_ref().map(|own| kubernetes(topology, own)));
     all.maybe(
         "rancher-1",
         topology.rancher_1.as_ref().map(|rancher| {
@@ -367,10 +368,74 @@ fn database(topology: &Topology, database: &Database) -> Shown {
     own.done()
 }
 
+fn kubernetes(topology: &Topology, cluster: &Kubernetes) -> Shown {
+    let settings = |all: &[(String, serde_json::Value)]| {
+        all.iter().map(|(key, value)| (key.clone(), text(value))).collect::<Vec<_>>().into_iter()
+    };
+    let mut own = Fields::default();
+    own.add("version", text(&cluster.version));
+    own.add("servers", places(topology, &cluster.servers));
+    own.maybe("agents", cluster.agent_service.map(|_| places(topology, &cluster.agents)));
+    own.add("address", text(&cluster.host));
+    own.maybe("ingress", cluster.ingress.map(|id| text(&topology[id].name)));
+    own.list("names", cluster.names.iter().map(text));
+    own.add("cni", known(&cluster.cni, word));
+    own.add("ingress-controller", known(&cluster.ingress_controller, word));
+    own.add("pod-network", known(&cluster.pod_network, text));
+    own.add("service-network", known(&cluster.service_network, text));
+    own.maybe("profile", cluster.cis.then(|| text("cis")));
+    if let Some(snapshots) = &cluster.snapshots {
+        let mut fields = Fields::default();
+        fields.add("schedule", known(&snapshots.cron, text));
+        fields.add("keep", known(&snapshots.keep, |keep| count(usize::from(*keep))));
+        fields.maybe(
+            "copy",
+            snapshots.bucket.as_ref().map(|name| text(&format!("s3://{name}/{}", snapshots.folder))),
+        );
+        own.add("snapshots", fields.done());
+    }
+    if let Some(air_gap) = &cluster.air_gap {
+        let mut fields = Fields::default();
+        fields.add("folder", text(&air_gap.folder));
+        fields.maybe("registry", air_gap.registry.as_ref().map(text));
+        own.add("air-gap", fields.done());
+    }
+    let pinned = cluster.checksums.iter().map(|(file, sum)| (file.clone(), text(sum))).collect::<Vec<_>>();
+    let checksums = Known::or(
+        Some(pinned).filter(|all| !all.is_empty()),
+        Vec::new,
+        "the nodes trust the release's own list",
+    );
+    own.add("checksums", known(&checksums, |all| Shown::Map(all.clone())));
+    own.named("server-config", settings(&cluster.server_config));
+    own.named("agent-config", settings(&cluster.agent_config));
+    if let Some(rancher) = &cluster.rancher {
+        let mut fields = Fields::default();
+        fields.add("version", text(&rancher.version));
+        fields.add("hostname", text(&rancher.hostname));
+        match &rancher.certificate {
+            RancherCertificate::Own => {}
+            RancherCertificate::LetsEncrypt(email) => fields.add("lets-encrypt", text(email)),
+            RancherCertificate::Private => fields.truth("private-ca", true),
+        }
+        fields.maybe("cert-manager", rancher.cert_manager.as_ref().map(|version| known(version, text)));
+        fields.named("values", settings(&rancher.values));
+        own.add("rancher", fields.done());
+    }
+    own.done()
+}
+
 fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Shown {
     let mut own = Fields::default();
     own.maybe("title", balancer.title.as_ref().map(text));
     own.list("renamed-from", balancer.renamed_from.iter().map(text));
+    if let Some(direct) = balancer.haproxy.as_ref().filter(|own| own.is_direct) {
+        own.add("kind", text("keepalived"));
+        own.add("placement", places(topology, &direct.nodes));
+        own.add("address", text(&direct.address));
+        own.list("ports", balancer.listeners.iter().map(|listener| text(&listener.listen)));
+        return own.done();
+    }
     own.add("kind", known(&balancer.kind, word));
     if let Some(haproxy) = &balancer.haproxy {
         own.add("placement", places(topology, &haproxy.nodes));
@@ -466,6 +531,12 @@ fn service(topology: &Topology, id: ServiceId) -> Shown {
     let names = |ids: &[ServiceId]| ids.iter().map(|id| text(&topology[*id].name)).collect::<Vec<_>>();
     let mut own = Fields::default();
     own.add("role", text(&service.role));
+    if service.is_in_pods() {
+        own.add("placement", places(topology, &service.placement));
+        own.list("listen", service.listen.iter().map(text));
+        own.list("requires", service.requires.iter().map(|needed| text(&needed.word)));
+        return own.done();
+    }
     if let Some(process) = &service.process {
         own.add("unit", text(&process.unit));
         own.list("packages", process.packages.iter().map(text));

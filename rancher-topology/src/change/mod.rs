@@ -5,6 +5,7 @@
 
 mod data;
 mod ends;
+pub mod kubernetes;
 mod placement;
 pub mod resources;
 mod traffic;

@@ -141,9 +141,10 @@ fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
         format!("- \"{name}:{}\"", port.strip_suffix("/tcp").unwrap_or(&port))
     };
     let (to, span, with) = match client {
-        // The file has no entry for the processes of a load balancer.
+        // The file has no entry for the processes of a load balancer or of Kubernetes.
         ReachEndpoint::End(ConnectionEndpoint::Instance(id))
-            if topology[topology[*id].service].kind != ServiceKind::Balancer =>
+            if topology[topology[*id].service].kind != ServiceKind::Balancer
+                && !topology.is_of_kubernetes(topology[*id].service) =>
         {
             let service = &topology[topology[*id].service];
             (format!("`traffic-to` of service `{}`", service.name), service.span, Vec::new())
@@ -165,6 +166,17 @@ fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
     let name = match server {
         ReachEndpoint::Internet(_) => "internet".to_owned(),
         ReachEndpoint::End(ConnectionEndpoint::Node(id)) => topology.pool_of(*id).endpoint.clone(),
+        // The name of the ingress leads through its load balancer, which may lack this node.
+        ReachEndpoint::End(ConnectionEndpoint::Instance(id))
+            if topology[topology[*id].service].is_in_pods()
+                && topology
+                    .kubernetes
+                    .iter()
+                    .filter_map(|own| own.ingress)
+                    .all(|own| !topology[own].targets.contains(&topology[*id].node)) =>
+        {
+            topology.pool_of(topology[*id].node).endpoint.clone()
+        }
         ReachEndpoint::End(ConnectionEndpoint::Instance(id)) => {
             topology[topology[*id].service].name.to_string()
         }

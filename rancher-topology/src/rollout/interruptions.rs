@@ -398,7 +398,8 @@ fn rolling_restarts(
         if service.kind == ServiceKind::Balancer || known.contains(&thing) {
             return None;
         }
-        let reason = if nodes > 1 && service.health.is_none() {
+        // The installer has its own check for the nodes of Kubernetes.
+        let reason = if nodes > 1 && service.health.is_none() && !new.is_of_kubernetes(id) {
             Reason::NotAwaited
         } else {
             service.active_passive.then_some(Reason::FailsOver)?

@@ -15,6 +15,8 @@ use crate::topology::{Service, ServiceId, ServiceKind, Topology};
 pub(super) fn changed_voters(old: &Topology, new: &Topology, moves: &Moves) -> Vec<Interruption> {
     quorums(old, new, moves)
         .filter(|(id, come, go)| come + go > 0 && remembers_voters(&new[*id]))
+        // The servers of Kubernetes join by themselves, and `deploy` removes them. Only a new address needs care.
+        .filter(|(id, come, go)| !new.is_of_kubernetes(*id) || (*come > 0 && *go > 0))
         .map(|(id, ..)| Interruption::new(Thing::Service(id), None, Reason::VotersChange))
         .collect()
 }

@@ -50,15 +50,23 @@ pub fn order(topology: &Topology) -> Vec<NodeId> {
             Part::Open(group) => waiting.extend(constraints.split(&group).into_iter().rev()),
         }
     }
-    if let Some(cluster) = &topology.kubernetes {
-        // The members need each other, so they form a cycle. They swap places, and the other nodes keep theirs.
-        let mut members: Vec<NodeId> =
-            all.iter().copied().filter(|node| topology.kubernetes_on(*node).is_some()).collect();
-        members.sort_by_key(|node| !cluster.is_server(*node));
-        let places = all.iter_mut().filter(|node| topology.kubernetes_on(**node).is_some());
-        places.zip(members).for_each(|(place, member)| *place = member);
-    }
+    agents_last(topology, &mut all);
     all
+}
+
+/// Puts the servers of Kubernetes before its agents. The members swap places, and the other nodes keep theirs.
+pub(super) fn agents_last(topology: &Topology, all: &mut [NodeId]) {
+    let mut is_server: BTreeMap<NodeId, bool> = BTreeMap::new();
+    for service in &topology.services {
+        let Some(product) = service.product.as_ref().filter(|own| own.is_kubernetes()) else { continue };
+        for node in &service.placement {
+            *is_server.entry(*node).or_default() |= product.is_voter();
+        }
+    }
+    let mut members: Vec<NodeId> = all.iter().copied().filter(|node| is_server.contains_key(node)).collect();
+    members.sort_by_key(|node| !is_server[node]);
+    let places = all.iter_mut().filter(|node| is_server.contains_key(node));
+    places.zip(members).for_each(|(place, member)| *place = member);
 }
 
 /// A part of the order. Each number is the position of a group of equivalent nodes.

@@ -254,6 +254,7 @@ fn sequence(
         };
         all[..=end].sort_by_key(|node| is_member(node) && !before.contains_key(node));
     }
+    super::order::agents_last(new, &mut all);
     all
 }
 
@@ -279,10 +280,7 @@ pub(super) fn containers_on(topology: &Topology, node: NodeId) -> BTreeMap<Name,
 /// True if the rendered files start a service and keep it running.
 fn is_installed(topology: &Topology, service: ServiceId) -> bool {
     match topology[service].started_by {
-        StartedBy::Person => {
-            !topology[service].is_job()
-                && !topology[service].process.as_ref().is_some_and(|own| own.is_in_pods)
-        }
+        StartedBy::Person => !topology[service].is_job() && !topology[service].is_in_pods(),
         StartedBy::Starter(id) => topology[id].replaceable,
     }
 }

@@ -150,6 +150,13 @@ impl Kubernetes {
 }
 
 impl Topology {
+    /// Returns whether a service is derived from the section `kubernetes`, and so has no entry in the file.
+    #[must_use]
+    pub fn is_of_kubernetes(&self, service: ServiceId) -> bool {
+        let services = |own: &Kubernetes| [Some(own.server_service), own.agent_service, own.ingress_service];
+        self.kubernetes.as_ref().is_some_and(|own| services(own).contains(&Some(service)))
+    }
+
     /// Returns the cluster if the node is one of its servers or agents.
     #[must_use]
     pub fn kubernetes_on(&self, node: NodeId) -> Option<&Kubernetes> {

@@ -55,6 +55,11 @@ impl Membership {
         self.is_voter() && (self.facts.quorum == Quorum::Majority || self.facts.active_passive)
     }
 
+    /// Returns whether the product is RKE2 or K3s.
+    pub(crate) fn is_kubernetes(&self) -> bool {
+        matches!(self.name.as_str(), "rke2" | "k3s")
+    }
+
     pub(crate) fn sizes(&self) -> Option<&ProductSizes> {
         self.facts.sizes.as_deref().filter(|_| self.is_voter())
     }

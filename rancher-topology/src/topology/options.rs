@@ -190,7 +190,7 @@ impl Service {
         });
         let files = self.options.secrets.iter().map(|file| &file.secret);
         let registry = self.registry.iter().map(|registry| &registry.password);
-        variables.chain(files).chain(&self.secrets_in_text).chain(registry)
+        variables.chain(files).chain(&self.secrets_in_text).chain(&self.secrets_in_manifests).chain(registry)
     }
 }
 

@@ -18,7 +18,7 @@ pub struct Process {
     /// The folders on the node in which the process stores data.
     pub data: Vec<String>,
     /// `true` if the service stands for pods of Kubernetes, which have no unit.
-    pub is_in_pods: bool,
+    pub(crate) is_in_pods: bool,
 }
 
 impl Process {
@@ -55,6 +55,12 @@ impl Service {
     #[must_use]
     pub const fn is_container(&self) -> bool {
         self.process.is_none()
+    }
+
+    /// Returns whether the service stands for pods of Kubernetes.
+    #[must_use]
+    pub fn is_in_pods(&self) -> bool {
+        self.process.as_ref().is_some_and(|own| own.is_in_pods)
     }
 
     /// Returns the noun for `count` instances of the service: `container`, `containers`, `process` or `processes`.

@@ -84,6 +84,8 @@ pub struct Service {
     pub files: Vec<ConfigFile>,
     /// The secrets within the service's variables and commands.
     pub(crate) secrets_in_text: BTreeSet<Name>,
+    /// The secrets within the manifests that a server of Kubernetes applies.
+    pub(crate) secrets_in_manifests: Vec<Name>,
     /// The TLS certificate of each instance.
     pub certificate: Option<Certificate>,
     /// The tmpfs mounts.

@@ -17,6 +17,14 @@ use crate::cases::cases;
 const BY_HAND: &[(&str, &[&str])] = &[
     ("the data has to be copied to its new place", &["aws-data-outside-disk"]),
     ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
+    (
+        "the user decides how the cluster is built, and where its copies are",
+        &["kubernetes-by-hand", "kubernetes-network", "kubernetes-snapshots", "lets-encrypt-unreachable"],
+    ),
+    (
+        "the user chooses the release, and the time for the upgrade",
+        &["kubernetes-version", "kubernetes-support"],
+    ),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (
         "only the user knows which containers belong together",

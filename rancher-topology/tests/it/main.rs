@@ -23,6 +23,7 @@ mod files;
 mod fixes;
 mod flows;
 mod implied;
+mod kubernetes;
 mod laws;
 mod lints;
 mod matrix;

@@ -5,6 +5,7 @@
 mod account;
 mod applied;
 mod company;
+mod kubernetes;
 mod module;
 mod private;
 mod project;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::change::DataRisk;
+use rancher_topology::change::{DataRisk, kubernetes};
 use rancher_topology::rollout::{Action, Plan, Reason};
 use rancher_topology::topology::{NodeId, ServiceId};
 
@@ -180,6 +180,17 @@ impl Proposal {
         };
         for reason in &plan.unchecked {
             add(&mut self.unchecked, reason.to_string());
+        }
+        for text in kubernetes::notes(old, new) {
+            add(&mut self.unchecked, text);
+        }
+        if !choices.interrupt.iter().any(|name| name == "kubernetes") {
+            for text in kubernetes::stops(old, new) {
+                add(
+                    &mut self.obstacles,
+                    format!("{text}\nTo go on in spite of this, add: --interrupt kubernetes"),
+                );
+            }
         }
         for (one, mut row) in plan.interruptions.iter().zip(interrupted(old, new, plan)) {
             if one.reason == Reason::DataMoves && !choices.moves.contains(&row[0]) {

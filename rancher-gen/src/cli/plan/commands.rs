@@ -5,6 +5,7 @@ use std::path::Path;
 
 use rancher_gen::output::ssh;
 use rancher_gen::quote::sh;
+use rancher_topology::change;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::document::Deploy;
 use rancher_topology::failure::Thing;
@@ -50,6 +51,7 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
         ));
         all.push("# The update below refuses to copy that data, unless you add the option `move`".to_owned());
     }
+    all.extend(kubernetes(planned));
     all.extend(engine_versions(planned));
     let updates_nodes = planned.plan.steps.iter().any(|step| !matches!(step.action, Action::Uninstall(_)));
     let has_bucket = *planned.new.deploy == Deploy::SystemsManager;
@@ -123,6 +125,24 @@ pub(super) fn engine_versions(planned: &Planned<'_>) -> Vec<String> {
         lines.push("# install.sh does not change an installed engine".to_owned());
     }
     lines
+}
+
+/// Returns the comments about a Kubernetes cluster.
+pub(super) fn kubernetes(planned: &Planned<'_>) -> Vec<String> {
+    let (old, new) = (planned.old, planned.new);
+    let mut stops = change::kubernetes::stops(old, new);
+    // Terraform deletes a machine at once, so `deploy` would come too late to drain it.
+    let deleted = lost_machines(old, new).into_iter().filter(|node| old.kubernetes_on(*node).is_some());
+    for name in deleted
+        .map(|node| &old[node].name)
+        .filter(|name| new.kubernetes.is_some() && new.node_named(name).is_none())
+    {
+        stops.push(format!(
+            "first take {name} out of the cluster: rancher-gen kubernetes remove OLD-FILE {name}"
+        ));
+    }
+    let notes = change::kubernetes::notes(old, new).into_iter().map(|text| format!("# {text}"));
+    stops.into_iter().map(|text| format!("# STOP: {text}")).chain(notes).collect()
 }
 
 fn has_certificates(planned: &Planned<'_>) -> bool {

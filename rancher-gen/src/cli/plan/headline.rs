@@ -7,7 +7,7 @@ use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::{Interruption, Reason};
 
 use super::Planned;
-use super::commands::engine_versions;
+use super::commands::{engine_versions, kubernetes};
 use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
 
@@ -38,6 +38,7 @@ fn has_warnings(planned: &Planned<'_>) -> bool {
         || !planned.apply.effects().is_empty()
         || planned.apply.commands.iter().any(|line| line.starts_with('#'))
         || !engine_versions(planned).is_empty()
+        || !kubernetes(planned).is_empty()
 }
 
 /// Returns a summary line for each kind of interruption.

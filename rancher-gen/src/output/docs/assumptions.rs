@@ -94,6 +94,7 @@ pub(super) fn assumptions(cx: &Context<'_>) -> Assumptions {
             topology.load_balancers.iter().flat_map(|own| balancer(topology, own, aws)).collect(),
         ),
         section("Services", services(topology)),
+        section("Kubernetes", kubernetes(topology)),
         section("Rancher", rancher(topology)),
     ];
     Assumptions {
@@ -214,7 +215,10 @@ fn balancer(topology: &Topology, balancer: &LoadBalancer, aws: bool) -> Vec<Row>
             }
         }
         all.known("drain timeout", &balancer.drain_timeout, ToString::to_string);
-    } else if balancer.haproxy.is_some() {
+    } else if let Some(own) = &balancer.haproxy {
+        if own.is_direct {
+            return all.rows;
+        }
         all.known("drain timeout", &balancer.drain_timeout, ToString::to_string);
         for listener in &balancer.listeners {
             all.known("health check", &listener.health_check, ToString::to_string);
@@ -226,12 +230,30 @@ fn balancer(topology: &Topology, balancer: &LoadBalancer, aws: bool) -> Vec<Row>
     all.rows
 }
 
+fn kubernetes(topology: &Topology) -> Vec<Row> {
+    let mut all = Rows::of("the cluster");
+    let Some(cluster) = &topology.kubernetes else { return all.rows };
+    all.known("network plug-in", &cluster.cni, |own| own.as_str().to_owned());
+    all.known("ingress controller", &cluster.ingress_controller, |own| own.as_str().to_owned());
+    all.known("pod network", &cluster.pod_network, ToString::to_string);
+    all.known("service network", &cluster.service_network, ToString::to_string);
+    if let Some(snapshots) = &cluster.snapshots {
+        all.known("schedule of snapshots", &snapshots.cron, Clone::clone);
+        all.known("snapshots to keep", &snapshots.keep, ToString::to_string);
+    }
+    if let Some(version) = cluster.rancher.as_ref().and_then(|own| own.cert_manager.as_ref()) {
+        all.known("cert-manager", version, ToString::to_string);
+    }
+    all.rows
+}
+
 /// Returns the defaults of the services. Services with the same default share a row.
 fn services(topology: &Topology) -> Vec<Row> {
     let mut rows: Vec<(Row, Vec<String>)> = Vec::new();
     let mut all = 0;
     for service in &topology.services {
         let name = match service.kind {
+            ServiceKind::Declared if service.is_in_pods() => continue,
             ServiceKind::Declared => service.name.to_string(),
             ServiceKind::Tunnel { mesh, .. } if topology[topology[mesh].services[0]].name == service.name => {
                 topology[mesh].name.to_string()

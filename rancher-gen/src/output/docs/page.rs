@@ -87,6 +87,8 @@ struct Pool {
     /// `true` if install.sh can install the engine. Older engines need docker-compose 1, which has no package.
     installable: bool,
     has_engine: bool,
+    /// The release of RKE2 or K3s.
+    kubernetes: Option<String>,
     nodes: Vec<Node>,
     range: Option<Range>,
     elastic: bool,
@@ -143,6 +145,8 @@ struct Balancer {
     name: String,
     /// The virtual address and its nodes.
     haproxy: Option<(Raw, String)>,
+    /// True if the nodes serve the virtual address themselves.
+    is_direct: bool,
     reached_from: Setting,
     targets: String,
     health: Setting,
@@ -281,6 +285,11 @@ fn pool(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: PoolId) -> P
         os: Raw::word(pool.os.title()),
         engine: Raw::number(pool.engine.version.clone()),
         has_engine: pool.has_docker(),
+        kubernetes: pool
+            .engine
+            .distribution()
+            .zip(topology.kubernetes.as_ref())
+            .map(|(own, cluster)| format!("{} {}", own.title(), cluster.version)),
         installable: pool.engine.has_compose_plugin(),
         nodes: if large {
             Vec::new()
@@ -367,6 +376,7 @@ fn balancer(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: LoadBala
         haproxy: balancer.haproxy.as_ref().map(|own| {
             (Raw::number(own.address), many::some(own.nodes.iter().map(|node| &topology[*node].name)))
         }),
+        is_direct: balancer.haproxy.as_ref().is_some_and(|own| own.is_direct),
         reached_from: Setting::new(&balancer.scheme, |scheme| {
             match scheme {
                 Scheme::InternetFacing => "the internet",

@@ -195,10 +195,12 @@ fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
             all => all.join(", "),
         },
         Subject::Balancer(id) => match (&topology[id].haproxy, *topology[id].kind) {
+            (Some(own), _) if own.is_direct => format!("keepalived at {}", own.address),
             (Some(own), _) => format!("HAProxy at {}", own.address),
             (None, LoadBalancerKind::Haproxy) => "load balancer".to_owned(),
             (None, kind) => format!("{} load balancer", kind.as_str()),
         },
+        Subject::Service(id) if topology[id].is_in_pods() => "pods".to_owned(),
         Subject::Service(id) if topology[id].is_job() && topology[id].process.is_some() => {
             "command on the node".to_owned()
         }

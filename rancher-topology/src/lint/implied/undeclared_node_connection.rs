@@ -147,14 +147,16 @@ fn of_packages(gaps: &Gaps<'_>, id: PoolId) -> Vec<Gap> {
     let has_packages =
         |own: &ServiceId| topology[*own].process.as_ref().is_some_and(|own| !own.packages.is_empty());
     let installs = *topology.deploy == Deploy::SystemsManager
-        || pool.has_docker()
+        || pool.has_engine()
         || topology.services_on(id).iter().any(has_packages);
     if *topology.network.provider != Provider::Aws || !installs || !topology.has_internet_route(id) {
         return Vec::new();
     }
     let system = pool.platform().package_ports_on_aws.iter().map(|port| (*port, pool.os.title()));
     let docker = pool.platform().docker_repository.filter(|_| pool.has_docker()).map(|_| (443, "Docker"));
-    let all = system.chain(docker).map(|(port, title)| Gap {
+    let online = topology.kubernetes.as_ref().filter(|own| own.air_gap.is_none());
+    let kubernetes = online.and(pool.engine.distribution()).map(|own| (443, own.title()));
+    let all = system.chain(docker).chain(kubernetes).map(|(port, title)| Gap {
         connection: to_internet("packages.example", port),
         purpose: format!("the package mirror of {title}"),
         span: place(gaps.cx, id),

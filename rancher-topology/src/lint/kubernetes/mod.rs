@@ -15,6 +15,7 @@ security-groups: {}
     };
 }
 
+mod kubernetes_by_hand;
 mod kubernetes_cluster;
 mod kubernetes_network;
 mod kubernetes_setting;
@@ -34,6 +35,7 @@ pub(super) const FAMILY: Family = Family {
         &kubernetes_version::LINT,
         &kubernetes_support::LINT,
         &kubernetes_snapshots::LINT,
+        &kubernetes_by_hand::LINT,
         &lets_encrypt_unreachable::LINT,
     ],
 };

@@ -304,6 +304,7 @@ fn process(
         environment: Vec::new(),
         volumes: Vec::new(),
         secrets_in_text: std::collections::BTreeSet::new(),
+        secrets_in_manifests: Vec::new(),
         files: files.map(file).into(),
         certificate: None,
         tmpfs: Vec::new(),

@@ -148,6 +148,7 @@ impl Resolver<'_> {
                 volumes: self.volumes(name, &spec.volumes),
                 files: self.files(spec),
                 secrets_in_text: std::collections::BTreeSet::new(),
+                secrets_in_manifests: Vec::new(),
                 certificate: self.certificate(spec),
                 tmpfs: spec.tmpfs.iter().map(|folder| folder.value.clone()).collect(),
                 labels: spec.labels.iter().map(|(key, value)| (key.value.clone(), value.clone())).collect(),

@@ -54,14 +54,15 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for id in public_services(cx) {
         let service = &topology[id];
-        let is_on_host = topology[topology.namespace_service(id)].network == ServiceNetwork::Host;
+        let is_on_host =
+            topology[topology.namespace_service(id)].network == ServiceNetwork::Host && !service.is_in_pods();
         let pools: BTreeSet<PoolId> = service.placement.iter().map(|node| topology[*node].pool).collect();
         let mut open = pools.into_iter().filter(|pool| is_on_host || topology.metadata_hops(*pool) > 1);
         let Some((pool, stake)) = open.find_map(|pool| Some((pool, at_stake(cx, id, pool)?))) else {
             continue;
         };
         let otherwise = match (topology.metadata_hops(pool) > 1, is_on_host) {
-            _ if !service.is_container() => "run the service in a container".to_owned(),
+            _ if is_on_host && !service.is_container() => "run the service in a container".to_owned(),
             (false, _) => "replace `network: host` with `publish`".to_owned(),
             (true, false) => format!("write `containers: false` under `access` of `{}`", topology[pool].name),
             (true, true) => "remove `network: host`, and `containers: true` under `access`".to_owned(),

@@ -128,7 +128,7 @@ impl Resolver<'_> {
         }
         if spec.has_private_ca() {
             topology.services[server_service.0]
-                .secrets_in_text
+                .secrets_in_manifests
                 .extend(Rancher::TLS_SECRETS.map(super::nodes::word));
         }
         let fixed = &topology[address];
