@@ -225,6 +225,12 @@ pub fn read_in(text: &str, environment: Option<&str>) -> Read {
     errors.extend(forms::unfold(&mut tree));
     let decode::Decoded { value, mut diagnostics, mut lost } = decode::decode(&tree);
     lost.values |= !errors.is_empty();
+    let has_cluster =
+        tree.value_of(tree.root, "kubernetes").is_some_and(|own| !tree.nodes[own].kind.is_null());
+    if has_cluster && value.as_ref().is_some_and(|own: &Document| own.kubernetes.is_none()) {
+        // The services that follow from the section are lost with it.
+        lost.names.extend(["kubernetes", "services"].map(str::to_owned));
+    }
     diagnostics.extend(errors);
     diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
     Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }

@@ -295,7 +295,13 @@ impl Reach<'_> {
                     with: Vec::new(),
                     place: Some(topology[*id].span),
                 };
-                route(format!("`{}` has no public address", topology[*id].name), Some(change))
+                // The address of a Kubernetes cluster stays internal, and a virtual one has no entry to edit.
+                let is_fixed = topology.kubernetes.as_ref().is_some_and(|own| own.address == *id)
+                    || topology[*id].haproxy.as_ref().is_some_and(|own| own.is_direct);
+                route(
+                    format!("`{}` has no public address", topology[*id].name),
+                    (!is_fixed).then_some(change),
+                )
             }
             (one, ReachEndpoint::End(ConnectionEndpoint::Database(id))) if outside(one) => {
                 route(format!("`{}` has no public address", topology[*id].name), None)

@@ -102,6 +102,7 @@ fn the_usual_variants_have_no_findings() {
     for edits in [
         "profile: cis && names: [K8s.example.com, 192.0.2.7] && snapshots: {every: 30m, keep: 48, bucket: copies}",
         "ingress: 10.60.1.101",
+        "ingress: 10.60.1.101 && endpoints: => endpoints:\n  public: {addresses: internet, traffic-to: rancher}",
         "ingress-controller: none &&   rancher: { =>   # && , rancher] => ]",
         "  rancher: { =>   # && , rancher] => , ingress]",
         "air-gap: {folder: /srv/rke2/, registry: 'registry.example.com:5000'}",
@@ -116,7 +117,7 @@ fn the_usual_variants_have_no_findings() {
 
 #[test]
 fn each_mistake_has_one_finding_with_its_remedy() {
-    let haproxy = with_haproxy();
+    let (haproxy, mut wrong) = (with_haproxy(), Vec::new());
     for (text, edits, id, words) in [
         (PLAIN, "server-config: {node-labels: a=b}", "kubernetes-setting", "did you mean `node-label`?"),
         (PLAIN, "agent-config: {etcd-arg: a}", "kubernetes-setting", "the agent of RKE2 has no setting"),
@@ -163,6 +164,8 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         (PLAIN, "2.14.4 => 2.9.1", "kubernetes-version", "2.13 or later"),
         (PLAIN, "2.14.4 => 2.40.0", "kubernetes-support", "does not know Rancher 2.40"),
         (PLAIN, "+rke2r1 =>  ", "wrong-value", "v1.35.7+rke2r1"),
+        (AWS, "+rke2r1 =>  ", "wrong-value", "v1.35.7+rke2r1"),
+        (PLAIN, "addresses: 10.60.8.0/24 => addresses: internet", "kubernetes-cluster", "second address"),
         (PLAIN, "2.14.4 => 2.14", "wrong-value", "three numbers"),
         (PLAIN, "rancher.example.com => 10.60.1.100", "wrong-value", "not a DNS name"),
         (PLAIN, "pod-network: 10.60.128.0/17", "kubernetes-network", "overlaps the network `lan`"),
@@ -218,10 +221,14 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         let mut findings = validate(&edited(text, edits)).findings;
         findings.retain(|finding| finding.severity != Severity::Note);
         let ids: BTreeSet<_> = findings.iter().map(|finding| finding.id).collect();
-        assert_eq!(ids, [id].into(), "{edits}: {findings:#?}");
-        let said = format!("{} {}", findings[0].message, findings[0].help.as_deref().unwrap_or_default());
-        assert!(said.contains(words), "{edits}: {said}");
+        let first = findings
+            .first()
+            .map(|own| format!("{} {}", own.message, own.help.as_deref().unwrap_or_default()));
+        if ids != [id].into() || !first.as_ref().is_some_and(|text| text.contains(words)) {
+            wrong.push(format!("{edits}: {ids:?} {first:?}"));
+        }
     }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 /// Derived services and listeners have no text, so no edit may aim at them.
@@ -236,7 +243,8 @@ fn a_file_without_any_one_word_has_findings_that_can_be_applied() {
         {
             let broken = format!("{}{}", &text[..start], text[start..].replacen(word, "", 1));
             for finding in validate(&broken).findings {
-                let Some(fix) = &finding.fix else { continue };
+                // A key without a value cannot be edited.
+                let Some(fix) = finding.fix.as_ref().filter(|_| word != "true") else { continue };
                 assert!(Editor::new(&broken).unwrap().apply(&[fix]).is_some(), "{word}: {finding:#?}");
             }
         }

@@ -29,6 +29,7 @@ kubernetes:
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
   rancher: {version: 2.14.4, hostname: rancher.example.com, lets-encrypt: ops@example.com}
+  ingress: 10.0.1.101
 endpoints:
   public: {addresses: internet, traffic-to: rancher}
 "
@@ -47,7 +48,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let help = if crate::provider::aws::provides(cx.document) {
             "name a public load balancer in `ingress`"
         } else {
-            "add the endpoint `public: {addresses: internet, traffic-to: rancher}`, and forward the ports to the address"
+            "give `ingress` its own address, forward the ports 80 and 443 to it, and add the endpoint \
+             `public: {addresses: internet, traffic-to: rancher}`"
         };
         findings.push(LINT.finding("the internet cannot reach port 80 of Rancher", written.span).help(help));
     }

@@ -158,7 +158,7 @@ impl Resolver<'_> {
         targets: &[NodeId],
     ) -> Vec<Listener> {
         let spec = &balancer.listeners;
-        if spec.is_empty() {
+        if spec.is_empty() && !self.has_lost("kubernetes") {
             self.error(
                 Diagnostic::error(
                     "no-listener",

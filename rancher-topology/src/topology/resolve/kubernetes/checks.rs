@@ -13,13 +13,13 @@ fn place<T>(value: Option<&Spanned<T>>) -> Option<Span> {
 }
 
 impl Resolver<'_> {
-    /// Checks that the pools with RKE2 or K3s are those of the cluster.
+    /// Checks that each pool of the cluster has its engine, and that each pool with RKE2 or K3s has a cluster.
     pub(super) fn check_engines(&mut self) {
         let document = self.document;
         for (name, pool) in &document.nodes {
             let (engine, span) = (pool.engine.distribution(), pool.engine.span);
             let Some(spec) = &document.kubernetes else {
-                if engine.is_some() && !self.lost.values && !self.has_lost("kubernetes") {
+                if engine.is_some() && !self.has_lost("kubernetes") {
                     self.error(refused(format!("`{}` belongs to no cluster", name.value), span).help(
                         format!(
                             "add `kubernetes: {{version: RELEASE, servers: {}, address: FREE-IP-ADDRESS}}`",
@@ -76,9 +76,16 @@ impl Resolver<'_> {
             let newer = RANCHER.iter().find(|line| line.kubernetes >= minor);
             let newer = newer.map(|line| format!(", or upgrade Rancher to 2.{} first", line.minor));
             self.error(
-                error(format!("Rancher {} refuses Kubernetes 1.{minor}", version.value), spec.version.span)
-                    .also(version.span, format!("its chart accepts up to 1.{}", line.kubernetes))
-                    .help(format!("use a release of 1.{}{}", line.kubernetes, newer.unwrap_or_default())),
+                error(
+                    format!("the chart of Rancher {} refuses Kubernetes 1.{minor}", version.value),
+                    spec.version.span,
+                )
+                .also(version.span, format!("it accepts up to 1.{}", line.kubernetes))
+                .help(format!(
+                    "use a release of 1.{}{}",
+                    line.kubernetes,
+                    newer.unwrap_or_default()
+                )),
             );
         }
     }

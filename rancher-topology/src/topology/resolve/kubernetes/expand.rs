@@ -18,7 +18,7 @@ use crate::topology;
 
 const API_PORT: u16 = topology::Kubernetes::API_PORT;
 
-/// The names of the load balancers that stand for an IP address in `address` and in `ingress`.
+/// The names of the load balancers for an IP address in `address` and in `ingress`.
 const VIRTUAL: [&str; 2] = ["kubernetes-address", "ingress-address"];
 
 /// Parses a text of this module, and gives it a location.
@@ -122,9 +122,24 @@ impl Expansion<'_> {
         }
     }
 
+    fn is_ingress(&self, name: &Name) -> bool {
+        self.spec.ingress_service().is_some_and(|own| [own, "ingress"].contains(&name.as_str()))
+    }
+
+    /// Returns the location of a connection from the whole internet to the ingress.
+    fn public_client(&self) -> Option<Span> {
+        let endpoints = self.document.endpoints.values();
+        let public = endpoints.filter(|own| own.addresses.iter().any(|range| range.0.prefix_len() == 0));
+        public
+            .flat_map(|own| own.traffic_to.iter())
+            .find(|own| self.is_ingress(&own.to.to))
+            .map(|own| own.span)
+    }
+
     /// Gives a load balancer its targets and a listener for each port.
     fn balancer(&mut self, written: &Spanned<Name>, name: &Spanned<Name>, ports: &[u16]) {
         let span = written.span;
+        let public = self.public_client();
         let has_api = ports.contains(&API_PORT);
         let address = written.parse::<Ipv4Addr>().ok();
         let servers = OneOrMany(self.servers.clone());
@@ -155,6 +170,14 @@ impl Expansion<'_> {
         balancer.targets = targets;
         if has_api {
             balancer.scheme.get_or_insert(Spanned::new(Scheme::Internal, span));
+        }
+        match public.filter(|_| ports.contains(&WEB_PORTS[0])) {
+            Some(place) if has_api => self.errors.push(
+                refused("the internet cannot share an address with the Kubernetes API", place)
+                    .help("give the ports 80 and 443 a second address or load balancer, with `ingress` under `kubernetes`"),
+            ),
+            Some(_) if balancer.scheme.is_none() => balancer.scheme = Some(Spanned::new(Scheme::InternetFacing, span)),
+            _ => {}
         }
         // `kubectl logs --follow` and the tunnels of Rancher's agents can be silent for a long time.
         balancer.idle_timeout.get_or_insert(Spanned::new(Duration { milliseconds: 3_600_000 }, span));
@@ -265,8 +288,7 @@ impl Expansion<'_> {
 
     fn through_address(&self, written: &Spanned<TrafficTo>) -> Vec<Spanned<TrafficTo>> {
         let Connection { kind, to, ports } = &written.to;
-        let is_ingress =
-            self.spec.ingress_service().is_some_and(|name| [name, "ingress"].contains(&to.as_str()));
+        let is_ingress = self.is_ingress(to);
         let is_ours = (is_ingress || to.as_str() == "kubernetes")
             && matches!(kind, None | Some(EndpointKind::Service))
             && written.through.is_none()

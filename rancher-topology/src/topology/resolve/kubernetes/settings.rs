@@ -75,7 +75,7 @@ impl Reader {
         Self { title, rows: rows(table).filter(accepts).collect() }
     }
 
-    /// Checks a key below `parent`, which is empty or ends in a dot. Only top-level keys have a location of their own.
+    /// Checks a key below `parent`, which is empty or ends in a dot. Only top-level keys have a location.
     fn check(&self, parent: &str, key: &str, value: &Value, span: Span, errors: &mut Vec<Diagnostic>) {
         let error = |message: String| Diagnostic::error("kubernetes-setting", message, span);
         let path = format!("{parent}{key}");
