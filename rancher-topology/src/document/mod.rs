@@ -160,6 +160,20 @@ pub struct Document {
 }
 
 impl Document {
+    /// Returns the sections that lack derived entries, because `kubernetes` or its `rancher` could not be read.
+    fn lost_with_kubernetes(&self, tree: &source::Tree) -> Vec<String> {
+        let written =
+            |mapping, key| tree.value_of(mapping, key).filter(|own| !tree.nodes[*own].kind.is_null());
+        let sections: &[&str] = match (written(tree.root, "kubernetes"), &self.kubernetes) {
+            (Some(_), None) => &["kubernetes", "services"],
+            (Some(section), Some(own)) if own.rancher.is_none() && written(section, "rancher").is_some() => {
+                &["services"]
+            }
+            _ => &[],
+        };
+        sections.iter().map(ToString::to_string).collect()
+    }
+
     /// Adds the facts about the text that decoding does not pass on.
     fn with_details(mut self, tree: source::Tree) -> Self {
         let services = tree.value_of(tree.root, "services").and_then(|section| tree.entries(section));
@@ -225,12 +239,7 @@ pub fn read_in(text: &str, environment: Option<&str>) -> Read {
     errors.extend(forms::unfold(&mut tree));
     let decode::Decoded { value, mut diagnostics, mut lost } = decode::decode(&tree);
     lost.values |= !errors.is_empty();
-    let has_cluster =
-        tree.value_of(tree.root, "kubernetes").is_some_and(|own| !tree.nodes[own].kind.is_null());
-    if has_cluster && value.as_ref().is_some_and(|own: &Document| own.kubernetes.is_none()) {
-        // The services that follow from the section are lost with it.
-        lost.names.extend(["kubernetes", "services"].map(str::to_owned));
-    }
+    lost.names.extend(value.iter().flat_map(|own: &Document| own.lost_with_kubernetes(&tree)));
     diagnostics.extend(errors);
     diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
     Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }

@@ -170,7 +170,7 @@ super::one_word!(
     Engine,
     "string",
     "^(none|rke2|k3s|docker[-_ ][0-9]+(\\.[0-9]+){0,2})$",
-    "`docker-` with a version, as in `docker-29.4.0`, or `none`: only Docker is supported, and `rke2` or `k3s` for Kubernetes"
+    "`docker-` with a version, as in `docker-29.4.0`, `rke2`, `k3s` or `none`: outside Kubernetes, only Docker is supported"
 );
 
 #[cfg(test)]

@@ -185,9 +185,14 @@ fn each_mistake_has_one_finding_with_its_remedy() {
             "kubernetes-cluster",
             "engine: rke2",
         ),
-        (PLAIN, "count: 3 => count: 4", "even-quorum", "rke2-server"),
+        (PLAIN, "count: 3 => count: 2", "quorum-without-redundancy", "rke2-server"),
         (PLAIN, "assert: => services: {web: {image: 'a:1', placement: agent}}\n#", "no-engine", "kubectl"),
-        (PLAIN, "office: => ingress:", "reserved-name", "another name"),
+        (
+            PLAIN,
+            "assert: => services: {rancher: {unit: a, placement: agent}}\n#",
+            "reserved-name",
+            "another name",
+        ),
         (&haproxy, "placement: lb => placement: server", "listener-port-taken", "already uses port"),
         (
             AWS,
@@ -215,6 +220,7 @@ fn each_mistake_has_one_finding_with_its_remedy() {
             "public load balancer",
         ),
         (AWS, ", c: 10.50.3.11 =>  ", "quorum-majority-in-one-zone", "rke2-server"),
+        (PLAIN, "servers: server => servers: []", "kubernetes-cluster", "no servers"),
         (K3S, "cni: cilium", "kubernetes-cluster", "only Flannel"),
         (K3S, "snapshots: {keep: 3}", "kubernetes-cluster", "back up the database"),
     ] {

@@ -52,6 +52,11 @@ impl Resolver<'_> {
         for name in spec.servers.iter() {
             self.find("pool", "nodes", &self.document.nodes, name);
         }
+        if spec.servers.is_empty() && !self.lost.values {
+            self.error(
+                refused("the cluster has no servers", spec.version.span).help("name a pool in `servers`"),
+            );
+        }
         self.check_versions(spec);
         self.check_combinations(spec);
         self.check_datastore(spec);

@@ -50,7 +50,12 @@ pub(in super::super) fn expand(
     let spec = written.kubernetes.as_ref()?;
     let pools = written.nodes.iter().filter(|(_, pool)| pool.engine.distribution().is_some());
     let names = pools.map(|(name, _)| Spanned::new(name.value.clone(), spec.version.span));
-    let (servers, agents) = names.partition(|name| spec.servers.contains(name));
+    let (mut servers, mut agents): (Vec<_>, Vec<_>) = names.partition(|name| spec.servers.contains(name));
+    if servers.is_empty() {
+        // The checks report the cause. With a substitute, the services and listeners add no errors of their own.
+        servers = written.nodes.keys().take(1).cloned().collect();
+        agents.retain(|name| !servers.contains(name));
+    }
     let mut all =
         Expansion { spec, lost, errors, servers, agents, routes: Vec::new(), document: written.clone() };
     all.reserved_names();
@@ -167,7 +172,7 @@ impl Expansion<'_> {
         };
         self.errors.extend(contradictions(balancer, ports));
         balancer.kind.get_or_insert(Spanned::new(kind, span));
-        balancer.targets = targets;
+        (balancer.targets, balancer.health_check) = (targets, None);
         if has_api {
             balancer.scheme.get_or_insert(Spanned::new(Scheme::Internal, span));
         }
