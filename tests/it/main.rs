@@ -46,6 +46,7 @@ mod health;
 mod import;
 mod iptables_options;
 mod jobs;
+mod kubernetes;
 mod kubernetes_model;
 mod map;
 mod node_settings;

@@ -48,6 +48,7 @@ mod installer;
 mod iptables_options;
 mod kernel;
 mod kernel_judge;
+mod kubernetes;
 mod open_ports;
 mod probe;
 mod products;

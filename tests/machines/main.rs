@@ -31,6 +31,8 @@ mod first_boot;
 mod first_example;
 mod import;
 mod jobs;
+#[cfg(feature = "conda-tests")]
+mod kubernetes;
 mod one_node;
 mod pair;
 mod patroni;

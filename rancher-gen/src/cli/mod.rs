@@ -17,6 +17,7 @@ mod import;
 mod init;
 mod input;
 mod instances;
+mod kubernetes;
 mod logs;
 mod matrix;
 mod plan;
@@ -81,6 +82,8 @@ enum Command {
     Exec(exec::Args),
     /// Run a job now, and wait for its end
     Run(run::Args),
+    /// Fetch a kubeconfig, restore a snapshot, rotate certificates or remove a node of Kubernetes
+    Kubernetes(kubernetes::Args),
     /// Explain a lint
     Explain(explain::Args),
     /// Print the resolved topology, with each default and its source
@@ -148,6 +151,7 @@ pub(crate) fn run() -> Exit {
         Command::Logs(args) => logs::run(&args),
         Command::Exec(args) => exec::run(&args),
         Command::Run(args) => run::run(&args),
+        Command::Kubernetes(args) => kubernetes::run(args),
         Command::Explain(args) => explain::run(&args),
         Command::Show(args) => show::run(&args),
         Command::Flows(args) => flows::run(&args),

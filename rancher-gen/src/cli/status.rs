@@ -11,7 +11,9 @@ use serde::Serialize;
 
 use super::deploy::holder::has_ended;
 use super::input::Input;
-use super::remote::{Connection, ConnectionArgs, JobState, Reply, on_all, service_of, statuses};
+use super::remote::{
+    Connection, ConnectionArgs, JobState, Reply, on_all, service_of, split_cluster, statuses,
+};
 use super::table::{paragraph, table};
 use super::{Failure, Format, audit};
 
@@ -104,7 +106,11 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 /// Asks all nodes. Also returns those that have something installed.
 fn ask<'a>(connection: &dyn Connection, topology: &Topology) -> (Status<'a>, Vec<NodeId>) {
     let (mut status, mut answering) = (Status::default(), Vec::new());
-    for (node, (host, answer)) in topology.node_ids().zip(statuses(connection, topology)) {
+    let answers = statuses(connection, topology);
+    let replies =
+        answers.iter().filter_map(|(host, answer)| Some((host.name.as_str(), answer.as_ref().ok()?)));
+    status.problems.extend(split_cluster(replies));
+    for (node, (host, answer)) in topology.node_ids().zip(answers) {
         match answer {
             Err(problem) => status.problems.push(problem.of(&host.name)),
             Ok(reply) if !reply.installed => {
@@ -144,14 +150,17 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
     let instances = || topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
     let row = |name: &str, problem: Option<String>| {
         let container = reply.containers.iter().find(|[own, ..]| own == name);
-        let wanted =
-            instances().find(|service| service.name.as_str() == service_of(name)).map(|own| &own.image);
+        let wanted = instances().find(|service| service.name.as_str() == service_of(name));
+        // The only host processes with a version are those of Kubernetes.
+        let wanted = wanted.and_then(|own| {
+            if own.is_container() { Some(own.image.clone()) } else { super::deploy::release(topology) }
+        });
         let job = reply.jobs.iter().find(|job| job.name == name);
         let image = reply.image_of(name).map(str::to_owned);
         Row {
             name: name.to_owned(),
             node: topology[node].name.to_string(),
-            image_in_file: wanted.filter(|wanted| image.as_ref().is_some_and(|own| own != *wanted)).cloned(),
+            image_in_file: wanted.filter(|wanted| image.as_ref().is_some_and(|own| own != wanted)),
             image,
             started: container.map(|[.., started]| started.clone()).or_else(|| job?.started.clone()),
             last_run: job.map(last_run),

@@ -148,7 +148,7 @@ fn block(mapping: &Value, depth: usize, lines: &mut Vec<Raw>) -> Result<(), Unqu
 }
 
 /// Returns a value as one line of YAML.
-fn inline(value: &Value) -> Result<String, Unquotable> {
+pub(super) fn inline(value: &Value) -> Result<String, Unquotable> {
     Ok(match value {
         Value::String(text) => yaml(text)?,
         Value::Array(items) => {

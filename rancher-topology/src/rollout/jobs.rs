@@ -26,6 +26,9 @@ pub struct JobRun {
 pub fn needs_deploy(topology: &Topology) -> Option<String> {
     let need = topology.services.iter().find_map(|service| {
         let name = &service.name;
+        if topology.kubernetes.is_some() {
+            return Some("the members of Kubernetes have to be checked and drained".to_owned());
+        }
         if service.runs_once() {
             return Some(format!("the job {name} has to run"));
         }

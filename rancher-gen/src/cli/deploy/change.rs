@@ -8,6 +8,7 @@ use rancher_topology::topology::{NodeId, Service, ServiceNetwork};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::kubernetes::Part;
 use super::survey::Survey;
 use super::version::Version;
 use crate::cli::remote::Reply;
@@ -57,6 +58,7 @@ pub(super) struct Change {
     pub(super) outdated: Vec<ServiceChange>,
     /// The services that wait for a job, and change in a later step.
     pub(super) held: Vec<String>,
+    pub(super) kubernetes: Part,
 }
 
 impl Effect {
@@ -141,14 +143,18 @@ impl Change {
         services.sort_by_key(|one| one.effect);
         let installs = reply.changed || !reply.was_healthy || !services.is_empty();
         Self {
-            node,
             installs,
             is_new: !reply.installed,
             firewall: reply.firewall,
             services,
             outdated,
-            held: Vec::new(),
+            ..Self::without_effects(node)
         }
+    }
+
+    pub(super) fn without_effects(node: NodeId) -> Self {
+        let (services, outdated, held, kubernetes) = Default::default();
+        Self { node, installs: true, is_new: false, firewall: false, services, outdated, held, kubernetes }
     }
 
     /// Returns the input of a plan.

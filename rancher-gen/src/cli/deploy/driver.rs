@@ -12,6 +12,7 @@ use super::balancers::Balancer;
 use super::change::{Change, ServiceChange};
 use super::data::Move;
 use super::jobs;
+use super::kubernetes::{self, Errand, Work};
 use super::pause::Pauses;
 use super::progress::Progress;
 use super::proposal::Step;
@@ -19,7 +20,9 @@ use super::records::Records;
 use super::risk::{at_risk, down_on, refusal};
 use super::survey::Survey;
 use super::version::Version;
-use crate::cli::remote::{Action, Bundle, Host, Next, Nodes, Problem, Reply, locked, on_all, service_of};
+use crate::cli::remote::{
+    Action, Bundle, Host, Next, Nodes, Problem, Reply, locked, on_all, service_of, split_cluster,
+};
 
 /// The reasons why a deployment ended early.
 pub(super) type Stop = Vec<String>;
@@ -156,7 +159,38 @@ impl<'a> Driver<'a> {
                 })
             }
             Step::Uninstall(host, _) => call(host, Action::Uninstall),
+            Step::Kubernetes(errand) => self.progress.task(position, &errand.node, &|| self.errand(errand)),
         }
+    }
+
+    fn errand(&self, Errand { work, on, node }: &Errand) -> Result<(), Stop> {
+        match *work {
+            // Nodes on AWS join by themselves, so the node in the plan can be the new one by now.
+            Work::Replace(new)
+                if self.health(new).map_err(|problem| vec![problem.of(node)])?.kubernetes.has_joined =>
+            {
+                Ok(())
+            }
+            Work::RotateCertificates(own) => {
+                self.check_peers(own, &kubernetes::restart(self.topology, own))?;
+                self.leave(on)?;
+                self.work(*work, on, node)?;
+                self.enter(on)
+            }
+            Work::Leave => self.leave(on).and_then(|()| self.work(*work, on, node)),
+            _ => self.work(*work, on, node),
+        }
+    }
+
+    /// Runs an action of Kubernetes on a machine, and shows its output as the progress of `node`.
+    fn work(&self, work: Work, on: &Host, node: &str) -> Result<(), Stop> {
+        let reply = self
+            .nodes
+            .watch(on, Action::Kubernetes(&work.operand(node)), &|line| self.progress.detail(node, line));
+        for note in reply.map_err(|problem| vec![problem.of(&on.name)])?.notes {
+            self.progress.note(format!("{}: {note}", on.name));
+        }
+        Ok(())
     }
 
     /// Waits for the `update-delay` of the services that a step stops.
@@ -249,11 +283,24 @@ impl<'a> Driver<'a> {
         if stops {
             self.leave(host)?;
         }
-        let mut reply = self
-            .call(host, succeeded.map_or(Action::Install, |jobs| Action::InstallAfter(jobs, &change.held)))?;
+        let by_server = |work| {
+            change
+                .kubernetes
+                .drained_by
+                .map_or(Ok(()), |server| self.work(work, self.host(server), &host.name))
+        };
+        by_server(Work::Drain)?;
+        let mut reply = match &change.kubernetes.start {
+            Some(start) => self.call(host, Action::Start(&start.options(), succeeded, &change.held)),
+            None => self.call(
+                host,
+                succeeded.map_or(Action::Install, |jobs| Action::InstallAfter(jobs, &change.held)),
+            ),
+        }?;
         if reply.next == Some(Next::Confirm) {
             reply = self.confirm(host)?;
         }
+        by_server(Work::Uncordon)?;
         if reply.next == Some(Next::Quorum) {
             locked(&self.awaiting).insert(change.node);
         }
@@ -319,6 +366,7 @@ impl<'a> Driver<'a> {
             |step: &Step| matches!(step, Step::Install(changes, _) if changes.iter().any(|one| one.firewall));
         let probes = steps.iter().any(has_new_rules);
         self.await_quorums(|_| true)?;
+        let replies = Mutex::new(BTreeMap::new());
         all(&self.survey.members().collect::<Vec<_>>(), |(node, machine)| {
             let reply = self.call(&machine.host, Action::Health)?;
             let down: Stop =
@@ -332,8 +380,12 @@ impl<'a> Driver<'a> {
             if !differences.is_empty() {
                 self.progress.note(differences.join("\n"));
             }
+            locked(&replies).insert(*node, reply);
             Ok(())
-        })
+        })?;
+        let replies = locked(&replies);
+        split_cluster(replies.iter().map(|(node, reply)| (self.host(*node).name.as_str(), reply)))
+            .map_or(Ok(()), |text| Err(vec![text]))
     }
 
     fn record(&self, lines: &[(&Host, String)]) -> Result<(), Stop> {

@@ -8,6 +8,7 @@ use rancher_topology::topology::{NodeId, Service, ServiceId};
 
 use super::change::{Change, Effect};
 use super::data::Move;
+use super::kubernetes::Part;
 use super::proposal::Step;
 use super::survey::Survey;
 use crate::cli::simulate::words::listed;
@@ -42,7 +43,7 @@ pub(super) fn with_due(
 }
 
 fn installations(steps: &[Step]) -> impl Iterator<Item = &Change> {
-    steps.iter().flat_map(|step| if let Step::Install(changes, _) = step { &changes[..] } else { &[] })
+    steps.iter().flat_map(Step::changes)
 }
 
 /// Returns whether the steps install the nodes as a plan does. The nodes can show that a job needs more than the plan knows.
@@ -188,7 +189,8 @@ fn hold_back(change: &mut Change, held: Vec<String>) -> Option<Change> {
         return None;
     }
     let services = change.services.extract_if(.., |one| held.contains(&one.name)).collect();
-    let rest = Change { is_new: false, firewall: false, services, ..change.clone() };
+    let rest =
+        Change { is_new: false, firewall: false, services, kubernetes: Part::default(), ..change.clone() };
     change.held = held;
     Some(rest)
 }

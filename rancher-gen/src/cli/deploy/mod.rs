@@ -11,6 +11,7 @@ mod haproxy;
 pub(super) mod holder;
 mod image;
 mod jobs;
+mod kubernetes;
 mod locks;
 mod options;
 mod order;
@@ -42,7 +43,7 @@ use super::input::look;
 use super::remote::{Connection, Installer, Nodes};
 use super::simulate::words::listed;
 use super::{Failure, Format};
-use options::{Choices, CommonArgs};
+use options::Choices;
 use progress::Progress;
 use proposal::Proposal;
 use report::Report;
@@ -50,11 +51,29 @@ use secrets::Secrets;
 use session::Session;
 use version::Version;
 
-pub(super) use options::Args;
+pub(super) use kubernetes::{Operation, release};
+pub(super) use options::{Args, CommonArgs};
 pub(super) use report::schema;
 pub(super) use words::split_image;
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
+    run_with(args, None)
+}
+
+/// Deploys a file with a further task on its cluster of Kubernetes.
+pub(super) fn operate(
+    common: CommonArgs,
+    secrets: Vec<std::path::PathBuf>,
+    operation: Operation,
+) -> Result<Exit, Failure> {
+    let (image, moves, leave) = Default::default();
+    run_with(
+        &Args { secrets, image, moves, leave, at_once: 1, mode: None, open_firewalls: false, common },
+        Some(operation),
+    )
+}
+
+fn run_with(args: &Args, operation: Option<Operation>) -> Result<Exit, Failure> {
     let common = &args.common;
     let file = common.input.file();
     if file.is_none() && (!args.image.is_empty() || args.secrets.iter().any(|path| path.as_os_str() == "-")) {
@@ -94,6 +113,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     for name in args.moves.iter().chain(&args.leave) {
         super::instances::service(&topology, name)?;
     }
+    if let Some(operation) = &operation {
+        super::kubernetes::check(&topology, operation)?;
+    }
     let secrets = Secrets::read(&args.secrets)?;
     if let unused @ [_, ..] = &secrets.unused(&topology)[..] {
         super::tell(&format!(
@@ -103,7 +125,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     }
     let version = Version::new(topology, source.text, &common.templates()?)?;
     let (moves, leave, mode) = (args.moves.clone(), args.leave.clone(), args.mode.clone());
-    let choices = Choices { moves, leave, mode, at_once: args.at_once.into(), ..common.choices() };
+    let choices = Choices { moves, leave, mode, at_once: args.at_once.into(), ..common.choices() }
+        .with(operation, &version.topology);
     let edited = file.filter(|_| version.record.topology != read.source.text);
     let edit = || match edited {
         Some(path) => super::fix::write(path, &read, &version.record.topology)
@@ -146,8 +169,8 @@ impl CommonArgs {
         for name in &self.skip {
             super::render::node(name, topology)?;
         }
-        let checked =
-            topology.nodes.iter().filter(|node| !self.skip.contains(&node.name.to_string())).count();
+        let names = topology.nodes.iter().map(|node| node.name.to_string());
+        let checked = names.filter(|name| !self.skip.contains(name) && !choices.removes(name)).count();
         if checked == 0 {
             return Err(Failure::said(Exit::Usage, "--skip leaves no node"));
         }
@@ -157,6 +180,7 @@ impl CommonArgs {
         let options = mode
             .chain(self.force.then_some("--force"))
             .chain(choices.rollback_from.is_some().then_some("--skip-jobs"))
+            .chain(choices.restores().then_some("--restoring"))
             .map(str::to_owned)
             .collect();
         terminal::on_interruption("no node was changed".to_owned());

@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use rancher_gen::template::Templates;
+use rancher_topology::Topology;
 
-use super::image;
+use super::{Operation, image};
 use crate::cli::input::Input;
 use crate::cli::project::SourceArgs;
 use crate::cli::remote::{ConnectionArgs, quoted};
@@ -56,7 +57,7 @@ pub(in crate::cli) struct Args {
 
 /// The options that `deploy` and `rollback` share.
 #[derive(Debug, clap::Args)]
-pub(super) struct CommonArgs {
+pub(in crate::cli) struct CommonArgs {
     #[command(flatten)]
     pub(super) input: Input,
     /// Print the plan, and change nothing
@@ -98,6 +99,26 @@ pub(super) struct Choices {
     pub(super) is_dry: bool,
     /// For a rollback, the serial of the history that had its version.
     pub(super) rollback_from: Option<u64>,
+    pub(super) operation: Option<Operation>,
+}
+
+impl Choices {
+    /// Adds an operation. A restore stops Kubernetes whatever its state.
+    pub(super) fn with(mut self, operation: Option<Operation>, topology: &Topology) -> Self {
+        if let (Some(Operation::Restore(_)), Some(own)) = (&operation, &topology.kubernetes) {
+            let services = own.agent_service.into_iter().chain([own.server_service]);
+            self.interrupt.extend(services.map(|id| topology[id].name.to_string()));
+        }
+        Self { operation, ..self }
+    }
+
+    pub(super) const fn restores(&self) -> bool {
+        matches!(self.operation, Some(Operation::Restore(_)))
+    }
+
+    pub(super) fn removes(&self, node: &str) -> bool {
+        matches!(&self.operation, Some(Operation::Remove(name)) if name == node)
+    }
 }
 
 impl CommonArgs {

@@ -13,6 +13,7 @@ use super::data::{Data, Move};
 use super::earlier::earlier_topologies;
 use super::holder::has_ended;
 use super::jobs;
+use super::kubernetes::{Cluster, Errand};
 use super::order::last_nodes;
 use super::problems::problems;
 use super::risk::{Down, at_risk, refusal};
@@ -36,9 +37,14 @@ pub(super) enum Step {
     Restart(NodeId, Vec<ServiceChange>),
     /// Removes the services and the files from a machine that has left the topology.
     Uninstall(Host, Vec<ServiceChange>),
+    Kubernetes(Errand),
 }
 
 impl Step {
+    pub(super) fn changes(&self) -> &[Change] {
+        if let Self::Install(changes, _) = self { changes } else { &[] }
+    }
+
     /// Returns the changes of services, node by node.
     pub(super) fn services(&self) -> impl Iterator<Item = &[ServiceChange]> {
         let (changes, own) = match self {
@@ -60,19 +66,28 @@ pub(super) struct Proposal {
     pub(super) notes: Vec<String>,
     /// The reasons why the deployment must not start.
     pub(super) obstacles: Vec<String>,
+    /// True if a rollback cannot undo the steps.
+    pub(super) is_final: bool,
 }
 
 impl Proposal {
     pub(super) fn new(version: &Version, survey: &Survey, choices: &Choices) -> Self {
         let topology = &version.topology;
         let mut proposal = Self { obstacles: problems(topology, survey, choices), ..Self::default() };
+        let cluster = Cluster::of(topology, survey, choices);
+        if proposal.obstacles.is_empty() {
+            proposal.obstacles.extend(cluster.iter().flat_map(Cluster::obstacles));
+        }
         if !proposal.obstacles.is_empty() {
             return proposal;
         }
         if choices.rollback_from.is_some_and(|serial| serial != survey.history.serial) {
             proposal.obstacles.push("Another deployment has run meanwhile. Run this again".to_owned());
         }
-        let changes = Change::all(version, survey);
+        let mut changes = Change::all(version, survey);
+        if let Some(cluster) = &cluster {
+            cluster.complete(&mut changes);
+        }
         let waiting = proposal.find_waiting(survey, &changes, choices);
         let (last, notes) = last_nodes(topology, survey, &changes, &waiting);
         let files = changes.iter().map(|(node, change)| (*node, change.files())).collect();
@@ -107,6 +122,9 @@ impl Proposal {
                 .push(format!("because of a job, {name} changes early on a node that should come last")),
         }
         proposal.notes.extend(jobs::early_removals(topology, &proposal.steps));
+        if let Some(cluster) = &cluster {
+            cluster.add_steps(&mut proposal);
+        }
         if proposal.steps.is_empty() {
             (proposal.interruptions, proposal.unchecked) = Default::default();
         }
@@ -161,7 +179,7 @@ impl Proposal {
             check(&survey.of(*node).host.name, risks);
         }
         // By the time that a machine leaves, all nodes but the skipped ones are repaired.
-        for machine in survey.machines.iter().filter(|one| one.node.is_none()) {
+        for machine in survey.machines.iter().filter(|one| one.leaves()) {
             let all: Vec<&str> = machine.reply.health.iter().map(|(name, _)| name.as_str()).collect();
             check(&machine.host.name, at_risk((None, &machine.reply), &all, down, &choices.interrupt));
         }
@@ -184,7 +202,7 @@ impl Proposal {
         for text in kubernetes::notes(old, new) {
             add(&mut self.unchecked, text);
         }
-        if !choices.interrupt.iter().any(|name| name == "kubernetes") {
+        if !choices.restores() && !choices.interrupt.iter().any(|name| name == "kubernetes") {
             for text in kubernetes::stops(old, new) {
                 add(
                     &mut self.obstacles,
@@ -251,8 +269,12 @@ impl Proposal {
             Action::Restart(_) | Action::Uninstall(_) => None,
         });
         let nodes: Vec<&Change> = nodes.collect();
-        let installed: Vec<Change> =
+        let mut installed: Vec<Change> =
             nodes.iter().filter(|one| one.installs).map(|one| (*one).clone()).collect();
+        let cluster = Cluster::of(topology, survey, choices);
+        if let Some(cluster) = &cluster {
+            cluster.order(&mut installed);
+        }
         let chosen = |is_chosen: &dyn Fn(&Change) -> bool| -> Vec<NodeId> {
             installed.iter().filter(|one| is_chosen(one)).map(|one| one.node).collect()
         };
@@ -267,7 +289,10 @@ impl Proposal {
         }
         let mut moves = moves.to_vec();
         for (changes, job) in jobs::stages(topology, survey, installed, &moves) {
-            for batch in changes.chunks(size) {
+            for batch in cluster
+                .as_ref()
+                .map_or_else(|| changes.chunks(size).collect(), |own| own.batches(&changes, size))
+            {
                 let stopping = batch.iter().filter(|one| one.services.iter().any(|own| own.effect.stops()));
                 if stopping.count() > 1 && !survey.is_new() {
                     let names: Vec<&str> =
@@ -286,7 +311,7 @@ impl Proposal {
         let restarts = nodes.iter().filter(|one| !one.outdated.is_empty());
         self.steps.extend(restarts.map(|one| Step::Restart(one.node, one.outdated.clone())));
         for machine in
-            survey.machines.iter().filter(|one| one.node.is_none() && one.takes_part() && one.reply.installed)
+            survey.machines.iter().filter(|one| one.leaves() && one.takes_part() && one.reply.installed)
         {
             let removed = machine.reply.health.iter().map(|(name, _)| ServiceChange {
                 name: name.clone(),
@@ -309,8 +334,13 @@ impl Proposal {
         );
         let installed =
             survey.machines.iter().flat_map(|one| &one.reply.health).map(|(name, _)| service_of(name));
-        let known: BTreeSet<&str> =
-            topology.services.iter().map(|own| own.name.as_str()).chain(installed).collect();
+        let known: BTreeSet<&str> = topology
+            .services
+            .iter()
+            .map(|own| own.name.as_str())
+            .chain(installed)
+            .chain(topology.kubernetes.as_ref().map(|_| "kubernetes"))
+            .collect();
         let unknown = choices.interrupt.iter().filter(|name| !known.contains(name.as_str()));
         self.notes.extend(
             unknown.map(|name| {
@@ -340,8 +370,11 @@ impl Proposal {
                      /var/lib/rancher-gen/folder/install.sh --uninstall"
                         .to_owned(),
                 ),
-                (Some(_), _)
-                    if !machine.reply.installed && survey.is_recorded(machine) && !survey.is_new() =>
+                (Some(node), _)
+                    if !machine.reply.installed
+                        && survey.is_recorded(machine)
+                        && !survey.is_new()
+                        && topology.kubernetes_on(node).is_none() =>
                 {
                     own.push("nothing is installed there. Its services start with the data on its disk, which can be empty".to_owned());
                 }

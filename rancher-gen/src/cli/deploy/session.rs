@@ -53,7 +53,8 @@ impl Session<'_> {
             let balancers: Vec<_> = aws.chain(haproxies.iter().map(|own| own as &dyn Balancer)).collect();
             let driver = Driver::new(nodes, &balancers, version, &survey, choices, progress);
             let result = starts.then(|| meanwhile(TICK, &|| progress.tick(), || driver.run(&proposal.steps)));
-            Ok(Outcome { proposal, result, can_roll_back: !survey.history.versions.is_empty() })
+            let can_roll_back = !survey.history.versions.is_empty() && !proposal.is_final;
+            Ok(Outcome { proposal, result, can_roll_back })
         })
     }
 }

@@ -20,6 +20,8 @@ pub(super) struct Machine {
     /// `None` if the machine has left the topology.
     pub(super) node: Option<NodeId>,
     pub(super) is_skipped: bool,
+    /// True if the user removes it, although the topology has it.
+    is_removed: bool,
     /// Empty as far as `problem` kept the machine from answering.
     pub(super) reply: Reply,
     pub(super) problem: Option<Problem>,
@@ -54,12 +56,26 @@ impl Machine {
         // A record that cannot be read is as good as none.
         let record = reply.record.as_deref().and_then(|text| serde_json::from_str(text).ok());
         let history = reply.history.as_deref().and_then(|text| serde_json::from_str(text).ok());
-        Self { host, node, is_skipped: false, reply, problem, record, history: history.unwrap_or_default() }
+        Self {
+            host,
+            node,
+            is_skipped: false,
+            is_removed: false,
+            reply,
+            problem,
+            record,
+            history: history.unwrap_or_default(),
+        }
     }
 
     /// Returns the versions that this machine has recorded.
     pub(super) fn records(&self) -> impl Iterator<Item = &Record> {
         self.record.iter().chain(&self.history.versions)
+    }
+
+    /// True if the machine is no node after the deployment.
+    pub(super) const fn leaves(&self) -> bool {
+        self.node.is_none() || self.is_removed
     }
 
     /// True if the deployment holds the lock of this machine, or may hold it.
@@ -84,7 +100,11 @@ impl Survey {
                 None => Action::Claim(&bundle),
             };
             let answer = first_call(nodes, &host, action);
-            Machine { is_skipped, ..Machine::new(host, node, answer) }
+            Machine {
+                is_skipped,
+                is_removed: choices.removes(&host.name),
+                ..Machine::new(host, node, answer)
+            }
         };
         let ids: Vec<NodeId> = topology.node_ids().collect();
         let mut machines = on_all(&ids, |node| ask(Host::of(topology, *node), Some(*node)));
@@ -129,7 +149,10 @@ impl Survey {
 
     /// Returns the machines of the topology that the deployment may change.
     pub(super) fn members(&self) -> impl Iterator<Item = (NodeId, &Machine)> {
-        self.machines.iter().filter(|one| !one.is_skipped).filter_map(|one| Some((one.node?, one)))
+        self.machines
+            .iter()
+            .filter(|one| !one.is_skipped && !one.leaves())
+            .filter_map(|one| Some((one.node?, one)))
     }
 
     /// True if no node was ever healthy.
@@ -164,7 +187,7 @@ impl Survey {
 
     /// Returns `cluster.json` for the end of a deployment, or for the time until then, when it has both versions.
     pub(super) fn cluster_record(&self, topology: &Topology, is_complete: bool) -> ClusterRecord {
-        let machines = self.machines.iter().filter(|one| one.node.is_some() || !is_complete);
+        let machines = self.machines.iter().filter(|one| !one.leaves() || !is_complete);
         let mut all = folders(topology);
         if !is_complete {
             all.extend(self.stored(topology));

@@ -19,7 +19,7 @@ pub(super) struct Task {
     /// The number of the step, from 1. Tasks with the same number run at the same time.
     pub(super) step: usize,
     pub(super) node: String,
-    /// `pull`, `open-firewall`, `install`, `run-job`, `restart` or `uninstall`.
+    /// `pull`, `open-firewall`, `install`, `run-job`, `restart`, `uninstall` or `kubernetes`.
     pub(super) action: &'static str,
     pub(super) description: String,
     services: Vec<ServiceChange>,
@@ -77,6 +77,9 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
             Step::Restart(node, services) => {
                 add(name(node), "restart", effects(services) + " for new files", services);
             }
+            Step::Kubernetes(errand) => {
+                add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[])
+            }
             Step::Uninstall(host, services) => {
                 let effects = if services.is_empty() { String::new() } else { effects(services) + "; " };
                 add(
@@ -95,6 +98,7 @@ fn installation(change: &Change, moves: &[Move]) -> String {
     let copies = moves.iter().filter(|one| one.to == change.node);
     let mut parts: Vec<String> =
         copies.map(|one| format!("copies {} from {}", one.folder.path, one.from.name)).collect();
+    parts.extend(change.kubernetes.descriptions());
     parts.extend((change.firewall && !change.is_new).then(|| "changes the firewall".to_owned()));
     parts.extend((!change.services.is_empty()).then(|| effects(&change.services)));
     parts.extend((!change.held.is_empty()).then(|| format!("holds back {}", change.held.join(", "))));

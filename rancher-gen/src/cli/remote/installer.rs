@@ -28,6 +28,12 @@ pub(in crate::cli) enum Action<'a> {
     /// Installs without running a job. Only these jobs have succeeded, so services that wait for another one stay as they are.
     /// So do the services in the second list, even if the new files lack them.
     InstallAfter(&'a [String], &'a [String]),
+    /// Installs a server of Kubernetes with these options. The lists are those of `InstallAfter`, if there are jobs.
+    Start(&'a [&'a str], Option<&'a [String]>, &'a [String]),
+    /// Runs an action of `--kubernetes`.
+    Kubernetes(&'a str),
+    /// Runs an action of `--kubernetes` on the installed version. It takes no lock, and leaves no files.
+    Ask(&'a Bundle, &'a str),
     /// Runs a job of the new files, after these jobs have succeeded.
     Job(&'a str, &'a [String]),
     /// Runs an installed job. It takes no lock, and leaves no files.
@@ -131,6 +137,10 @@ impl<'c> Installer<'c> {
             let succeeded = jobs.iter().flat_map(|job| ["--succeeded", job]);
             call(&words.iter().copied().chain(succeeded).collect::<Vec<_>>())
         };
+        let hold = |options: &[&str], jobs: &[String], kept: &[String]| {
+            let kept = kept.iter().flat_map(|name| ["--keep", name]);
+            after(&kept.chain(["--hold"]).chain(options.iter().copied()).collect::<Vec<_>>(), jobs)
+        };
         let unpacked = |holder: Option<&str>, command: String| {
             let cleanup =
                 if holder.is_none() { format!("trap 'rm -rf {folder}' EXIT; ") } else { String::new() };
@@ -151,10 +161,11 @@ impl<'c> Installer<'c> {
             Action::Pull => call(&["--pull"]),
             Action::Open => call(&["--open"]),
             Action::Install => call(&[]),
-            Action::InstallAfter(jobs, kept) => {
-                let kept = kept.iter().flat_map(|name| ["--keep", name]);
-                after(&kept.chain(["--hold"]).collect::<Vec<_>>(), jobs)
-            }
+            Action::InstallAfter(jobs, kept) => hold(&[], jobs, kept),
+            Action::Start(options, Some(jobs), kept) => hold(options, jobs, kept),
+            Action::Start(options, None, _) => call(options),
+            Action::Kubernetes(action) => call(&["--kubernetes", action]),
+            Action::Ask(_, action) => unpacked(None, with(None, &["--kubernetes", action])),
             Action::Job(job, jobs) => after(&["--job", job], jobs),
             Action::Run(_, job) => unpacked(None, with(None, &["--run", job])),
             Action::Confirm => call(&["--confirm"]),
@@ -182,6 +193,7 @@ impl Nodes for Installer<'_> {
             Action::Status(bundle)
             | Action::Inspect(bundle)
             | Action::Claim(bundle)
+            | Action::Ask(bundle, _)
             | Action::Run(bundle, _) => bundle
                 .archive()
                 .map_err(|error| Problem::failed(format!("its files cannot be packed: {error}")))?,

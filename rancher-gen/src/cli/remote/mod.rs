@@ -21,7 +21,9 @@ use rancher_topology::topology::NodeId;
 pub(super) use aws::{AwsBalancers, SystemsManager};
 pub(super) use bundle::Bundle;
 pub(super) use installer::{Action, Installer, Nodes};
-pub(super) use reply::{ClusterRecord, JobState, Next, Problem, Reply, service_of};
+pub(super) use reply::{
+    ClusterRecord, JobState, Member, Next, Problem, Registered, Reply, service_of, split_cluster,
+};
 
 use super::Failure;
 

@@ -72,6 +72,71 @@ pub(in crate::cli) struct Reply {
     pub(in crate::cli) drained: Vec<Ipv4Addr>,
     /// The listeners whose health check a returned target does not pass.
     pub(in crate::cli) failing_listeners: Vec<String>,
+
+    pub(in crate::cli) kubernetes: Member,
+}
+
+/// The state of a server or an agent of Kubernetes.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
+pub(in crate::cli) struct Member {
+    /// The installed release. Empty if there is none.
+    pub(in crate::cli) version: String,
+    /// True if the machine has the data of a member.
+    pub(in crate::cli) has_joined: bool,
+    /// True if it has started without an address to join, and was not seen healthy since.
+    pub(in crate::cli) is_founding: bool,
+    /// True if it was stopped for a restore.
+    pub(in crate::cli) is_stopped: bool,
+    /// A digest of the cluster's authority.
+    cluster: Option<String>,
+    /// True if the secret differs from the token that this server knows.
+    pub(in crate::cli) token_changes: bool,
+    pub(in crate::cli) snapshots: Vec<String>,
+    /// The nodes that this server's API lists. `None` if it does not answer.
+    pub(in crate::cli) nodes: Option<Vec<Registered>>,
+    /// True if the cluster runs the charts of the new folder.
+    pub(in crate::cli) has_charts: bool,
+}
+
+/// A Node object of Kubernetes.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+pub(in crate::cli) struct Registered {
+    pub(in crate::cli) name: String,
+    pub(in crate::cli) address: String,
+    pub(in crate::cli) is_ready: bool,
+    /// The version of its kubelet.
+    version: String,
+    /// True if a deployment has cordoned it.
+    pub(in crate::cli) is_drained: bool,
+}
+
+impl Registered {
+    /// Returns whether its kubelet has the version of Kubernetes that is in a release.
+    pub(in crate::cli) fn runs(&self, release: &str) -> bool {
+        self.version.split('+').next() == release.split('+').next()
+    }
+}
+
+/// Describes the clusters of Kubernetes that some nodes are in, if these are several.
+pub(in crate::cli) fn split_cluster<'r>(
+    replies: impl Iterator<Item = (&'r str, &'r Reply)>,
+) -> Option<String> {
+    let mut clusters = BTreeMap::<&str, Vec<&str>>::new();
+    for (name, cluster) in
+        replies.filter_map(|(name, reply)| Some((name, reply.kubernetes.cluster.as_deref()?)))
+    {
+        clusters.entry(cluster).or_default().push(name);
+    }
+    let groups: Vec<String> = clusters.values().map(|names| names.join(", ")).collect();
+    (groups.len() > 1).then(|| {
+        format!(
+            "The nodes are in different clusters of Kubernetes: {}.\nChoose the cluster to keep, and reinstall the other machines",
+            groups.join(" against ")
+        )
+    })
 }
 
 /// An installed job and its last run.

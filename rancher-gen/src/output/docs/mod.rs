@@ -3,6 +3,7 @@
 //! ```text
 //! docs/README.md        the wiki page's sections, tables and commands, with a diagram
 //! docs/assumptions.md   the defaults, with their reasons
+//! docs/kubernetes.md    the runbooks of a cluster of Kubernetes
 //! docs/nodes/NAME.md    a node: its containers, listeners, tunnels and firewall rules
 //! docs/topology.mmd     the diagram alone
 //! ```
@@ -16,6 +17,7 @@ mod assumptions;
 mod diagram;
 mod endpoints;
 mod groups;
+mod kubernetes;
 mod listeners;
 pub(super) mod many;
 mod node;
@@ -44,6 +46,7 @@ impl Output for Docs {
         let picture = cx.templates.part("docs/topology.mmd.j2", &picture)?;
         let shared = cx.once(|| node::Shared::of(cx))?;
         out.template(cx, "docs/README.md", "docs/README.md.j2", &page::page(cx, &shared.reach, picture))?;
+        kubernetes::render(cx, out)?;
         out.template(cx, "docs/assumptions.md", "docs/assumptions.md.j2", &assumptions::assumptions(cx))
     }
 

@@ -6,6 +6,7 @@ mod certificates;
 mod claims;
 mod disk;
 mod engine;
+mod kubernetes;
 mod process;
 
 use std::collections::BTreeSet;
@@ -65,7 +66,11 @@ fn patience(topology: &Topology, node: NodeId) -> u64 {
         let start = health.start_period.map_or(0, |time| time.milliseconds);
         (interval + health.timeout.milliseconds).saturating_add(start).div_ceil(1_000)
     });
-    checks.max().unwrap_or_default().max(PATIENCE)
+    checks
+        .chain(topology.kubernetes_on(node).map(|_| kubernetes::PATIENCE))
+        .max()
+        .unwrap_or_default()
+        .max(PATIENCE)
 }
 
 /// Returns a line for each data location on a node: the service and the path. The next update uses the list to find

@@ -30,7 +30,12 @@ struct File {
 }
 
 /// Returns all files of a process. The rendered files of a derived service belong here too.
-fn files(cx: &Context<'_>, instance: InstanceId, out: &mut Rendering) -> Result<Vec<File>, RenderError> {
+fn files(
+    cx: &Context<'_>,
+    instance: InstanceId,
+    process: &Process,
+    out: &mut Rendering,
+) -> Result<Vec<File>, RenderError> {
     let own = cx.topology[instance];
     let mut all = Vec::new();
     for file in &cx.topology[own.service].files {
@@ -47,6 +52,15 @@ fn files(cx: &Context<'_>, instance: InstanceId, out: &mut Rendering) -> Result<
             written,
             mode: *file.mode,
             owner: file.owner.value.clone(),
+        });
+    }
+    for (path, text) in super::kubernetes::render(cx, instance, process, out)? {
+        all.push(File {
+            path,
+            written: Arc::clone(&text),
+            text,
+            mode: FileMode::READABLE,
+            owner: FileOwner::default(),
         });
     }
     Ok(all)
@@ -145,7 +159,7 @@ pub(super) fn render(
         out.file(&format!("{folder}/environment"), environment.as_str(), Mode::Plain)?;
         contents.insert(environment);
     }
-    for File { path, text, written, mode, owner } in files(cx, instance, out)? {
+    for File { path, text, written, mode, owner } in files(cx, instance, process, out)? {
         set("file", &format!("{mode}\t{owner}\t{path}"));
         contents.insert(format!("{path}\0{text}"));
         if !reloads {

@@ -36,6 +36,8 @@ struct Setup<'t> {
     pool_roles: bool,
     load_balancers: Vec<LoadBalancer>,
     needs_deploy: Option<String>,
+    /// The addresses of the servers of Kubernetes, if they run etcd.
+    etcd_servers: Vec<String>,
     script: Raw,
 }
 
@@ -147,6 +149,9 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
         pools: topology.pools.iter().map(|pool| label(&pool.name)).collect(),
         load_balancers: load_balancers.collect(),
         needs_deploy: rollout::needs_deploy(topology),
+        etcd_servers: (topology.kubernetes.iter().filter(|own| !own.has_datastore))
+            .flat_map(|own| own.servers.iter().map(|node| topology[*node].address.to_string()))
+            .collect(),
         script: Raw::quoted(Format::Hcl, &[Piece::Checked(&heredoc)])?,
     };
     out.template(cx, "terraform/setup.tf", "setup/setup.tf.j2", &view)?;

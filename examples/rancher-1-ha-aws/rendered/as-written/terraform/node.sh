@@ -5,6 +5,7 @@
 #   node.sh secrets                      fetch the secrets into the file NEW_SECRETS
 #   node.sh install [OPTIONS]            run install.sh with the fetched secrets
 #   node.sh users                        create the users of databases; `install --open` ends with this
+#   node.sh founded                      record that the cluster of Kubernetes exists, so that no first boot starts another
 #   node.sh send FOLDER URL              stop the services that use a folder, and upload it
 #   node.sh receive FOLDER URL           download a folder
 #   node.sh finish                       remove the fetched secrets, and try the connections to other nodes
@@ -64,6 +65,29 @@ services_with_other_data() {
         END { for (line in own) if (!(own[line] in recorded) || own[line] in leaves) print own[line] }' new=1 "$HERE/data" new=0 -
 }
 
+# Terraform creates the marker with the address of the first server. Only that server acts on it, so no two nodes race.
+MARKER=s3://$BUCKET/kubernetes/founder
+
+mark_founded() { echo founded | aws s3 cp --only-show-errors - "$MARKER"; }
+
+found_or_join() {
+    local founder=''
+    if grep -q '^K8S_ETCD=' "$FOLDER/kubernetes.conf"; then founder=$(aws s3 cp --only-show-errors "$MARKER" -); fi
+    # The local mark lets a first boot that has failed try again. A machine that replaces this one has no such mark.
+    if [ "$founder" = "$ADDRESS" ]; then
+        mark_founded
+        : >"$STATE/founder"
+    fi
+    if [ -e "$STATE/founder" ]; then
+        installer --no-way-back --found
+        rm "$STATE/founder"
+    else
+        # A replaced node cannot join before a deployment has deleted its predecessor, and must not block that deployment.
+        installer --no-way-back --no-wait
+        echo "$NODE joins the cluster by itself. If it replaces a node, run: rancher-gen deploy"
+    fi
+}
+
 first_boot() {
     local waiting
     NEW_SECRETS=/run/rancher-gen-first-boot.env
@@ -76,9 +100,13 @@ first_boot() {
         fetch_secrets
         # This installs Docker, which has to check daemon.json in the next step.
         installer --pull
-        installer --no-way-back
-        # The members of a new quorum may still wait for each other. This waits until they are healthy.
-        if [ ! -e "$STATE/folder/healthy" ]; then installer --restart; fi
+        if [ -e "$FOLDER/kubernetes.conf" ]; then
+            found_or_join
+        else
+            installer --no-way-back
+            # The members of a new quorum may still wait for each other. This waits until they are healthy.
+            if [ ! -e "$STATE/folder/healthy" ]; then installer --restart; fi
+        fi
         if [ -e "$FOLDER/docker/daemon.json" ]; then systemctl restart docker; fi
     fi
     rm -rf "$NEW_SECRETS" "$STATE/first-boot.sh" "$STATE/first-boot"
@@ -98,6 +126,7 @@ first-boot) first_boot ;;
 secrets) fetch_secrets ;;
 install) installer "$@" ;;
 users) ;;
+founded) mark_founded ;;
 send) send "$@" ;;
 receive) aws s3 cp --only-show-errors "$2" - | installer --receive "$1" ;;
 finish)

@@ -4,6 +4,7 @@
 
 mod balanced;
 mod jobs;
+mod kubernetes;
 mod simulation;
 
 use std::collections::BTreeSet;

@@ -28,6 +28,14 @@
 #   --any-host                   do not check that this is the right host
 #   --root DIR                   install the files below DIR, enable the units there and start nothing: for images
 #
+# On a node of Kubernetes:
+#   --found                      start a new, empty cluster on this server; without it, a node only joins
+#   --restore SNAPSHOT           make this server the only member, with the state of a snapshot; stop all servers first
+#   --rejoin                     set this server's data aside, and join the restored cluster
+#   --no-wait                    do not wait until the node has joined
+#   --kubernetes ACTION          restart, rotate-certificates or leave; on a server also snapshot, charts, kubeconfig, rotate-token,
+#                                stop, and drain=NODE, uncordon=NODE or forget=NODE
+#
 # For `rancher-gen deploy`, the playbook and update.py:
 #  --result                      end with the line `result {JSON}`
 #  --status                      report health, data and records; --inspect adds the changes of a dry run
@@ -40,6 +48,7 @@
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
 #  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --record                      store the records on standard input
+#  --restoring                   accept an earlier version and token of Kubernetes, for a restore
 #  --revert                      bring back the earlier firewall instead of confirming the new one
 #
 # It can be run again at any time: it changes only what differs, and finishes what an interrupted run left.
@@ -129,7 +138,7 @@ usage() {
 }
 
 ROOT='' ACTION=install MODE='' WAY_BACK=120 DRY='' FORCE='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 OPERANDS=()
-JOB_OPTION='' SUCCEEDED='' KEPT=''
+JOB_OPTION='' SUCCEEDED='' KEPT='' START='' SNAPSHOT='' RESTORING='' NO_WAIT=''
 while [ "$#" -gt 0 ]; do
     case $1 in
     --confirm) ACTION=confirm ;;
@@ -144,10 +153,15 @@ while [ "$#" -gt 0 ]; do
     --resume | --record | --revert) ACTION=${1#--} ;;
     --send | --receive) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
     --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
-    --job | --run) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
+    --job | --run | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
     --hold | --skip-jobs) JOB_OPTION=${1#--} ;;
     --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
     --keep) KEPT+=" ${2-}" && shift ;;
+    --found) START=found ;;
+    --rejoin) START=rejoin RESTORING=yes ;;
+    --restore) START=restore RESTORING=yes SNAPSHOT=${2-} && shift ;;
+    --restoring) RESTORING=yes ;;
+    --no-wait) NO_WAIT=yes ;;
     --result) WITH_RESULT=yes ;;
     --holder) HOLDER=${2-} && shift ;;
     --lease) LEASE=${2:-none} && shift ;;
@@ -281,7 +295,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -1492,6 +1506,7 @@ retire_processes() { # [all]
         for name in $PROCESSES; do record_applied "$name" healthy once; done
     fi
     if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}"; fi # never empty
+    if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
     [ -n "$DRY" ] || rmdir "$ROOT$APPLIED" 2>/dev/null || true
 }
 
@@ -1536,6 +1551,7 @@ record_applied() { # PROCESS RECORD TEXT
 change_process() { # PROCESS
     local unit secrets definition contents line action='' draining=''
     unit=$(process_setting "$HERE" "$1" unit)
+    if [ "$1" = "$KUBERNETES" ]; then set_up_kubernetes; fi
     secrets=$(secrets_of "$1")
     definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
     contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
@@ -1593,26 +1609,612 @@ process_is_well() { # PROCESS
     case ${is[ActiveState]}/${is[SubState]}/${is[Job]#0} in
     active/*/)
         if is_older "${is[ActiveEnterTimestamp]}" "$STEADY"; then
-            health_of "$1"
+            if [ "$1" = "$KUBERNETES" ]; then kubernetes_is_well; else health_of "$1"; fi
             return
         fi
         why="it runs for less than $STEADY s"
         ;;
-    failed/*/ | */auto-restart*) WHY="it ended with status ${is[ExecMainStatus]} (${is[Result]})" && return 1 ;;
+    failed/*/ | */auto-restart*)
+        if [ "$1" = "$KUBERNETES" ]; then why_it_retries "$unit"; else WHY="it ended with status ${is[ExecMainStatus]} (${is[Result]})"; fi
+        return 1
+        ;;
     inactive/*/) WHY="it ended, or was never started: $unit is inactive" && return 1 ;;
     activating/*) why='it has not reported that it is ready' ;;
     inactive/* | failed/*) why='it waits for the units that start before it' ;;
     *) why="$unit is changing its state: ${is[ActiveState]}" ;;
     esac
     # The reason why it ended before is worth more.
-    case $WHY in "it ended"*) ;; *) WHY=$why ;; esac
+    case $WHY in "it ended"* | "it stops and tries"*) ;; *) WHY=$why ;; esac
     return 1
 }
 
 # The first members of a new quorum, and their clients, cannot be healthy before other nodes are installed.
 awaits_quorum() { # NAME, with its WHY
+    # Nodes of Kubernetes join one after another.
+    if [ -n "$KUBERNETES" ]; then [ -n "$NO_WAIT" ] && return || return 1; fi
     [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
         [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
+}
+
+# --- a server or an agent of Kubernetes -----------------------------------------------------------------------------
+
+# KUBERNETES is the name of its host process. A folder without the settings uses the installed ones.
+KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
+K8S_IDENTITY='' K8S_PEERS='' K8S_FIXED=() K8S_CHECKSUMS=()
+for path in "$HERE/kubernetes.conf" "$ROOT$ETC/kubernetes.conf"; do
+    # shellcheck source=/dev/null
+    if [ -r "$path" ]; then . "$path" && break; fi
+done
+K8S_DATA=/var/lib/rancher/$K8S_PROGRAM
+K8S_ETC=/etc/rancher/$K8S_PROGRAM
+K8S_BINARY=/usr/local/bin/$K8S_PROGRAM
+K8S_SNAPSHOTS=$K8S_DATA/server/db/snapshots
+K8S_JOIN_FILE=$K8S_ETC/config.yaml.d/50-join.yaml
+# It has the downloaded release, and these marks of unfinished work: `stopped` for a restore, `leaving`, and the `new-token`.
+K8S_STATE=$STATE/kubernetes
+
+wants_kubernetes() { live && [ -e "$HERE/kubernetes.conf" ]; }
+
+kubernetes_unit() { process_setting "$ETC" "$KUBERNETES" unit; }
+
+installed_setting() ( # NAME: its values in the installed kubernetes.conf, a line each
+    local name="$1[@]"
+    # shellcheck source=/dev/null
+    . "$ETC/kubernetes.conf" 2>/dev/null && printf '%s\n' "${!name}"
+)
+
+kube() { # ARGUMENTS of kubectl. An agent may only read its own node
+    local program=("$K8S_DATA/bin/kubectl") config=$K8S_ETC/$K8S_PROGRAM.yaml
+    if [ "$K8S_PROGRAM" = k3s ]; then program=("$K8S_BINARY" kubectl); fi
+    if [ "$K8S_ROLE" = agent ]; then config=$K8S_DATA/agent/kubelet.kubeconfig; fi
+    "${program[@]}" --kubeconfig "$config" --cache-dir /run/rancher-gen-kubectl "$@" 8>&-
+}
+
+ask_api() { kube --request-timeout=10s "$@"; }
+
+# Succeeds if this machine was a member of a cluster. A server ignores the address to join as soon as it has this data.
+has_joined() {
+    if [ -n "$K8S_ETCD" ]; then [ -d "$K8S_DATA/server/db/etcd/member/wal" ]; else [ -s "$K8S_DATA/agent/client-kubelet.crt" ]; fi
+}
+
+minor_of() { cut -d. -f2 <<<"$1"; } # VERSION
+
+# The token that encrypts the cluster's keys, as far as this server knows it.
+present_token() {
+    cat "$K8S_STATE/new-token" "$K8S_DATA/server/token" 2>/dev/null | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
+}
+
+token_changes() {
+    local present wanted=${SECRET_VALUES[KUBERNETES_TOKEN]-}
+    [ "$K8S_ROLE" = server ] && has_joined && present=$(present_token) && [ -n "$present" ] && [ "$present" != "${wanted#K10*::server:}" ]
+}
+
+# Refuses the changes that a member would not survive.
+member_can_change() {
+    local old line
+    if [ -e "$ETC/kubernetes.conf" ] && [ -s "$(installed_setting K8S_IDENTITY)" ]; then
+        while IFS= read -r old; do
+            for line in "${K8S_FIXED[@]}"; do # never empty
+                if [ "${line%%: *}" != "${old%%: *}" ] || [ "$line" = "$old" ]; then continue; fi
+                die "the ${old%%: *} of a running node cannot change from ${old#*: } to ${line#*: }, and nothing was changed. That needs a new machine"
+            done
+        done < <(installed_setting K8S_FIXED)
+    fi
+    if ! has_joined || [ -n "$RESTORING" ]; then return; fi
+    old=$(version_of "$K8S_BINARY")
+    if [ "$(printf '%s\n' "$old" "$K8S_VERSION" | sort -V | tail -n1)" != "$K8S_VERSION" ]; then
+        die "it runs $old, and Kubernetes cannot go back to $K8S_VERSION. Nothing was changed. To undo an upgrade, restore the snapshot from before it: rancher-gen kubernetes restore"
+    elif [ -n "$old" ] && [ "$(minor_of "$K8S_VERSION")" -gt "$(($(minor_of "$old") + 1))" ]; then
+        die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
+    elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
+        die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
+    fi
+    # A deployment orders these steps itself.
+    if [ -n "$HOLDER$FORCE" ] || [ "$ACTION" = inspect ]; then return; fi
+    if token_changes; then
+        die "KUBERNETES_TOKEN differs from the cluster's token, so this server would not start. Nothing was changed. \`rancher-gen deploy\` rotates the token"
+    elif [ -e "$K8S_STATE/stopped" ]; then
+        die "this server was stopped for a restore, and its data can be older than the cluster's. If another server is restored, add --rejoin; otherwise add --force"
+    fi
+}
+
+# An empty server that starts without an address to join becomes a second cluster.
+may_found() {
+    local peer
+    [ -n "$K8S_ETCD" ] || die "--found, --rejoin and --restore are for servers with embedded etcd"
+    if [ "$START" != found ] || has_joined; then return; fi
+    for peer in $K8S_PEERS; do
+        # shellcheck disable=SC2016 # the inner shell expands it
+        timeout 3 bash -c ': <"/dev/tcp/$0/2379"' "$peer" 2>/dev/null 8>&- || continue
+        die "the server $peer runs etcd, so a cluster exists, and $NODE does not start a second one. Nothing was changed. \`rancher-gen deploy\` lets it join"
+    done
+}
+
+kubernetes_can_start() {
+    if ! wants_kubernetes; then return; fi
+    member_can_change
+    if [ -n "$START" ]; then may_found; fi
+    # Sources: the documentation of RKE2, "Air-Gap Install" and "Known Issues".
+    if [ -n "$K8S_AIR_GAP" ] && [ -z "$(ip route show default)" ]; then
+        die "Kubernetes needs a default route, and nothing was changed. Add one; it may lead nowhere"
+    elif [ "$(systemctl is-enabled nm-cloud-setup.service 2>/dev/null)" = enabled ]; then
+        die "nm-cloud-setup breaks the routes of pods, and nothing was changed. Run \`systemctl disable nm-cloud-setup.service nm-cloud-setup.timer\`, and reboot"
+    elif [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
+        die "SELinux is enforcing, and nothing was changed. Install $K8S_PROGRAM-selinux from rpm.rancher.io, then run this again"
+    fi
+    if [ "$K8S_CIS/$K8S_ROLE" = yes/server ] && ! id etcd >/dev/null 2>&1; then
+        run useradd --system --user-group --no-create-home --shell /usr/sbin/nologin etcd
+    fi
+}
+
+put_setting() { # FILE TEXT
+    if [ "$(cat "$1" 2>/dev/null)" = "$2" ]; then return; fi
+    { mkdir -p "${1%/*}" && printf '%s\n' "$2" >"$1.new" && mv -f "$1.new" "$1"; } || cannot_write "$1"
+}
+
+# Every server has an address to join, except while it founds or restores the cluster.
+set_join() { # [alone]
+    if [ -z "$K8S_JOIN" ]; then return; fi
+    if [ -z "${1-}" ]; then
+        put_setting "$K8S_JOIN_FILE" "server: $K8S_JOIN"
+    elif [ "$K8S_PROGRAM" = k3s ]; then
+        put_setting "$K8S_JOIN_FILE" 'cluster-init: true'
+    else
+        rm -f "$K8S_JOIN_FILE" || die "$K8S_JOIN_FILE cannot be removed"
+    fi
+}
+
+is_founding() { [ -n "$K8S_ETCD" ] && [ -e "$APPLIED/$KUBERNETES/definition" ] && ! grep -qs '^server:' "$K8S_JOIN_FILE"; }
+
+descendants() { # PID
+    local child
+    grep -lsx "PPid:$TAB$1" /proc/[0-9]*/status | cut -d/ -f3 | while read -r child; do echo "$child" && descendants "$child"; done
+}
+
+pod_processes() { # [shims]
+    local pid
+    grep -lsx containerd-shim /proc/[0-9]*/comm | cut -d/ -f3 | while read -r pid; do
+        grep -qsa /run/k3s/containerd/ "/proc/$pid/cmdline" || continue
+        if [ -n "${1-}" ]; then echo "$pid"; fi
+        descendants "$pid"
+    done
+}
+
+# The pods outlive the unit. With RKE2, etcd and the API server are among them.
+stop_pods() {
+    say "  stop the pods"
+    if [ -n "$DRY" ]; then return; fi
+    # shellcheck disable=SC2046
+    if kill $(pod_processes) 2>/dev/null; then sleep 3; fi
+    # shellcheck disable=SC2046
+    kill -KILL $(pod_processes shims) 2>/dev/null || true
+}
+
+# The snapshots stay where they are.
+set_members_data_aside() {
+    local part aside
+    aside=$K8S_DATA/server/before-$(date -u +%Y%m%d-%H%M%S)
+    if [ -z "$K8S_ETCD" ] || ! has_joined; then return; fi
+    say "  note: the earlier data of this server is in $aside"
+    mkdir -m 700 "$aside" || cannot_write "$aside"
+    for part in tls cred db/etcd; do
+        if [ -e "$K8S_DATA/server/$part" ]; then run mv "$K8S_DATA/server/$part" "$aside/"; fi
+    done
+}
+
+# Gives a command the tokens and the keys of the bucket, which the unit has too.
+export_secrets() {
+    local variable secret
+    while read -r variable secret; do export "$variable=${SECRET_VALUES[$secret]-}"; done < <(process_setting "$ETC" "$KUBERNETES" secret)
+}
+
+restore_snapshot() {
+    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0
+    if [ -f "$K8S_SNAPSHOTS/$SNAPSHOT" ]; then words=("--cluster-reset-restore-path=$K8S_SNAPSHOTS/$SNAPSHOT" --etcd-s3=false); fi
+    say "  $K8S_PROGRAM server --cluster-reset ${words[*]}"
+    # A reset refuses an address to join, and the flag of an earlier reset.
+    set_join alone
+    rm -f "$K8S_DATA/server/db/reset-flag"
+    (
+        export_secrets
+        exec timeout 1800 "$K8S_BINARY" server --cluster-reset "${words[@]}"
+    ) >"$log" 2>&1 </dev/null 8>&- || code=$?
+    stop_pods
+    if [ "$code" = 0 ]; then return; fi
+    set_join
+    : >"$K8S_STATE/stopped"
+    tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
+    die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
+}
+
+# Prepares the start of the unit. Its files are installed by now.
+set_up_kubernetes() {
+    if [ -n "$START" ] || [ -e "$K8S_STATE/stopped" ] || [ -e "$K8S_STATE/leaving" ] || is_founding; then STILL=''; fi
+    if [ -n "$DRY" ]; then return; fi
+    mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"
+    activate_release
+    if [ -e "$K8S_STATE/leaving" ]; then stay_in_cluster; fi
+    if selinuxenabled 2>/dev/null && rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
+        put_setting "$K8S_ETC/config.yaml.d/40-selinux.yaml" 'selinux: true'
+    fi
+    case $START in rejoin | restore) run systemctl stop "$(kubernetes_unit)" && stop_pods ;; esac
+    if [ "$START" = rejoin ]; then set_members_data_aside; fi
+    rm -f "$K8S_STATE/stopped"
+    if [ "$START" = restore ]; then
+        restore_snapshot
+    elif has_joined; then
+        set_join
+    elif [ "$START" = found ]; then
+        is_founding || run systemctl stop "$(kubernetes_unit)"
+        set_join alone
+    else
+        if is_founding; then run systemctl stop "$(kubernetes_unit)"; fi
+        set_join
+        if [ -n "$K8S_ETCD" ] && [ -z "$HOLDER$NO_WAIT" ]; then say "  note: $NODE joins the cluster at $K8S_JOIN. Only --found starts a new one"; fi
+    fi
+}
+
+finish_kubernetes() {
+    if ! wants_kubernetes || ! has_joined; then return; fi
+    set_join
+    rm -f "$K8S_STATE/new-token"
+}
+
+# Completes the health check of the unit. The programs of the earlier version can still answer after an upgrade.
+kubernetes_is_well() {
+    local told wanted version ready
+    wanted=$(installed_setting K8S_VERSION)
+    if [ "$K8S_ROLE" = server ]; then
+        told=$(ask_api get --raw=/readyz 2>&1) || { WHY="its API server is not ready: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
+        [[ $(ask_api get --raw=/version 2>&1) == *\""${wanted%+*}"[+\"]* ]] || { WHY="its API server is not $wanted yet" && return 1; }
+    fi
+    told=$(ask_api get node "$(installed_setting K8S_NODE)" \
+        -o 'jsonpath={.status.nodeInfo.kubeletVersion} {range .status.conditions[?(@.type=="Ready")]}{.status} {.message}{end}' 2>&1) ||
+        { WHY="its node cannot be read: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
+    read -r version ready told <<<"$told"
+    if [ "${version%+*}" != "${wanted%+*}" ]; then
+        WHY="its kubelet is $version, and not $wanted yet"
+    elif [ "$ready" != True ]; then
+        WHY="its node is not Ready: $told"
+    else
+        return 0
+    fi
+    return 1
+}
+
+# The program ends and starts again until the cluster accepts it, so an end is no failure yet.
+why_it_retries() { # UNIT
+    local line
+    line=$(journalctl -u "$1" -n 30 -o cat --no-pager 2>/dev/null | grep -i fatal | tail -n1 | without_secrets)
+    WHY="it stops and tries again${line:+: ${line#*msg=}}"
+}
+
+report_kubernetes() {
+    local facts file names=() snapshots=() name address ready version drained
+    if [ -z "$KUBERNETES" ] || [ -z "$WITH_RESULT" ]; then return; fi
+    facts="\"version\":$(json "$(version_of "$K8S_BINARY")")"
+    if has_joined; then facts+=',"has-joined":true'; fi
+    if is_founding; then facts+=',"is-founding":true'; fi
+    if [ -e "$K8S_STATE/stopped" ]; then facts+=',"is-stopped":true'; fi
+    if has_joined && [ -s "$K8S_IDENTITY" ]; then facts+=",\"cluster\":\"$(digest "$K8S_IDENTITY" | cut -c-12)\""; fi
+    if [ "$ACTION/$K8S_ROLE" = inspect/server ]; then
+        if token_changes; then facts+=',"token-changes":true'; fi
+        for file in "$K8S_SNAPSHOTS"/*; do
+            if [ -f "$file" ]; then snapshots+=("${file##*/}"); fi
+        done
+        facts+=",\"snapshots\":$(json_list ${snapshots[@]+"${snapshots[@]}"})"
+        if has_joined && file=$(list_nodes 2>/dev/null); then
+            while IFS='|' read -r name address ready version drained; do
+                if [ -z "$name" ]; then continue; fi
+                [ "$ready" = True ] && ready=true || ready=false
+                names+=("{\"name\":\"$name\",\"address\":\"${address%% *}\",\"is-ready\":$ready,\"version\":$(json "$version"),\"is-drained\":${drained:-false}}")
+            done <<<"$file"
+            facts+=",\"nodes\":[$(IFS=, && echo "${names[*]-}")]"
+            if charts_are_applied; then facts+=',"has-charts":true'; fi
+        fi
+    fi
+    report kubernetes "{$facts}"
+}
+
+# Reports the version and the certificate in the same way as those of a container.
+report_kubernetes_details() {
+    local started expiry file=$K8S_DATA/agent/client-kubelet.crt
+    if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
+    started=$(date -ud "$(property "$(kubernetes_unit)" InactiveExitTimestamp)" '+%F %T')
+    report_item containers "$(json_list "$KUBERNETES" "$K8S_PROGRAM:$(version_of "$K8S_BINARY")" "$started")"
+    if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
+    expiry=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
+    report_item certificates "$(json_list "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)")"
+}
+
+# --- the release of RKE2 or K3s ---------------------------------------------------------------------------------------
+
+# A checked release waits here until the node's turn.
+K8S_RELEASE=$K8S_STATE/$K8S_VERSION
+
+version_of() { # PROGRAM
+    "$1" --version 2>/dev/null | sed -n '1s/^[^ ]* version \([^ ]*\).*/\1/p'
+}
+
+processor() {
+    case $(uname -m) in aarch64) echo arm64 ;; x86_64) echo amd64 ;; *) uname -m ;; esac
+}
+
+program_file() {
+    case $K8S_PROGRAM/$(processor) in
+    rke2/*) echo "rke2.linux-$(processor).tar.gz" ;;
+    k3s/amd64) echo k3s ;;
+    *) echo "k3s-$(processor)" ;;
+    esac
+}
+
+image_archives() {
+    if [ -n "$K8S_AIR_GAP" ]; then compgen -G "$K8S_AIR_GAP/$K8S_VERSION/$K8S_PROGRAM*-images*-$(processor).tar*"; fi
+}
+
+lacks_release() { wants_kubernetes && [ ! -e "$K8S_RELEASE/program" ] && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
+
+release_url() { # FILE
+    local project=rancher/rke2
+    if [ "$K8S_PROGRAM" = k3s ]; then project=k3s-io/k3s; fi
+    echo "https://github.com/$project/releases/download/${K8S_VERSION/+/%2B}/$1"
+}
+
+release_file() { # FILE: sets RELEASE_FILE to its path on this node
+    RELEASE_FILE=$K8S_AIR_GAP/$K8S_VERSION/$1
+    if [ -n "$K8S_AIR_GAP" ]; then
+        [ -f "$RELEASE_FILE" ] || die "$RELEASE_FILE is missing, and no service was changed. Copy it there from $(release_url "$1")"
+        return
+    fi
+    RELEASE_FILE=$K8S_RELEASE/$1
+    if [ -e "$RELEASE_FILE" ]; then return; fi
+    run curl -fsSL --proto-redir =https --retry 3 --connect-timeout 20 --speed-limit 1000 --speed-time 60 -o "$RELEASE_FILE" "$(release_url "$1")"
+}
+
+check_release_file() { # PATH
+    local name=${1##*/} row sum='' origin="\`checksums\` of the topology"
+    for row in ${K8S_CHECKSUMS[@]+"${K8S_CHECKSUMS[@]}"}; do
+        if [ "${row#* }" = "$name" ]; then sum=${row%% *}; fi
+    done
+    if [ -z "${K8S_CHECKSUMS[*]-}" ]; then
+        origin=sha256sum-$(processor).txt
+        release_file "$origin"
+        sum=$(tr -d '\r' <"$RELEASE_FILE" | awk -v name="$name" '$2 == name || $2 == "*" name { print $1 }')
+    fi
+    [ -n "$sum" ] || die "$name is not in $origin, so it cannot be checked. No service was changed"
+    if [ -n "$DRY" ] || [ "$(digest "$1")" = "${sum,,}" ]; then return; fi
+    die "$name does not have the SHA-256 in $origin, and no service was changed. Check that both belong to $K8S_VERSION"
+}
+
+fetch_release() {
+    local file program
+    if ! wants_kubernetes; then return; fi
+    for file in $(chart_archives "$HERE"/charts/*.yaml); do
+        [ -f "$K8S_AIR_GAP/$K8S_VERSION/$file" ] || die "$K8S_AIR_GAP/$K8S_VERSION/$file is missing, and no service was changed. \`helm pull\` downloads a chart"
+    done
+    if ! lacks_release; then return; fi
+    report pull true
+    say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
+    if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
+    [ -n "$DRY" ] || { rm -rf "$K8S_STATE"/v[0-9]* && mkdir -p "$K8S_RELEASE"; } || cannot_write "$K8S_RELEASE"
+    release_file "$(program_file)"
+    program=$RELEASE_FILE
+    if [ -n "$K8S_AIR_GAP" ] && [ -z "$K8S_REGISTRY$(image_archives)" ]; then
+        die "$K8S_AIR_GAP/$K8S_VERSION has no archive of images, and no service was changed. The rendered docs/kubernetes.md lists the files"
+    fi
+    while IFS= read -r file; do check_release_file "$file"; done < <(echo "$program" && image_archives)
+    if [ -n "$DRY" ]; then return; fi
+    if [ "$K8S_PROGRAM" = rke2 ]; then
+        run tar -xzf "$program" --no-same-owner -C "$K8S_RELEASE"
+        program=$K8S_RELEASE/bin/rke2
+    fi
+    install -m 755 "$program" "$K8S_RELEASE/new" || cannot_write "$K8S_RELEASE/new"
+    [ "$(version_of "$K8S_RELEASE/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
+    mv "$K8S_RELEASE/new" "$K8S_RELEASE/program" || cannot_write "$K8S_RELEASE/program"
+}
+
+# The program comes last, so an interrupted run copies the images again.
+activate_release() {
+    local file images=$K8S_DATA/agent/images
+    if [ ! -e "$K8S_RELEASE/program" ]; then return; fi
+    while IFS= read -r file; do
+        say "  put $images/${file##*/}"
+        install -D -m 644 "$file" "$images/${file##*/}" || cannot_write "$images/${file##*/}"
+    done < <(image_archives)
+    say "  put $K8S_BINARY"
+    copy_whole "$K8S_RELEASE/program" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
+    if selinuxenabled 2>/dev/null; then attempt restorecon "$K8S_BINARY"; fi
+    rm -rf "$K8S_RELEASE"
+    STILL=''
+}
+
+# --- install.sh --kubernetes ------------------------------------------------------------------------------------------
+
+# The annotation of a node that a deployment has cordoned. Other cordons belong to an administrator, and stay.
+K8S_DRAINED=rancher-gen/drained
+STAY_DOWN=rancher-gen-leaving.conf
+
+list_nodes() { # [NAME]: name, address, Ready, version and the annotation, with | between them
+    ask_api get nodes ${1:+--field-selector "metadata.name=$1"} -o 'jsonpath={range .items[*]}{.metadata.name}|{.status.addresses[?(@.type=="InternalIP")].address}|{.status.conditions[?(@.type=="Ready")].status}|{.status.nodeInfo.kubeletVersion}|{.metadata.annotations.'"$K8S_DRAINED"'}{"\n"}{end}'
+}
+
+tell_api() { # ARGUMENTS of kubectl: it has to succeed
+    local told
+    say "  kubectl $*"
+    told=$(kube "$@" 2>&1) || die "this failed: kubectl $*: $(tail -n 8 <<<"$told" | without_secrets)"
+}
+
+kubernetes_drain() { # NODE
+    local told
+    told=$(list_nodes "$1" 2>&1) || die "the node $1 cannot be read: $told"
+    # Only a running kubelet can end pods.
+    if [[ $told != *'|True|'* ]]; then return; fi
+    if [ "$(ask_api get node "$1" -o 'jsonpath={.spec.unschedulable}')" != true ]; then tell_api annotate --overwrite node "$1" "$K8S_DRAINED=true"; fi
+    say "  kubectl drain $1"
+    told=$(kube drain "$1" --ignore-daemonsets --delete-emptydir-data --timeout=300s 2>&1) && return
+    kubernetes_uncordon "$1"
+    tail -n 8 <<<"$told" | sed 's/^/    /' >&2
+    die "the pods of $1 cannot be moved, so it stays as it is. A PodDisruptionBudget, or a pod without a controller, is the usual cause"
+}
+
+kubernetes_uncordon() { # NODE
+    local told
+    told=$(list_nodes "$1" 2>&1) || die "the node $1 cannot be read: $told"
+    if [[ $told != *'|true' ]]; then return; fi
+    tell_api patch node "$1" --type merge -p '{"metadata":{"annotations":{"'$K8S_DRAINED'":null}},"spec":{"unschedulable":null}}'
+}
+
+# The cluster removes the node's member of etcd and its password, and only then the node.
+kubernetes_forget() { tell_api delete node "$1" --ignore-not-found --timeout=180s; } # NODE
+
+# A server that is deleted would start again and join. It must not stop before that, because etcd can need its vote.
+kubernetes_leave() {
+    put_setting "/run/systemd/system/$(kubernetes_unit).d/zz-$STAY_DOWN" $'[Service]\nRestart=no'
+    put_setting "$K8S_STATE/leaving" yes
+    run systemctl daemon-reload
+}
+
+stay_in_cluster() {
+    rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN" "$K8S_STATE/leaving"
+    run systemctl daemon-reload
+}
+
+# The firewall goes next, so nothing may listen any more.
+retire_kubernetes() {
+    stop_pods
+    if [ -n "$DRY" ]; then return; fi
+    if [ -e "$K8S_STATE/leaving" ]; then set_members_data_aside && stay_in_cluster; fi
+    rm -f "$K8S_JOIN_FILE" "$K8S_ETC/config.yaml.d/40-selinux.yaml" "$K8S_BINARY"
+    rm -rf "$K8S_STATE"/v[0-9]*
+    say "  note: the data of Kubernetes stays in $K8S_DATA. Its interfaces and packet rules stay until the next boot"
+}
+
+# Before a restore. The unit is disabled, so that a reboot does not bring the earlier cluster back.
+kubernetes_stop() {
+    put_setting "$K8S_STATE/stopped" yes
+    if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
+    run systemctl disable --now "$(kubernetes_unit)"
+    stop_pods
+}
+
+kubernetes_restart() { # [rotate]
+    local told
+    run systemctl stop "$(kubernetes_unit)"
+    if [ -n "${1-}" ] && ! told=$("$K8S_BINARY" certificate rotate 2>&1 8>&-); then
+        attempt systemctl start --no-block "$(kubernetes_unit)"
+        die "the certificates cannot be rotated: $told"
+    fi
+    run systemctl start --no-block "$(kubernetes_unit)"
+    wait_until_healthy "$KUBERNETES"
+}
+
+# An agent gets new certificates at each start.
+kubernetes_rotate_certificates() { kubernetes_restart "${K8S_ROLE#agent}"; }
+
+kubernetes_snapshot() {
+    local file newest=''
+    [ -n "$K8S_ETCD" ] || die "this cluster keeps its state in a database, so back up that database"
+    run "$K8S_BINARY" etcd-snapshot save --name rancher-gen
+    for file in "$K8S_SNAPSHOTS"/rancher-gen-*; do
+        if [ "$file" -nt "$newest" ]; then newest=$file; fi
+    done
+    [ -n "$newest" ] || die "the snapshot is not in $K8S_SNAPSHOTS"
+    say "  note: the snapshot is ${newest##*/}"
+}
+
+# The other servers run on with the earlier token until they restart with the new one.
+kubernetes_rotate_token() {
+    local old new told copy
+    load_secrets
+    if ! token_changes; then return; fi
+    old=$(present_token) new=${SECRET_VALUES[KUBERNETES_TOKEN]-} copy=$K8S_STATE/token-until-$(date -u +%Y%m%d-%H%M%S)
+    [ -n "$new" ] || die "KUBERNETES_TOKEN has no value"
+    mkdir -p "$K8S_STATE" && write_private "$copy" "$old"
+    say "  $K8S_PROGRAM token rotate"
+    told=$(export "${K8S_PROGRAM^^}_TOKEN=$old" && "$K8S_BINARY" token rotate --new-token "$new" 2>&1 8>&-) ||
+        die "the token cannot be rotated: $(without_secrets <<<"$told")"
+    write_private "$K8S_STATE/new-token" "$new"
+    say "  note: earlier snapshots need the earlier token, which is in $copy"
+}
+
+kubernetes_kubeconfig() {
+    local text
+    ask_api get --raw=/readyz >/dev/null 2>&1 || die "its API server is not ready"
+    text=$(sed -E "s|^( *server:) .*|\\1 $K8S_API|" "$K8S_ETC/$K8S_PROGRAM.yaml") || exit 1
+    if [ -n "$WITH_RESULT" ]; then report output "$(json "$text")"; else printf '%s\n' "$text"; fi
+}
+
+chart_files() { compgen -G "$HERE/charts/*.yaml" | sort; }
+
+# Prints the archives that the manifests of an air gap name.
+chart_archives() { sed -n 's/^ *chartContent: "@\(.*\)"$/\1/p' "$@" 2>/dev/null; } # FILES
+
+with_secrets() { insert_secrets <"$1" && printf %s "$FILLED"; } # FILE
+
+manifest() { # FILE
+    local line
+    with_secrets "$1" | while IFS= read -r line; do
+        if [[ $line == *' chartContent: "@'* ]]; then line="${line%%:*}: $(base64 -w0 "$K8S_AIR_GAP/$K8S_VERSION/$(chart_archives <<<"$line")")"; fi
+        printf '%s\n' "$line"
+    done
+}
+
+# The cluster holds this digest once the charts run, so the record survives each server, and a restore takes it back.
+charts_digest() {
+    local file
+    chart_files | while IFS= read -r file; do with_secrets "$file"; done | sha256sum | cut -d' ' -f1
+}
+
+charts_are_applied() {
+    [ -z "$(chart_files)" ] || [ "$(ask_api -n kube-system get configmap rancher-gen -o 'jsonpath={.data.charts}' 2>/dev/null)" = "$(charts_digest)" ]
+}
+
+chart_field() { ask_api -n kube-system get helmchart "$1" -o "jsonpath={$2}" 2>/dev/null; } # CHART FIELD
+
+chart_job() { ask_api -n kube-system get job "helm-install-$1" -o 'jsonpath={.metadata.uid} {.status.conditions[?(@.type=="Complete")].status}' 2>/dev/null; }
+
+apply_chart() { # FILE, whose name is a number and the name of its chart
+    local name=${1##*/} generation earlier job begin=$SECONDS
+    name=${name#*-} name=${name%.yaml}
+    generation=$(chart_field "$name" .metadata.generation) earlier=$(chart_job "$name")
+    tell_api apply --server-side --force-conflicts --field-manager rancher-gen -f - < <(manifest "$1")
+    if ! grep -qx 'kind: HelmChart' "$1"; then return; fi
+    # A changed chart gets a new job.
+    if [ "$generation" = "$(chart_field "$name" .metadata.generation)" ]; then earlier=''; fi
+    say "  waiting for the job helm-install-$name"
+    until job=$(chart_job "$name") && [[ $job == *' True' && ${job% *} != "${earlier% *}" ]]; do
+        if [ "$((SECONDS - begin))" -ge "$PATIENCE" ]; then
+            ask_api -n kube-system logs --tail 12 "job/helm-install-$name" 2>&1 | sed 's/^/    /' >&2
+            die "the chart $name is not installed after $PATIENCE s. To see why: kubectl -n kube-system logs job/helm-install-$name"
+        fi
+        sleep 2
+    done
+    tell_api -n "$(chart_field "$name" .spec.targetNamespace)" rollout status deployment "--timeout=${PATIENCE}s"
+}
+
+kubernetes_charts() {
+    local file files
+    wants_kubernetes || die "the charts are in the rendered folder of a server"
+    load_secrets
+    if charts_are_applied; then return; fi
+    # After an interruption, the cluster has neither the earlier charts nor these.
+    tell_api -n kube-system delete configmap rancher-gen --ignore-not-found
+    mapfile -t files < <(chart_files)
+    for file in "${files[@]}"; do apply_chart "$file"; done # never empty
+    tell_api -n kube-system create configmap rancher-gen "--from-literal=charts=$(charts_digest)"
+}
+
+kubernetes_action() { # NAME [NODE]
+    if ! live || [ -n "$DRY" ]; then die "--kubernetes is for the running host, without --root and --dry-run"; fi
+    [ -n "$KUBERNETES" ] || die "Kubernetes is not installed here"
+    right_environment
+    case $K8S_ROLE/$1/${2:+node} in
+    */leave/ | */restart/ | */rotate-certificates/) ;;
+    server/drain/node | server/uncordon/node | server/forget/node) ;;
+    server/stop/ | server/snapshot/ | server/rotate-token/ | server/kubeconfig/ | server/charts/) ;;
+    *) usage ;;
+    esac
+    "kubernetes_${1//-/_}" ${2:+"$2"}
 }
 
 # --- files of host processes, and the files that they replace -----------------------------------------------------------
@@ -1726,6 +2328,10 @@ missing_packages() {
             installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
         fi
         for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+    fi
+    if wants_kubernetes; then
+        command -v tar >/dev/null 2>&1 || echo tar
+        [ -n "$K8S_AIR_GAP" ] || command -v curl >/dev/null 2>&1 || echo curl ca-certificates
     fi
     if lacks_nvme_tool; then echo nvme-cli; fi
     # On other nodes, the packages of the engine bring iptables.
@@ -1885,11 +2491,13 @@ needed() {
     secrets_are_there
     certificates_are_valid
     files_are_there
+    kubernetes_can_start
     if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
     install_kernel_modules
     mount_disk
     install_engine
     install_packages
+    fetch_release
     set_selinux_booleans
     # The remaining checks are slow. An installed folder has passed them, and a deployment needs them once.
     if [ "$ACTION" = inspect ] && ! changed && [ -z "${RESULT[pull]-}" ] && [ -e "$STATE/folder/healthy" ]; then return; fi
@@ -2086,7 +2694,7 @@ load_firewall() {
 recall_options() {
     local name value
     if [ ! -e "$OPTIONS" ]; then return; fi
-    for name in MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED KEPT; do
+    for name in MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED KEPT START SNAPSHOT RESTORING; do
         IFS= read -r value
         if [ -z "${!name}" ]; then printf -v "$name" %s "$value"; fi
     done <"$OPTIONS"
@@ -2094,7 +2702,8 @@ recall_options() {
 }
 
 remind() { # [SECONDS]: until the old rules come back
-    printf '%s\n' "$MODE" "$FORCE" "$ANY_HOST" "$NEW_SECRETS" "$JOB_OPTION" "$SUCCEEDED" "$KEPT" >"$OPTIONS" || cannot_write "$OPTIONS"
+    printf '%s\n' "$MODE" "$FORCE" "$ANY_HOST" "$NEW_SECRETS" "$JOB_OPTION" "$SUCCEEDED" "$KEPT" "$START" "$SNAPSHOT" "$RESTORING" >"$OPTIONS" ||
+        cannot_write "$OPTIONS"
     report next '"confirm"'
     report changed true
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
@@ -3234,6 +3843,7 @@ report_details() {
         facts_of "$name" || continue
         report_item containers "$(json_list "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')")"
     done
+    report_kubernetes_details
     for path in "$CERTIFICATES"/*/tls.crt; do
         [ -e "$path" ] || continue
         started=$(openssl x509 -noout -enddate -in "$path" 2>/dev/null) || continue
@@ -3756,6 +4366,7 @@ install_all() {
     restart_broken
     # shellcheck disable=SC2086
     wait_until_healthy $PROCESSES $names
+    finish_kubernetes
     # shellcheck disable=SC2086
     after=$(snapshot $names)
     if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
@@ -3890,6 +4501,7 @@ restart_all() {
 
 health_all() {
     if ! live; then die "--health is for the running host, without --root"; fi
+    report_kubernetes
     if ! is_installed; then
         say "$NODE: nothing is installed here"
         exit 3
@@ -3905,6 +4517,7 @@ inspect_all() {
     report_active
     report_state
     install_all
+    report_kubernetes
     # Nothing but the firewall changes before the confirmation.
     if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
     # shellcheck disable=SC2046,SC2086
@@ -4014,11 +4627,16 @@ uninstall) uninstall_all ;;
 hand-back) hand_back ;;
 job) job_all "${OPERANDS[0]}" ;;
 run) run_now "${OPERANDS[0]}" ;;
+kubernetes)
+    IFS='=' read -r name subject <<<"${OPERANDS[0]}"
+    kubernetes_action "$name" "$subject"
+    ;;
 status)
     # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
     if [ -z "$HOLDER" ]; then right_environment; fi
     report_state
     report_details
+    report_kubernetes
     ;;
 inspect) inspect_all ;;
 unlock) release_lock ;;

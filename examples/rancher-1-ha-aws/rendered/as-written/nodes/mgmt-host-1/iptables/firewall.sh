@@ -99,7 +99,11 @@ leads_out() { # INTERFACE
     for word in $ADDRESSES; do
         if [ "$(device_of "$word")" = "$1" ]; then return 0; fi
     done
-    if [ ! -e "/sys/class/net/$1/bridge" ]; then return 0; fi
+    if [ ! -e "/sys/class/net/$1/bridge" ]; then
+        # On a node of Kubernetes, the tunnels and the interfaces of pods are guests too.
+        if is_guest flannel.1 && matches "$1" 'flann+ cali+ vxlan.cali+ cilium_+ lxc+'; then return 1; fi
+        return 0
+    fi
     for port in "/sys/class/net/$1/brif"/*; do
         port=/sys/class/net/${port##*/}
         if [ -e "$port/device" ] || grep -qs ^DEVTYPE= "$port/uevent"; then return 0; fi
@@ -198,8 +202,8 @@ entry() { # HOOK: our chain that the hook jumps to
     if [ "$1" = PREROUTING ]; then echo "$CHAIN"; else echo "$CHAIN-BR"; fi
 }
 
-jumps() { # FAMILY HOOK: the rule numbers of our jumps
-    ipt "$1" -S "$2" | grep '^-A' | grep -n -- "-j $(entry "$2")\$" | cut -d: -f1
+jumps() { # FAMILY HOOK [PATTERN of rules that do not count]: the rule numbers of our jumps
+    ipt "$1" -S "$2" | grep '^-A' | grep -v -- "${3:-^$}" | grep -n -- "-j $(entry "$2")\$" | cut -d: -f1
 }
 
 # Makes our jump the first rule and removes duplicates. Inserting first ensures that a jump exists at all times.
@@ -588,7 +592,8 @@ check() {
 status() {
     local family numbers name loaded=0
     for family in $(families); do
-        numbers=$(jumps "$family" PREROUTING | tr '\n' ' ')
+        # Calico and Cilium put their jumps first again and again. They pass new connections on to ours.
+        numbers=$(jumps "$family" PREROUTING ' -j \(cali-PREROUTING\|CILIUM_PRE_mangle\)$' | tr '\n' ' ')
         case $numbers in
         '') echo "IPv$family: not loaded" && loaded=3 ;;
         '1 ') echo "IPv$family: loaded" ;;

@@ -1,0 +1,171 @@
+//! `rancher-gen kubernetes`.
+
+use std::io::Write as _;
+use std::path::PathBuf;
+
+use rancher_gen::exit::Exit;
+use rancher_topology::Topology;
+use rancher_topology::topology::Kubernetes;
+
+use super::Failure;
+use super::deploy::{self, CommonArgs, Operation};
+use super::input::Input;
+use super::remote::{Action, Bundle, ConnectionArgs, Host, Installer, Nodes as _, Reply};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  rancher-gen kubernetes kubeconfig cluster.yaml --out rancher.kubeconfig
+  rancher-gen kubernetes snapshot cluster.yaml
+  rancher-gen kubernetes restore cluster.yaml rancher-gen-server-1-1798282800
+
+`rancher-gen deploy` installs and upgrades the cluster, adds, replaces and
+removes nodes, and rotates the tokens. `restore`, `rotate-certificates` and
+`remove` are deployments with further steps: they print their plan, and ask
+before they start. See docs/kubernetes-operation.md.
+
+Exit codes:
+  0  it is done, or a dry run found no obstacle
+  1  it was refused, or a step failed")]
+pub(super) struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Write the administrator's kubeconfig, with the fixed address
+    Kubeconfig {
+        #[command(flatten)]
+        input: Input,
+        /// The new file, which only you can read
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+        #[command(flatten)]
+        connection: ConnectionArgs,
+    },
+    /// Take a snapshot of etcd now, and print its name
+    Snapshot {
+        #[command(flatten)]
+        input: Input,
+        #[command(flatten)]
+        connection: ConnectionArgs,
+    },
+    /// Stop all servers, and bring the cluster back to the state of a snapshot
+    Restore {
+        #[command(flatten)]
+        common: CommonArgs,
+        /// The name of a snapshot on a server or in the bucket. An unknown name lists those on the servers
+        snapshot: String,
+        /// Read secrets from this file, as `deploy` does: for new machines, or for the token of an earlier snapshot
+        #[arg(long, value_name = "FILE")]
+        secrets: Vec<PathBuf>,
+    },
+    /// Restart one node after another with new certificates
+    RotateCertificates {
+        #[command(flatten)]
+        common: CommonArgs,
+    },
+    /// Drain a node and take it out of the cluster, before Terraform or you delete its machine
+    Remove {
+        #[command(flatten)]
+        common: CommonArgs,
+        /// A node of the file
+        node: String,
+    },
+}
+
+pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
+    match command {
+        Command::Kubeconfig { input, out, connection } => kubeconfig(&input.topology()?, &out, &connection),
+        Command::Snapshot { input, connection } => {
+            let topology = input.topology()?;
+            with_etcd(&topology)?;
+            let (server, reply) = on_a_server(&topology, &connection, "snapshot")?;
+            super::print(
+                &reply.notes.iter().flat_map(|note| [&server, ": ", note, "\n"]).collect::<String>(),
+            )?;
+            Ok(Exit::Done)
+        }
+        Command::Restore { common, snapshot, secrets } => {
+            deploy::operate(common, secrets, Operation::Restore(snapshot))
+        }
+        Command::RotateCertificates { common } => {
+            deploy::operate(common, Vec::new(), Operation::RotateCertificates)
+        }
+        Command::Remove { common, node } => deploy::operate(common, Vec::new(), Operation::Remove(node)),
+    }
+}
+
+fn cluster(topology: &Topology) -> Result<&Kubernetes, Failure> {
+    topology
+        .kubernetes
+        .as_ref()
+        .ok_or_else(|| Failure::said(Exit::Usage, "this topology has no `kubernetes`"))
+}
+
+fn with_etcd(topology: &Topology) -> Result<(), Failure> {
+    if cluster(topology)?.has_datastore {
+        return Err(Failure::said(
+            Exit::Usage,
+            "this cluster has no snapshots, because its state is in the `datastore`",
+        )
+        .and("back up and restore that database, and keep KUBERNETES_TOKEN with the backups"));
+    }
+    Ok(())
+}
+
+/// Checks that an operation fits a topology.
+pub(super) fn check(topology: &Topology, operation: &Operation) -> Result<(), Failure> {
+    cluster(topology)?;
+    match operation {
+        Operation::Restore(_) => with_etcd(topology),
+        Operation::Remove(name) if topology.kubernetes_on(super::render::node(name, topology)?).is_none() => {
+            Err(Failure::said(Exit::Usage, format!("{name} is no node of Kubernetes")))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Tries one server after another. Returns the name of the first one that succeeds, and its answer.
+fn on_a_server(
+    topology: &Topology,
+    connection: &ConnectionArgs,
+    action: &str,
+) -> Result<(String, Reply), Failure> {
+    let servers = &cluster(topology)?.servers;
+    let connection = connection.open(topology)?;
+    let nodes = Installer::new(&*connection, None, Vec::new());
+    let mut failure = Failure::said(Exit::No, "no server can do this");
+    for host in servers.iter().map(|node| Host::of(topology, *node)) {
+        match nodes.call(&host, Action::Ask(&Bundle::bare(&host), action)) {
+            Ok(reply) => return Ok((host.name, reply)),
+            Err(problem) => failure = failure.and(problem.of(&host.name)),
+        }
+    }
+    Err(failure)
+}
+
+fn kubeconfig(
+    topology: &Topology,
+    out: &std::path::Path,
+    connection: &ConnectionArgs,
+) -> Result<Exit, Failure> {
+    let (url, name) = (cluster(topology)?.api_url(), out.display().to_string());
+    // The file can have the keys of other clusters.
+    if out.symlink_metadata().is_ok() {
+        return Err(Failure::said(Exit::No, format!("{name} exists, and stays as it is"))
+            .and("remove it, or choose another name"));
+    }
+    let (_, reply) = on_a_server(topology, connection, "kubeconfig")?;
+    let mut options = std::fs::OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file =
+        options.write(true).create_new(true).open(out).map_err(|error| Failure::io(&name, &error))?;
+    if let Err(error) = writeln!(file, "{}", reply.output) {
+        let _ = std::fs::remove_file(out);
+        return Err(Failure::io(&name, &error));
+    }
+    super::print(&format!("{name} has the administrator's key for {url}\n"))?;
+    Ok(Exit::Done)
+}

@@ -1,0 +1,187 @@
+//! The files of a server or an agent of Kubernetes, and its settings for `install.sh`.
+
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+use rancher_topology::document::IngressController;
+use rancher_topology::scalar::Distribution;
+use rancher_topology::topology::{InstanceId, Kubernetes, NodeId, Process, Topology};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::output::{Context, RenderError, Rendering, charts};
+use crate::quote::Format;
+use crate::template::{Piece, Raw};
+
+/// The health timeout in seconds. A first start pulls the images of the control plane and of the network.
+pub(super) const PATIENCE: u64 = 600;
+
+const ADMISSION: &str = "/etc/rancher/rke2/rancher-gen-admission.yaml";
+
+#[derive(Serialize)]
+struct View<'t> {
+    node: &'t str,
+    process: &'t str,
+    program: &'static str,
+    version: String,
+    role: &'static str,
+    api: String,
+    /// `None` on a server with a datastore, which needs no other server.
+    join: Option<String>,
+    has_etcd: bool,
+    peers: String,
+    fixed: Vec<String>,
+    cis: bool,
+    air_gap: Option<&'t str>,
+    registry: Option<&'t str>,
+    checksums: Vec<String>,
+    config: Vec<(Raw, Raw)>,
+}
+
+/// Returns the cluster if the instance is one of its servers or agents.
+fn cluster_of(topology: &Topology, instance: InstanceId) -> Option<&Kubernetes> {
+    let service = topology[instance].service;
+    topology
+        .kubernetes
+        .as_ref()
+        .filter(|own| own.server_service == service || own.agent_service == Some(service))
+}
+
+/// Renders `kubernetes.conf`, and returns the path and the text of each file of the process.
+pub(super) fn render(
+    cx: &Context<'_>,
+    instance: InstanceId,
+    process: &Process,
+    out: &mut Rendering,
+) -> Result<Vec<(String, Arc<str>)>, RenderError> {
+    let (topology, node) = (cx.topology, cx.topology[instance].node);
+    let Some(cluster) = cluster_of(topology, instance) else { return Ok(Vec::new()) };
+    let view = view(topology, cluster, instance)?;
+    out.template(
+        cx,
+        &format!("nodes/{}/kubernetes.conf", view.node),
+        "kubernetes/kubernetes.conf.j2",
+        &view,
+    )?;
+    let files = [
+        (format!("/etc/rancher/{}/config.yaml", view.program), "kubernetes/config.yaml.j2", true),
+        (format!("/etc/systemd/system/{}", process.unit), "kubernetes/unit.service.j2", true),
+        (ADMISSION.to_owned(), "kubernetes/admission.yaml.j2", cluster.cis && cluster.is_server(node)),
+        // Only systems of the Red Hat family need a package for their kernel modules, and these have NetworkManager.
+        (
+            "/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf".to_owned(),
+            "kubernetes/network-manager.conf.j2",
+            topology.pool_of(node).platform().kernel_modules.is_some(),
+        ),
+    ];
+    let files = files.into_iter().filter(|(.., is_needed)| *is_needed);
+    files.map(|(path, template, _)| Ok((path, cx.templates.render(template, &view)?.into()))).collect()
+}
+
+fn view<'t>(
+    topology: &'t Topology,
+    cluster: &'t Kubernetes,
+    instance: InstanceId,
+) -> Result<View<'t>, RenderError> {
+    let node = topology[instance].node;
+    let is_server = cluster.is_server(node);
+    let (program, role) = (cluster.distribution.as_str(), if is_server { "server" } else { "agent" });
+    let peers =
+        cluster.servers.iter().filter(|peer| **peer != node).map(|peer| topology[*peer].address.to_string());
+    let mut fixed = vec![format!("role: {program} {role}"), format!("name: {}", topology[node].name)];
+    if is_server {
+        fixed.extend([
+            format!("pod network: {}", cluster.pod_network.value),
+            format!("service network: {}", cluster.service_network.value),
+            format!("network plug-in: {}", cluster.cni.as_str()),
+            format!("datastore: {}", if cluster.has_datastore { "a database" } else { "etcd" }),
+        ]);
+    }
+    let checked = |text: &str| Raw::quoted(Format::Yaml, &[Piece::Checked(text)]);
+    let config = config(topology, cluster, node)
+        .into_iter()
+        .map(|(key, value)| Ok((checked(key)?, checked(&charts::inline(&value)?)?)));
+    Ok(View {
+        node: &topology[node].name,
+        process: &topology[topology[instance].service].name,
+        program,
+        version: cluster.version.to_string(),
+        role,
+        api: cluster.api_url(),
+        join: (!is_server || !cluster.has_datastore).then(|| cluster.join_url()),
+        has_etcd: is_server && !cluster.has_datastore,
+        peers: peers.collect::<Vec<_>>().join(" "),
+        fixed,
+        cis: cluster.cis,
+        air_gap: cluster.air_gap.as_ref().map(|own| own.folder.as_str()),
+        registry: cluster.air_gap.as_ref().and_then(|own| own.registry.as_deref()),
+        checksums: cluster.checksums.iter().map(|(name, sum)| format!("{sum} {name}")).collect(),
+        config: config.collect::<Result<_, RenderError>>()?,
+    })
+}
+
+/// Returns the keys of `config.yaml`. None of them lists members, so a new node restarts no other.
+fn config<'t>(topology: &Topology, cluster: &'t Kubernetes, node: NodeId) -> IndexMap<&'t str, Value> {
+    let address = topology[node].address.to_string();
+    let mut keys =
+        IndexMap::from([("node-name", json!(topology[node].name.as_str())), ("node-ip", json!([address]))]);
+    keys.extend(cluster.cis.then(|| ("profile", json!("cis"))));
+    let written = if cluster.is_server(node) {
+        keys.insert("advertise-address", json!(address));
+        keys.extend(server_keys(topology, cluster));
+        &cluster.server_config
+    } else {
+        &cluster.agent_config
+    };
+    for (key, value) in written {
+        match (keys.get_mut(key.as_str()), value) {
+            (Some(Value::Array(own)), Value::Array(more)) => own.extend(more.iter().cloned()),
+            (Some(Value::Array(own)), _) => own.push(value.clone()),
+            _ => drop(keys.insert(key, value.clone())),
+        }
+    }
+    keys
+}
+
+/// Returns the keys that all servers share.
+fn server_keys(topology: &Topology, cluster: &Kubernetes) -> Vec<(&'static str, Value)> {
+    let mut keys = vec![
+        ("tls-san", json!(cluster.names)),
+        ("cluster-cidr", json!([cluster.pod_network.to_string()])),
+        ("service-cidr", json!([cluster.service_network.to_string()])),
+        ("cluster-dns", json!([cluster.cluster_dns().to_string()])),
+    ];
+    match cluster.distribution {
+        Distribution::Rke2 => keys.extend([
+            ("cni", json!([cluster.cni.as_str()])),
+            ("ingress-controller", json!([cluster.ingress_controller.as_str()])),
+        ]),
+        Distribution::K3s => keys.extend(
+            (*cluster.ingress_controller == IngressController::None).then(|| ("disable", json!(["traefik"]))),
+        ),
+    }
+    keys.extend(cluster.cis.then(|| ("pod-security-admission-config-file", json!(ADMISSION))));
+    keys.extend(
+        cluster
+            .air_gap
+            .iter()
+            .flat_map(|own| &own.registry)
+            .map(|registry| ("system-default-registry", json!(registry))),
+    );
+    if let Some(snapshots) = &cluster.snapshots {
+        keys.extend([
+            ("etcd-snapshot-schedule-cron", json!(*snapshots.cron)),
+            ("etcd-snapshot-retention", json!(*snapshots.keep)),
+        ]);
+        if let Some(bucket) = &snapshots.bucket {
+            keys.extend([
+                ("etcd-s3", json!(true)),
+                ("etcd-s3-bucket", json!(bucket)),
+                ("etcd-s3-folder", json!(snapshots.folder)),
+            ]);
+            keys.push(("etcd-s3-retention", json!(*snapshots.keep)));
+            keys.extend(topology.region().map(|region| ("etcd-s3-region", json!(region))));
+        }
+    }
+    keys
+}

@@ -1,0 +1,18 @@
+#!/bin/bash
+# Prepares a machine for the stand-in: prepare.sh PROGRAM VERSION...
+# /var/lib/docker/kubernetes has the programs of tests/recipes/kubernetes, and the files of this folder.
+set -euo pipefail
+# The kubelet sets these for the real host, so files take their place. The stand-in does not start otherwise.
+for name in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oops kernel/keys/root_maxkeys kernel/keys/root_maxbytes; do
+    cat "/proc/sys/$name" >"/run/sysctl-${name##*/}"
+    mount --bind "/run/sysctl-${name##*/}" "/proc/sys/$name"
+done
+ln -s /dev/null /dev/kmsg
+mount --make-rshared /
+ln -s /var/lib/docker/kubernetes /opt/kubernetes
+# No machine has the address of this router.
+ip route add default via 10.60.0.1
+for version in "${@:2}"; do
+    /opt/kubernetes/stand_in.py "$1" "$version" release "/srv/releases/$version"
+    echo 'not a real chart' | tee "/srv/releases/$version"/{rancher-2.14.{3,4},cert-manager-v1.20.2}.tgz >/dev/null
+done

@@ -1,0 +1,65 @@
+//! The files of the nodes of Kubernetes, and its commands.
+
+use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::examples::{file, rendered, top};
+
+const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
+const K3S: &str = include_str!("../../examples/rancher-k3s-aws/topology.yaml");
+
+fn definition(topology: &str, process: &str) -> String {
+    let tree = rendered(topology).tree;
+    let settings = file(&tree, &format!("nodes/{process}/settings"));
+    settings.lines().find(|line| line.starts_with("definition")).unwrap().to_owned()
+}
+
+#[test]
+fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_charts() {
+    let (server, agent) = ("server-1/processes/rke2-server", "agent-1/processes/rke2-agent");
+    for (old, new, restarts) in [
+        ("v1.35.7", "v1.35.8", [true, true]),
+        ("  servers: server", "  servers: server\n  names: [api.example.com]", [true, false]),
+        ("  servers: server", "  servers: server\n  agent-config: {node-label: [a=b]}", [false, true]),
+        ("count: 3", "count: 5", [false, false]),
+        ("2.14.4", "2.15.0", [false, false]),
+    ] {
+        let edited = PLAIN.replace(old, new);
+        assert_ne!(edited, PLAIN);
+        assert_eq!(
+            [server, agent].map(|own| definition(&edited, own) != definition(PLAIN, own)),
+            restarts,
+            "{new}"
+        );
+    }
+}
+
+#[test]
+fn servers_with_a_datastore_join_nothing_and_a_written_list_extends_ours() {
+    let keys = "  servers: server\n  ingress-controller: none\n  server-config: {disable: servicelb}";
+    let lines = K3S.lines().filter(|line| {
+        !line.starts_with("  rancher:") && !line.starts_with("  ingress:") && !line.contains("front")
+    });
+    let tree = rendered(&lines.collect::<Vec<_>>().join("\n").replace("  servers: server", keys)).tree;
+    let config = file(&tree, "nodes/server-1/processes/k3s-server/files/etc/rancher/k3s/config.yaml");
+    assert_says(config, r#"disable: ["traefik", "servicelb"]"#);
+    assert!(!config.contains("etcd") && !file(&tree, "nodes/server-1/kubernetes.conf").contains("K8S_JOIN"));
+    assert!(!file(&tree, "terraform/setup.tf").contains("founder"));
+}
+
+#[test]
+fn the_playbook_leaves_kubernetes_to_deploy() {
+    assert_says(file(&rendered(PLAIN).tree, "ansible/inventory.yaml"), "only `rancher-gen deploy`");
+}
+
+#[test]
+fn a_command_that_does_not_fit_contacts_no_node() {
+    for (example, command, reason) in [
+        ("rancher-k3s-aws", "snapshot topology.yaml", "back up and restore that database"),
+        ("rancher-k3s-aws", "restore topology.yaml old", "back up and restore that database"),
+        ("rancher-rke2", "remove topology.yaml server-9", "server-9"),
+        ("rancher-rke2", "kubeconfig topology.yaml --out README.md", "exists, and stays as it is"),
+        ("patroni", "rotate-certificates topology.yaml", "has no `kubernetes`"),
+    ] {
+        let words: Vec<&str> = ["kubernetes"].into_iter().chain(command.split(' ')).collect();
+        assert_says(&rancher_gen(&top().join("examples").join(example), &words).err, reason);
+    }
+}
