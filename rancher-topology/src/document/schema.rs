@@ -46,6 +46,13 @@ pub fn schema() -> Schema {
     if let Some(owner) = schema.pointer_mut("/$defs/FileOwner").and_then(Value::as_object_mut) {
         also(owner, "boolean");
     }
+    // Only `kubernetes` can give a load balancer its targets and listeners.
+    let whole = json!({ "type": "object", "required": ["targets", "listeners"] });
+    schema.insert("if".to_owned(), json!({ "not": { "required": ["kubernetes"] } }));
+    schema.insert(
+        "then".to_owned(),
+        json!({ "properties": { "load-balancers": { "additionalProperties": whole } } }),
+    );
     let extensions = json!({ "^x-": true });
     if let Some(service) = schema.pointer_mut("/$defs/Service").and_then(Value::as_object_mut) {
         service.insert("patternProperties".to_owned(), extensions.clone());

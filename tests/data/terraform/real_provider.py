@@ -18,6 +18,7 @@ IMAGES = [
     ("136693071363", "debian-12-amd64-1", "x86_64"),
     ("136693071363", "debian-12-arm64-1", "arm64"),
     ("136693071363", "debian-13-amd64-1", "x86_64"),
+    ("099720109477", "ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-amd64-server-1", "x86_64"),
 ]
 
 
