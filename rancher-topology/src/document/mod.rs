@@ -18,6 +18,7 @@ mod environments;
 mod external;
 mod files;
 mod forms;
+mod kubernetes;
 mod logging;
 mod merge;
 mod needs;
@@ -49,6 +50,7 @@ pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind
 pub use environments::{ChosenEnvironment, Overrides, environments};
 pub use external::External;
 pub use files::ConfigFile;
+pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
 pub use logging::Logging;
 pub use needs::{
     FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductPeers,
@@ -132,6 +134,9 @@ pub struct Document {
     /// Tunnel meshes. Each mesh forwards a service's port between all nodes of its pool.
     #[serde(default)]
     pub tunnels: Named<Tunnel>,
+    /// A cluster of RKE2 or K3s, with or without Rancher 2: `{version: v1.35.7+rke2r1, servers: server, address: 10.0.1.100}`.
+    #[serde(default)]
+    pub kubernetes: Option<Spanned<Kubernetes>>,
     /// Settings for Rancher 1.0 and 1.1 with the cluster manager. This key also enables the Rancher lints.
     #[serde(default)]
     pub rancher_1: Option<Spanned<Rancher1>>,
@@ -155,6 +160,20 @@ pub struct Document {
 }
 
 impl Document {
+    /// Returns the sections that lack derived entries, because `kubernetes` or its `rancher` could not be read.
+    fn lost_with_kubernetes(&self, tree: &source::Tree) -> Vec<String> {
+        let written =
+            |mapping, key| tree.value_of(mapping, key).filter(|own| !tree.nodes[*own].kind.is_null());
+        let sections: &[&str] = match (written(tree.root, "kubernetes"), &self.kubernetes) {
+            (Some(_), None) => &["kubernetes", "services"],
+            (Some(section), Some(own)) if own.rancher.is_none() && written(section, "rancher").is_some() => {
+                &["services"]
+            }
+            _ => &[],
+        };
+        sections.iter().map(ToString::to_string).collect()
+    }
+
     /// Adds the facts about the text that decoding does not pass on.
     fn with_details(mut self, tree: source::Tree) -> Self {
         let services = tree.value_of(tree.root, "services").and_then(|section| tree.entries(section));
@@ -220,6 +239,7 @@ pub fn read_in(text: &str, environment: Option<&str>) -> Read {
     errors.extend(forms::unfold(&mut tree));
     let decode::Decoded { value, mut diagnostics, mut lost } = decode::decode(&tree);
     lost.values |= !errors.is_empty();
+    lost.names.extend(value.iter().flat_map(|own: &Document| own.lost_with_kubernetes(&tree)));
     diagnostics.extend(errors);
     diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
     Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }

@@ -26,6 +26,9 @@ pub struct JobRun {
 pub fn needs_deploy(topology: &Topology) -> Option<String> {
     let need = topology.services.iter().find_map(|service| {
         let name = &service.name;
+        if topology.kubernetes.is_some() {
+            return Some("the members of Kubernetes have to be checked and drained".to_owned());
+        }
         if service.runs_once() {
             return Some(format!("the job {name} has to run"));
         }
@@ -103,7 +106,7 @@ impl NodeUpdate {
         let mut services =
             topology.instances_on(self.node).iter().map(|one| &topology[topology[*one].service]);
         self.created.iter().all(|name| has(waiting, name))
-            && (!topology.pool_of(self.node).has_engine()
+            && (!topology.pool_of(self.node).has_docker()
                 || services.any(|own| own.is_container() && !own.is_job()))
     }
 }

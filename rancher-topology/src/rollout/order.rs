@@ -12,6 +12,7 @@ use crate::topology::{NodeId, ServiceId, Topology};
 /// - Passive members of an active-passive service come before the active one, so that the service fails over once. The active member is
 ///   the first instance.
 /// - Servers come before their clients. In a cycle, as few clients as possible come before their servers.
+/// - The servers of Kubernetes come before its agents, because a kubelet must not be newer than the API server.
 /// - Otherwise, nodes keep the order of the topology file.
 ///
 /// One node at a time is also what keeps a majority of each quorum running.
@@ -49,7 +50,23 @@ pub fn order(topology: &Topology) -> Vec<NodeId> {
             Part::Open(group) => waiting.extend(constraints.split(&group).into_iter().rev()),
         }
     }
+    agents_last(topology, &mut all);
     all
+}
+
+/// Puts the servers of Kubernetes before its agents. The members swap places, and the other nodes keep theirs.
+pub(super) fn agents_last(topology: &Topology, all: &mut [NodeId]) {
+    let mut is_server: BTreeMap<NodeId, bool> = BTreeMap::new();
+    for service in &topology.services {
+        let Some(product) = service.product.as_ref().filter(|own| own.is_kubernetes()) else { continue };
+        for node in &service.placement {
+            *is_server.entry(*node).or_default() |= product.is_voter();
+        }
+    }
+    let mut members: Vec<NodeId> = all.iter().copied().filter(|node| is_server.contains_key(node)).collect();
+    members.sort_by_key(|node| !is_server[node]);
+    let places = all.iter_mut().filter(|node| is_server.contains_key(node));
+    places.zip(members).for_each(|(place, member)| *place = member);
 }
 
 /// A part of the order. Each number is the position of a group of equivalent nodes.

@@ -36,6 +36,8 @@ struct Setup<'t> {
     pool_roles: bool,
     load_balancers: Vec<LoadBalancer>,
     needs_deploy: Option<String>,
+    /// The addresses of the servers of Kubernetes, if they run etcd.
+    etcd_servers: Vec<String>,
     script: Raw,
 }
 
@@ -147,6 +149,9 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
         pools: topology.pools.iter().map(|pool| label(&pool.name)).collect(),
         load_balancers: load_balancers.collect(),
         needs_deploy: rollout::needs_deploy(topology),
+        etcd_servers: (topology.kubernetes.iter().filter(|own| !own.has_datastore))
+            .flat_map(|own| own.servers.iter().map(|node| topology[*node].address.to_string()))
+            .collect(),
         script: Raw::quoted(Format::Hcl, &[Piece::Checked(&heredoc)])?,
     };
     out.template(cx, "terraform/setup.tf", "setup/setup.tf.j2", &view)?;
@@ -210,7 +215,7 @@ fn note_obstacles(cx: &Context<'_>, out: &mut Rendering) {
                 pool.name
             ));
         }
-        if pool.has_engine() && !pool.engine.has_compose_plugin() {
+        if pool.has_docker() && !pool.engine.has_compose_plugin() {
             out.note(format!(
                 "terraform: nodes cannot install Docker {} themselves. Name an image that has it in the variable `image_ids`",
                 pool.engine.version

@@ -153,8 +153,10 @@ fn of_packages(gaps: &Gaps<'_>, id: PoolId) -> Vec<Gap> {
         return Vec::new();
     }
     let system = pool.platform().package_ports_on_aws.iter().map(|port| (*port, pool.os.title()));
-    let docker = pool.platform().docker_repository.filter(|_| pool.has_engine()).map(|_| (443, "Docker"));
-    let all = system.chain(docker).map(|(port, title)| Gap {
+    let docker = pool.platform().docker_repository.filter(|_| pool.has_docker()).map(|_| (443, "Docker"));
+    let online = topology.kubernetes.as_ref().filter(|own| own.air_gap.is_none());
+    let kubernetes = online.and(pool.engine.distribution()).map(|own| (443, own.title()));
+    let all = system.chain(docker).chain(kubernetes).map(|(port, title)| Gap {
         connection: to_internet("packages.example", port),
         purpose: format!("the package mirror of {title}"),
         span: place(gaps.cx, id),
