@@ -28,5 +28,5 @@ kubernetes:
   address: api
   ingress: front
   datastore: store
-  rancher: {version: 2.14.4, hostname: rancher.example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com}
 assert: [internet cannot reach store]

@@ -28,5 +28,5 @@ kubernetes:
   address: api
   ingress: front
   snapshots: {bucket: example-snapshots}
-  rancher: {version: 2.14.4, hostname: rancher.example.com, lets-encrypt: ops@example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com, lets-encrypt: ops@example.com}
 assert: [internet can reach rancher on 443/tcp, internet cannot reach kubernetes on 6443/tcp]

@@ -10,5 +10,5 @@ kubernetes:
   version: v1.35.7+rke2r1
   servers: server
   address: 10.60.1.100 # keepalived moves it between the servers
-  rancher: {version: 2.14.4, hostname: rancher.example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com}
 assert: [agent cannot reach server on 2379/tcp]

@@ -20,7 +20,7 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
         ("  servers: server", "  servers: server\n  names: [api.example.com]", [true, false]),
         ("  servers: server", "  servers: server\n  agent-config: {node-label: [a=b]}", [false, true]),
         ("count: 3", "count: 5", [false, false]),
-        ("2.14.4", "2.15.0", [false, false]),
+        ("2.14.3", "2.15.0", [false, false]),
     ] {
         let edited = PLAIN.replace(old, new);
         assert_ne!(edited, PLAIN);

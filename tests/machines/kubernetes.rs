@@ -28,8 +28,9 @@ impl Lab {
         for (name, _) in MACHINES {
             lab.prepare(name);
         }
-        for name in ["first", "second"] {
-            let lines = format!("KUBERNETES_TOKEN={name}-token\nKUBERNETES_AGENT_TOKEN={name}-agent-token\n");
+        for (name, agents) in [("first", "one"), ("second", "one"), ("third", "other")] {
+            let lines =
+                format!("KUBERNETES_TOKEN={name}-token\nKUBERNETES_AGENT_TOKEN={agents}-agent-token\n");
             fs::write(lab.0.desk().join(format!("{name}.env")), lines).unwrap();
         }
         lab
@@ -105,6 +106,7 @@ impl Lab {
 
     fn replace_first_server(&mut self) {
         self.0.replace("server-1", MACHINES[0].1);
+        eventually("the address is on another server", || reaches(&self.0.operator, "10.60.1.100/6443"));
         self.prepare("server-1");
         let desk = self.0.desk();
         run(Command::new(env!("CARGO_BIN_EXE_rancher-gen"))
@@ -140,12 +142,13 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     assert_says(&lab.kubectl("get helmchart rancher -o yaml"), "rancher.example.com");
     lab.check_traffic();
     lab.kubectl("create configmap order --from-literal item=tea");
+    lab.0.deploy_fails(TOPOLOGY, "--secrets third.env", "KUBERNETES_AGENT_TOKEN cannot change");
 
     // The kubeconfig works only with the same cluster.
     lab.replace_first_server();
     lab.assert_nodes(&all, "v1.34.3");
 
-    // New versions and new tokens share one round of restarts.
+    // New versions and a new token share one round of restarts.
     let worker = lab.kubectl("get pods -l app=worker -o name");
     let printed = lab
         .0

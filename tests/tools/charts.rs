@@ -16,7 +16,7 @@ fn values(text: &str) -> Value {
     let tree = rendered(text).tree;
     assert!(tree.get("nodes/agent-1/charts/20-rancher.yaml").is_none());
     let chart = yaml(&[file(&tree, "nodes/server-3/charts/20-rancher.yaml")], None).remove(0);
-    assert_eq!([&chart["spec"]["version"], &chart["spec"]["failurePolicy"]], ["2.14.4", "abort"]);
+    assert_eq!([&chart["spec"]["version"], &chart["spec"]["failurePolicy"]], ["2.14.3", "abort"]);
     yaml(&[chart["spec"]["valuesContent"].as_str().unwrap()], None).remove(0)
 }
 

@@ -54,7 +54,7 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         let view = Secrets { names: Rancher::TLS_SECRETS.map(Raw::word) };
         out.template(cx, &path("10-certificate"), "charts/certificate.yaml.j2", &view)?;
     }
-    // Unlike `stable`, this repository gets each release at once. The version is pinned either way.
+    // This repository gets public releases before `stable` does. The version is pinned either way.
     let repository = "https://releases.rancher.com/server-charts/latest";
     let view = chart(
         "rancher",
@@ -99,7 +99,6 @@ fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
         values["ingress"]["includeDefaultExtraAnnotations"] = true.into();
     }
     values["ingress"]["tls"]["source"] = match &rancher.certificate {
-        RancherCertificate::Own => "rancher".into(),
         RancherCertificate::LetsEncrypt(email) => {
             values["letsEncrypt"] = json!({"email": email, "ingress": {"class": class}});
             // By default, agents trust only an authority that Rancher itself names.
@@ -110,6 +109,7 @@ fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
             values["privateCA"] = true.into();
             "secret".into()
         }
+        _ => "rancher".into(),
     };
     if let Some(registry) = registry(cluster) {
         values["systemDefaultRegistry"] = registry.into();

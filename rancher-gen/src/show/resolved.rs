@@ -415,9 +415,9 @@ fn kubernetes(topology: &Topology, cluster: &Kubernetes) -> Shown {
         fields.add("version", text(&rancher.version));
         fields.add("hostname", text(&rancher.hostname));
         match &rancher.certificate {
-            RancherCertificate::Own => {}
             RancherCertificate::LetsEncrypt(email) => fields.add("lets-encrypt", text(email)),
             RancherCertificate::Private => fields.truth("private-ca", true),
+            _ => {}
         }
         fields.maybe("cert-manager", rancher.cert_manager.as_ref().map(|version| known(version, text)));
         fields.named("values", settings(&rancher.values));

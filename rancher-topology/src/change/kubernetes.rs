@@ -5,26 +5,36 @@ use std::mem::discriminant;
 use serde_json::Value;
 
 use crate::rollout::earlier_nodes;
-use crate::topology::{Dependency, Kubernetes, Rancher, Topology};
+use crate::topology::{Kubernetes, Rancher, Topology};
 
 /// Returns a sentence for each change that would break the running cluster, with its remedy.
 #[must_use]
 pub fn stops(old: &Topology, new: &Topology) -> Vec<String> {
-    let (Some(was), Some(is)) = (&old.kubernetes, &new.kubernetes) else { return Vec::new() };
+    let Some(was) = &old.kubernetes else { return Vec::new() };
+    let Some(is) = &new.kubernetes else {
+        return vec![
+            "the Kubernetes cluster ends, with everything that runs in it: move its workloads first"
+                .to_owned(),
+        ];
+    };
     let mut all = Vec::new();
     for ((what, before), (_, after)) in permanent(was).into_iter().zip(permanent(is)) {
         if before != after {
             all.push(format!("{what} cannot change from {before} to {after}: that needs a new cluster"));
         }
     }
-    if let (Some(before), Some(after)) = (database(old, was), database(new, is))
-        && before.name != after.name
-        && !after.renamed_from.contains(&before.name)
+    if let (Some(before), Some(after)) = (&was.datastore, &is.datastore)
+        && before != after
     {
-        all.push(format!(
-            "the cluster is stored in {0}, not in {1}: if that is a new name, add `renamed-from: {0}`",
-            before.name, after.name
-        ));
+        let database = new.databases.iter().find(|own| own.name == *after);
+        let remedy = match database {
+            Some(own) if own.renamed_from.contains(before) => None,
+            Some(_) => Some(format!("if that is a new name, add `renamed-from: {before}`")),
+            None => Some("copy the database first".to_owned()),
+        };
+        all.extend(
+            remedy.map(|remedy| format!("the cluster is stored in {before}, not in {after}: {remedy}")),
+        );
     }
     if was.distribution == is.distribution {
         all.extend(version(was, is));
@@ -66,13 +76,6 @@ fn setting<'s>(all: &'s [(String, Value)], key: &str) -> Option<&'s Value> {
     all.iter().find(|(own, _)| own == key).map(|(_, value)| value)
 }
 
-fn database<'t>(topology: &'t Topology, cluster: &Kubernetes) -> Option<&'t crate::topology::Database> {
-    topology[cluster.server_service].requires.iter().find_map(|own| match own.what {
-        Dependency::Database(id) => Some(&topology[id]),
-        _ => None,
-    })
-}
-
 /// Source: kubernetes.io, "Version Skew Policy".
 fn version(was: &Kubernetes, is: &Kubernetes) -> Option<String> {
     let (before, after) = (was.version, is.version);
@@ -99,7 +102,7 @@ fn rancher(was: &Rancher, is: &Rancher, cluster: &Kubernetes) -> Vec<String> {
         all.push(format!(
             "Rancher cannot go back from {before} to {after}: that needs a backup from before the upgrade"
         ));
-    } else if after.minor.saturating_sub(before.minor) > 1 {
+    } else if after.major != before.major || after.minor.saturating_sub(before.minor) > 1 {
         all.push(format!(
             "Rancher cannot skip from {before} to {after}: deploy 2.{} first",
             before.minor + 1
@@ -120,10 +123,7 @@ fn rancher(was: &Rancher, is: &Rancher, cluster: &Kubernetes) -> Vec<String> {
 /// Returns a sentence for each effect inside the cluster, which the steps of a plan do not show.
 #[must_use]
 pub fn notes(old: &Topology, new: &Topology) -> Vec<String> {
-    let Some(was) = &old.kubernetes else { return Vec::new() };
-    let Some(is) = &new.kubernetes else {
-        return vec!["the Kubernetes cluster ends, with everything that runs in it".to_owned()];
-    };
+    let (Some(was), Some(is)) = (&old.kubernetes, &new.kubernetes) else { return Vec::new() };
     let mut all = Vec::new();
     if was.version != is.version {
         all.push(format!(

@@ -65,7 +65,7 @@ pub struct Kubernetes {
     /// More keys for `config.yaml` on the agents: `{kubelet-arg: [max-pods=200]}`.
     #[serde(default)]
     pub agent_config: Settings,
-    /// Installs Rancher: `{version: 2.14.4, hostname: rancher.example.com}`.
+    /// Installs Rancher: `{version: 2.14.3, hostname: rancher.example.com}`.
     #[serde(default)]
     pub rancher: Option<Spanned<Rancher>>,
     /// Accepted findings for the cluster and its derived services, as `LINT: REASON`.

@@ -36,6 +36,7 @@ pub(crate) const RANCHER: &[RancherLine] = &[
 
 /// A distribution of Kubernetes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
 pub enum Distribution {
     /// RKE2.
     Rke2,

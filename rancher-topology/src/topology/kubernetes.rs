@@ -54,6 +54,8 @@ pub struct Kubernetes {
     pub snapshots: Option<Snapshots>,
     /// True if a database stores the cluster instead of etcd.
     pub has_datastore: bool,
+    /// The name of that database, or of its endpoint.
+    pub(crate) datastore: Option<crate::scalar::Name>,
     /// The user's keys for `config.yaml` on the servers. None of them follows from another field.
     pub server_config: Vec<(String, Value)>,
     /// The user's keys for `config.yaml` on the agents.
@@ -106,6 +108,7 @@ pub struct Rancher {
 
 /// The source of Rancher's certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum RancherCertificate {
     /// Rancher's own authority, through cert-manager.
     Own,

@@ -120,6 +120,13 @@ fn each_mistake_has_one_finding_with_its_remedy() {
     let (haproxy, mut wrong) = (with_haproxy(), Vec::new());
     for (text, edits, id, words) in [
         (PLAIN, "server-config: {node-labels: a=b}", "kubernetes-setting", "did you mean `node-label`?"),
+        (
+            PLAIN,
+            "server-config: {disable: [rke2-traefik]}",
+            "kubernetes-cluster",
+            "write `ingress-controller`",
+        ),
+        (PLAIN, "agent => GPU", "kubernetes-cluster", "use lowercase"),
         (PLAIN, "agent-config: {etcd-arg: a}", "kubernetes-setting", "the agent of RKE2 has no setting"),
         (
             K3S,
@@ -161,12 +168,12 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         (PLAIN, "com} => com, values: {bootstrapPassword: admin}}", "kubernetes-setting", "bootstrap-secret"),
         (PLAIN, "v1.35.7 => v1.36.3", "kubernetes-version", "upgrade Rancher to 2.15 first"),
         (PLAIN, "v1.35.7 => v1.30.1", "kubernetes-version", "1.34 or later"),
-        (PLAIN, "2.14.4 => 2.9.1", "kubernetes-version", "2.13 or later"),
-        (PLAIN, "2.14.4 => 2.40.0", "kubernetes-support", "does not know Rancher 2.40"),
+        (PLAIN, "2.14.3 => 2.9.1", "kubernetes-version", "2.13 or later"),
+        (PLAIN, "2.14.3 => 2.40.0", "kubernetes-support", "does not know Rancher 2.40"),
         (PLAIN, "+rke2r1 =>  ", "wrong-value", "v1.35.7+rke2r1"),
         (AWS, "+rke2r1 =>  ", "wrong-value", "v1.35.7+rke2r1"),
         (PLAIN, "addresses: 10.60.8.0/24 => addresses: internet", "kubernetes-cluster", "second address"),
-        (PLAIN, "2.14.4 => 2.14", "wrong-value", "three numbers"),
+        (PLAIN, "2.14.3 => 2.14", "wrong-value", "three numbers"),
         (PLAIN, "rancher.example.com => 10.60.1.100", "wrong-value", "not a DNS name"),
         (PLAIN, "pod-network: 10.60.128.0/17", "kubernetes-network", "overlaps the network `lan`"),
         (PLAIN, "service-network: 10.42.8.0/24", "kubernetes-network", "overlaps the pod network"),
@@ -296,7 +303,7 @@ fn a_change_that_would_break_the_cluster_is_a_stop() {
         (
             PLAIN,
             "",
-            "rke2r1 => rke2r2 && 2.14.4 => 2.15.0 && count: 3 => count: 5 && names: a.example.com",
+            "rke2r1 => rke2r2 && 2.14.3 => 2.15.0 && count: 3 => count: 5 && names: a.example.com",
             "",
         ),
         (PLAIN, "", "pod-network: 10.42.0.0/16 && cni: canal", ""),
@@ -304,21 +311,21 @@ fn a_change_that_would_break_the_cluster_is_a_stop() {
         (PLAIN, "v1.35.7 => v1.35.10", "", "cannot go back"),
         (
             PLAIN,
-            "v1.35.7 => v1.34.10 && 2.14.4 => 2.15.0",
-            "v1.35.7 => v1.36.3 && 2.14.4 => 2.15.0",
+            "v1.35.7 => v1.34.10 && 2.14.3 => 2.15.0",
+            "v1.35.7 => v1.36.3 && 2.14.3 => 2.15.0",
             "deploy 1.35 first",
         ),
         (
             PLAIN,
             "",
-            "v1.35.7 => v1.36.3 && 2.14.4 => 2.15.0",
-            "the running Rancher 2.14.4 refuses Kubernetes 1.36",
+            "v1.35.7 => v1.36.3 && 2.14.3 => 2.15.0",
+            "the running Rancher 2.14.3 refuses Kubernetes 1.36",
         ),
-        (PLAIN, "", "2.14.4 => 2.14.3", "Rancher cannot go back"),
+        (PLAIN, "", "2.14.3 => 2.14.2", "Rancher cannot go back"),
         (
             PLAIN,
-            "v1.35.7 => v1.34.10 && 2.14.4 => 2.13.8",
-            "v1.35.7 => v1.34.10 && 2.14.4 => 2.15.0",
+            "v1.35.7 => v1.34.10 && 2.14.3 => 2.13.8",
+            "v1.35.7 => v1.34.10 && 2.14.3 => 2.15.0",
             "deploy 2.14 first",
         ),
         (PLAIN, "", "rancher.example => other.example", "host name cannot change"),
@@ -359,11 +366,23 @@ fn a_change_that_would_break_the_cluster_is_a_stop() {
 }
 
 #[test]
+fn another_external_datastore_and_the_end_of_the_cluster_are_stops() {
+    let stores =
+        "endpoints:\n  one: {addresses: 10.60.9.1, ports: 5432}\n  two: {addresses: 10.60.9.2, ports: 5432}";
+    let k3s =
+        edited(PLAIN, &format!("rke2r1 => k3s1 && engine: rke2 => engine: k3s && endpoints: => {stores}"));
+    let old = loaded(&k3s, "datastore: one");
+    assert!(stops(&old, &loaded(&k3s, "datastore: two")).concat().contains("is stored in one, not in two"));
+    let bare = "name: a\nnetwork: {name: a, cidr: 10.60.0.0/16, subnets: {a: {cidr: 10.60.1.0/24}}}";
+    assert!(stops(&old, &load(bare).unwrap()).concat().contains("the Kubernetes cluster ends"));
+}
+
+#[test]
 fn effects_inside_the_cluster_are_named() {
     for (edit, expected) in [
         ("count: 1 => count: 2", ""),
         ("rke2r1 => rke2r2", "is drained"),
-        ("2.14.4 => 2.15.0", "Helm upgrades Rancher"),
+        ("2.14.3 => 2.15.0", "Helm upgrades Rancher"),
         ("com} => com, private-ca: true}", "another authority"),
         ("agent-config: {node-label: a=b}", "only when a node joins"),
         ("  rancher: { =>   # && , rancher] => ]", "Rancher stays installed"),

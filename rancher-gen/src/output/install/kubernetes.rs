@@ -156,7 +156,7 @@ fn server_keys(topology: &Topology, cluster: &Kubernetes) -> Vec<(&'static str, 
             ("cni", json!([cluster.cni.as_str()])),
             ("ingress-controller", json!([cluster.ingress_controller.as_str()])),
         ]),
-        Distribution::K3s => keys.extend(
+        _ => keys.extend(
             (*cluster.ingress_controller == IngressController::None).then(|| ("disable", json!(["traefik"]))),
         ),
     }

@@ -17,7 +17,7 @@ kubernetes:
   servers: server
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
-  rancher: {version: 2.14.4, hostname: rancher.example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com}
 "
     ),
     good: with_servers!(

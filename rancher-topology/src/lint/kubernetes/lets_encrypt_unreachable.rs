@@ -18,7 +18,7 @@ kubernetes:
   servers: server
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
-  rancher: {version: 2.14.4, hostname: rancher.example.com, lets-encrypt: ops@example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com, lets-encrypt: ops@example.com}
 "
     ),
     good: with_servers!(
@@ -28,7 +28,7 @@ kubernetes:
   servers: server
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
-  rancher: {version: 2.14.4, hostname: rancher.example.com, lets-encrypt: ops@example.com}
+  rancher: {version: 2.14.3, hostname: rancher.example.com, lets-encrypt: ops@example.com}
   ingress: 10.0.1.101
 endpoints:
   public: {addresses: internet, traffic-to: rancher}

@@ -439,6 +439,14 @@ impl<'a> Cluster<'a> {
 
     fn add_warnings(&self, proposal: &mut Proposal, upgrades: bool) {
         let server = self.topology[self.own.server_service].name.to_string();
+        if let (Some(name), Some(first)) = (self.snapshot(), self.servers.first())
+            && self.missing_snapshot(name, *first).is_none()
+            && !self.state(*first).snapshots.iter().any(|own| own == name)
+        {
+            proposal.notes.push(format!(
+                "no server has {name}, and the bucket is asked only after all servers have stopped: check that the name is there"
+            ));
+        }
         let drains = |step: &Step| {
             matches!(step, Step::Kubernetes(Errand { work: Work::Drain, .. }))
                 || step.changes().iter().any(|one| one.kubernetes.drained_by.is_some())

@@ -13,7 +13,7 @@ network: {name: lan, cidr: 10.60.0.0/16, subnets: {lan: {cidr: 10.60.1.0/24}}}
 nodes:
   a: {count: 1, first-address: 10.60.1.21, os: debian-13, engine: rke2}
   s: {count: 3, first-address: 10.60.1.11, os: debian-13, engine: rke2}
-kubernetes: {version: v1.35.7+rke2r1, servers: s, address: 10.60.1.100, rancher: {version: 2.14.4, hostname: r.example.com}}";
+kubernetes: {version: v1.35.7+rke2r1, servers: s, address: 10.60.1.100, rancher: {version: 2.14.3, hostname: r.example.com}}";
 
 const MACHINES: [(&str, u8); 5] = [("s-1", 11), ("s-2", 12), ("s-3", 13), ("a-1", 21), ("a-2", 22)];
 

@@ -38,6 +38,10 @@ impl Resolver<'_> {
                         .suggest(vec![Edit::replace(span, wanted.as_str())]),
                 );
             }
+            if engine.is_some() && name.contains(|sign: char| sign.is_ascii_uppercase() || sign == '_') {
+                let message = format!("Kubernetes cannot name a node after `{}`", name.value);
+                self.error(refused(message, name.span).help("use lowercase letters, digits and `-`"));
+            }
             // The kubelet refuses cgroup v1 from Kubernetes 1.35 on, and these systems have nothing else.
             if engine.is_some() && pool.os.platform().systemd <= 219 {
                 let message = format!("{} is too old for {}", pool.os.title(), wanted.title());
@@ -104,7 +108,22 @@ impl Resolver<'_> {
         let has_agents = self.document.services.keys().any(|name| name.as_str() == spec.service("agent"));
         let without_registry =
             spec.air_gap.as_ref().filter(|own| own.registry.is_none() && !self.lost.values);
+        let disabled =
+            spec.server_config.iter().find(|(key, _)| key.as_str() == "disable").map(|(_, value)| value);
+        let disables = |part: &str| place(disabled.filter(|value| value.to_string().contains(part)));
         let rows = [
+            (
+                disables("traefik").or_else(|| disables("ingress-nginx")),
+                true,
+                "`disable` cannot choose the ingress controller",
+                "write `ingress-controller` under `kubernetes`",
+            ),
+            (
+                disables("servicelb"),
+                is_k3s && no_ingress.is_none(),
+                "without `servicelb`, nothing listens on the ports 80 and 443",
+                "keep it, or write `ingress-controller: none`",
+            ),
             (
                 place(spec.cni.as_ref().filter(|own| own.value != Cni::Flannel)),
                 is_k3s,
@@ -189,7 +208,12 @@ impl Resolver<'_> {
                     refused(format!("K3s cannot store the cluster in {}", database.engine.value), name.span);
                 self.error(error.help("name a database of PostgreSQL, MySQL or MariaDB"));
             }
-        } else if !document.endpoints.contains_key(name) {
+        } else if let Some(endpoint) = document.endpoints.get(name) {
+            if endpoint.ports.is_empty() && !self.lost.values {
+                let error = refused(format!("the port of `{}` is not known", name.value), name.span);
+                self.error(error.help("add it to the endpoint: `ports: 5432`"));
+            }
+        } else {
             let known = document.databases.keys().chain(document.endpoints.keys()).map(|own| own.as_str());
             self.dangling("database or endpoint", &["databases", "endpoints"], name, known);
         }

@@ -165,6 +165,7 @@ impl Resolver<'_> {
                 .collect(),
             snapshots,
             has_datastore: spec.datastore.is_some(),
+            datastore: spec.datastore.as_ref().map(|name| name.value.clone()),
             server_config,
             agent_config,
             rancher,

@@ -48,7 +48,7 @@ fn datastore(service: &mut Service, spec: &Kubernetes, document: &mut Document) 
     let Some(name) = &spec.datastore else { return };
     let span = name.span;
     let database = document.databases.get_mut(name);
-    if database.is_none() && !document.endpoints.contains_key(name) {
+    if database.is_none() && document.endpoints.get(name).is_none_or(|own| own.ports.is_empty()) {
         return;
     }
     let connection = crate::scalar::Connection { kind: None, to: name.value.clone(), ports: None };
