@@ -129,7 +129,7 @@ fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
 fn merge(own: &mut Value, written: &Value) {
     match written {
         Value::Object(entries) if own.is_object() => {
-            entries.iter().for_each(|(key, value)| merge(&mut own[key], value))
+            entries.iter().for_each(|(key, value)| merge(&mut own[key], value));
         }
         _ => own.clone_from(written),
     }

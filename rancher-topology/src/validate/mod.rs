@@ -169,7 +169,9 @@ fn report(
     let allowances = document.allowances();
     let mut used = vec![false; allowances.len()];
     let mut report = Report { findings: refused, ..Report::default() };
-    found.iter_mut().for_each(|finding| drop_fix_of_derived(document, finding));
+    for finding in &mut found {
+        drop_fix_of_derived(document, finding);
+    }
     for finding in found {
         let silenced = allowances.iter().position(|allow| silences(allow, &finding));
         match silenced {

@@ -116,6 +116,7 @@ fn the_usual_variants_have_no_findings() {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "one table")]
 fn each_mistake_has_one_finding_with_its_remedy() {
     let (haproxy, mut wrong) = (with_haproxy(), Vec::new());
     for (text, edits, id, words) in [

@@ -78,7 +78,7 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
                 add(name(node), "restart", effects(services) + " for new files", services);
             }
             Step::Kubernetes(errand) => {
-                add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[])
+                add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[]);
             }
             Step::Uninstall(host, services) => {
                 let effects = if services.is_empty() { String::new() } else { effects(services) + "; " };

@@ -176,6 +176,27 @@ impl Resolver<'_> {
         self.document.network.provider.as_ref().is_some_and(|provider| provider.value == Provider::Aws)
     }
 
+    fn container_networks(&mut self, spec: &document::Pool) -> Known<Vec<ipnet::Ipv4Net>> {
+        let networks = spec
+            .container_networks
+            .as_ref()
+            .map(|list| list.iter().map(|net| self.without_host_bits(net)).collect());
+        if let Some(cluster) = spec.engine.distribution().and(self.document.kubernetes.as_ref()) {
+            Known::assumed(
+                cluster.networks().map(|net| net.value).into(),
+                "the pod network and the service network",
+            )
+        } else if spec.engine.is_none() {
+            Known::stated(Vec::new())
+        } else {
+            Known::or(
+                networks,
+                || "172.17.0.0/16".parse().into_iter().collect(),
+                "the default range of the docker0 bridge",
+            )
+        }
+    }
+
     fn pool(&mut self, name: &document::Spanned<Name>, spec: &document::Pool, nodes: Vec<NodeId>) -> Pool {
         let os = spec.os.value;
         let interfaces =
@@ -193,10 +214,6 @@ impl Resolver<'_> {
                 .help("write the name that `ip link` prints on a node"),
             );
         }
-        let networks = spec
-            .container_networks
-            .as_ref()
-            .map(|list| list.iter().map(|net| self.without_host_bits(net)).collect());
         let interface_prefixes = if self.is_on_aws() && spec.interfaces.is_none() {
             os.platform().interface_prefixes_on_aws
         } else {
@@ -239,22 +256,7 @@ impl Resolver<'_> {
                      virtual machines",
                 )
             },
-            container_networks: if let Some(cluster) =
-                spec.engine.distribution().and(self.document.kubernetes.as_ref())
-            {
-                Known::assumed(
-                    cluster.networks().map(|net| net.value).into(),
-                    "the pod network and the service network",
-                )
-            } else if spec.engine.is_none() {
-                Known::stated(Vec::new())
-            } else {
-                Known::or(
-                    networks,
-                    || "172.17.0.0/16".parse().into_iter().collect(),
-                    "the default range of the docker0 bridge",
-                )
-            },
+            container_networks: self.container_networks(spec),
             routed: spec.routed.iter().map(|net| self.without_host_bits(net)).collect(),
             takes_over: spec
                 .takes_over

@@ -49,7 +49,7 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_kubernetes(&mut self, spec: &Spanned<Kubernetes>, topology: &Topology) {
-        for name in spec.servers.iter() {
+        for name in &spec.servers {
             self.find("pool", "nodes", &self.document.nodes, name);
         }
         if spec.servers.is_empty() && !self.lost.values {
@@ -268,7 +268,7 @@ impl Resolver<'_> {
         let has_only = |text: &str, signs: &str| {
             !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
         };
-        for name in spec.names.iter() {
+        for name in &spec.names {
             check(name, &is_host, "a host name or an IP address", "write it without a scheme or a port");
         }
         for (file, sum) in &spec.checksums {
