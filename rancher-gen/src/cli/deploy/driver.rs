@@ -178,7 +178,7 @@ impl<'a> Driver<'a> {
                 self.check_peers(own, &kubernetes::restart(self.topology, own))?;
                 self.leave(on)?;
                 self.work(*work, on, node)?;
-                self.enter(on)
+                self.enter(on, true)
             }
             Work::Leave => self.leave(on).and_then(|()| self.work(*work, on, node)),
             _ => self.work(*work, on, node),
