@@ -1631,7 +1631,8 @@ process_is_well() { # PROCESS
 # The first members of a new quorum, and their clients, cannot be healthy before other nodes are installed.
 awaits_quorum() { # NAME, with its WHY
     # Nodes of Kubernetes join one after another.
-    if [ -n "$KUBERNETES" ]; then [ -n "$NO_WAIT" ] && return || return 1; fi
+    if [ -n "$KUBERNETES" ] && [ -n "$NO_WAIT" ]; then return; fi
+    if [ -n "$KUBERNETES" ] && [[ $1 == "$KUBERNETES" || $1 == keepalived ]]; then return 1; fi
     [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
         [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
 }
@@ -1667,7 +1668,7 @@ kube() { # ARGUMENTS of kubectl. An agent may only read its own node
     local program=("$K8S_DATA/bin/kubectl") config=$K8S_ETC/$K8S_PROGRAM.yaml
     if [ "$K8S_PROGRAM" = k3s ]; then program=("$K8S_BINARY" kubectl); fi
     if [ "$K8S_ROLE" = agent ]; then config=$K8S_DATA/agent/kubelet.kubeconfig; fi
-    "${program[@]}" --kubeconfig "$config" --cache-dir /run/rancher-gen-kubectl "$@" 8>&-
+    "${program[@]}" --kubeconfig "$config" --cache-dir /run/rancher-gen-kubectl "$@" 8>&- # never empty
 }
 
 ask_api() { kube --request-timeout=10s "$@"; }
@@ -1689,6 +1690,13 @@ token_changes() {
     [ "$K8S_ROLE" = server ] && has_joined && present=$(present_token) && [ -n "$present" ] && [ "$present" != "${wanted#K10*::server:}" ]
 }
 
+# A server accepts another agent token once, and does not start again after that. Source: rancher/rke2, issue 5785.
+agent_token_changes() (
+    local wanted=${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}
+    [ "$K8S_ROLE" = server ] && [ -n "$wanted" ] && [ -e "$SECRETS_FILE" ] && read_secrets "$SECRETS_FILE" &&
+        [ "${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}" != "$wanted" ]
+)
+
 # Refuses the changes that a member would not survive.
 member_can_change() {
     local old line
@@ -1706,6 +1714,8 @@ member_can_change() {
         die "it runs $old, and Kubernetes cannot go back to $K8S_VERSION. Nothing was changed. To undo an upgrade, restore the snapshot from before it: rancher-gen kubernetes restore"
     elif [ -n "$old" ] && [ "$(minor_of "$K8S_VERSION")" -gt "$(($(minor_of "$old") + 1))" ]; then
         die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
+    elif agent_token_changes; then
+        die "KUBERNETES_AGENT_TOKEN cannot change in a running cluster, because the servers would fail at a later restart. Nothing was changed. Pass the earlier value"
     elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
         die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
     fi
@@ -1808,8 +1818,19 @@ export_secrets() {
     while read -r variable secret; do export "$variable=${SECRET_VALUES[$secret]-}"; done < <(process_setting "$ETC" "$KUBERNETES" secret)
 }
 
+# Gives a command the proxy that the user has set for the unit.
+export_proxy() {
+    local name value
+    while IFS='=' read -r name value; do export "$name=${value//[\"\']/}"; done < <(
+        grep -hsiE '^(https?|no)_proxy=' /etc/default/"$K8S_PROGRAM"{,-server,-agent}
+    )
+}
+
+etcd_inode() { stat -c %i "$K8S_DATA/server/db/etcd" 2>/dev/null; }
+
 restore_snapshot() {
-    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0
+    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0 before
+    before=$(etcd_inode)
     if [ -f "$K8S_SNAPSHOTS/$SNAPSHOT" ]; then words=("--cluster-reset-restore-path=$K8S_SNAPSHOTS/$SNAPSHOT" --etcd-s3=false); fi
     say "  $K8S_PROGRAM server --cluster-reset ${words[*]}"
     # A reset refuses an address to join, and the flag of an earlier reset.
@@ -1817,12 +1838,14 @@ restore_snapshot() {
     rm -f "$K8S_DATA/server/db/reset-flag"
     (
         export_secrets
-        exec timeout 1800 "$K8S_BINARY" server --cluster-reset "${words[@]}"
+        export_proxy
+        exec timeout 1800 "$K8S_BINARY" server --cluster-reset "${words[@]}" # never empty
     ) >"$log" 2>&1 </dev/null 8>&- || code=$?
     stop_pods
     if [ "$code" = 0 ]; then return; fi
     set_join
-    : >"$K8S_STATE/stopped"
+    # A reset that fails late has replaced the data. This server must then not start beside the others, as a cluster of its own.
+    if [ "$(etcd_inode)" = "$before" ]; then : >"$K8S_STATE/stopped"; fi
     tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
     die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
 }
@@ -1916,7 +1939,7 @@ report_kubernetes() {
     report kubernetes "{$facts}"
 }
 
-# Reports the version and the certificate in the same way as those of a container.
+# Reports the version and the certificate under the keys that containers use.
 report_kubernetes_details() {
     local started expiry file=$K8S_DATA/agent/client-kubelet.crt
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
@@ -1968,7 +1991,10 @@ release_file() { # FILE: sets RELEASE_FILE to its path on this node
     fi
     RELEASE_FILE=$K8S_RELEASE/$1
     if [ -e "$RELEASE_FILE" ]; then return; fi
-    run curl -fsSL --proto-redir =https --retry 3 --connect-timeout 20 --speed-limit 1000 --speed-time 60 -o "$RELEASE_FILE" "$(release_url "$1")"
+    (
+        export_proxy
+        run curl -fsSL --proto-redir =https --retry 3 --connect-timeout 20 --speed-limit 1000 --speed-time 60 -o "$RELEASE_FILE" "$(release_url "$1")"
+    ) || exit
 }
 
 check_release_file() { # PATH
@@ -2093,7 +2119,8 @@ retire_kubernetes() {
 kubernetes_stop() {
     put_setting "$K8S_STATE/stopped" yes
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
-    run systemctl disable --now "$(kubernetes_unit)"
+    run systemctl disable "$(kubernetes_unit)"
+    run systemctl stop "$(kubernetes_unit)"
     stop_pods
 }
 
@@ -2114,7 +2141,9 @@ kubernetes_rotate_certificates() { kubernetes_restart "${K8S_ROLE#agent}"; }
 kubernetes_snapshot() {
     local file newest=''
     [ -n "$K8S_ETCD" ] || die "this cluster keeps its state in a database, so back up that database"
-    run "$K8S_BINARY" etcd-snapshot save --name rancher-gen
+    # The command sends its own keys for the bucket to the server, and finds the token itself.
+    load_secrets
+    (export_secrets && unset "${K8S_PROGRAM^^}_TOKEN" && run "$K8S_BINARY" etcd-snapshot save --name rancher-gen) || exit
     for file in "$K8S_SNAPSHOTS"/rancher-gen-*; do
         if [ "$file" -nt "$newest" ]; then newest=$file; fi
     done

@@ -1,0 +1,309 @@
+#!/bin/bash
+# The steps of an update that need AWS. Rendered by rancher-gen; it is in each node's bundle, and runs on the node.
+#
+#   node.sh first-boot                   install a new node
+#   node.sh secrets                      fetch the secrets into the file NEW_SECRETS
+#   node.sh install [OPTIONS]            run install.sh with the fetched secrets
+#   node.sh users                        create the users of databases; `install --open` ends with this
+#   node.sh founded                      record that the cluster of Kubernetes exists, so that no first boot starts another
+#   node.sh send FOLDER URL              stop the services that use a folder, and upload it
+#   node.sh receive FOLDER URL           download a folder
+#   node.sh finish                       remove the fetched secrets, and try the connections to other nodes
+#
+# The names in capitals that are not set here come from node.conf.
+# shellcheck disable=SC2153
+set -euo pipefail
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=/dev/null
+. "$HERE/node.conf"
+STATE=/var/lib/rancher-gen
+FOLDER=${HERE%/*}/nodes/$NODE
+NEW_SECRETS=${NEW_SECRETS:-/run/rancher-gen-update.env}
+
+die() {
+    printf '%s\n' "$@" >&2
+    exit 1
+}
+
+installer() { "$FOLDER/install.sh" --secrets "$NEW_SECRETS" "$@"; }
+
+parameter() { aws ssm get-parameter --with-decryption --name "$SECRETS_PATH/$1" --query Parameter.Value --output text; }
+
+# Terraform writes a line for each database: host, port, and the ARN of the administrator's secret.
+find_database() { # NAME SECRET...
+    local name=$1 one
+    for one in "${@:2}"; do
+        [[ " $SECRETS " == *" $one "* ]] || continue
+        aws s3 cp --only-show-errors "s3://$BUCKET/nodes/databases/$name" - >"$HERE/database-$name" ||
+            die "the database $name is not ready: Terraform publishes its endpoint at the end of the apply"
+        return
+    done
+}
+
+find_databases() {
+    find_database store HOST_OF_STORE DB_PASSWORD
+}
+
+secret() { # NAME
+    case $1 in
+    HOST_OF_STORE) cut -d' ' -f1 "$HERE"/database-store ;;
+    DB_PASSWORD) parameter "$1" 2>/dev/null || generate_password "$1" ;;
+    *) parameter "$1" ;;
+    esac
+}
+
+AUTHORITIES_URL=https://truststore.pki.rds.amazonaws.com/eu-west-1/eu-west-1-bundle.pem
+
+# Asks nothing, and waits up to five minutes for another apt, such as the system's daily update.
+# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads. dnf and yum wait by themselves.
+apt_get() { # ARGUMENTS
+    local errors status end=$((SECONDS + 300))
+    while :; do
+        status=0
+        { errors=$(LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -y -o DPkg::Lock::Timeout=300 "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+        if [ "$status" = 0 ] || [[ $errors != *'Could not get lock'* ]] || [ "$SECONDS" -ge "$end" ]; then break; fi
+        sleep 2
+    done
+    if [ -n "$errors" ]; then printf '%s\n' "$errors" >&2; fi
+    return "$status"
+}
+
+AUTHORITIES=$STATE/rds-ca.pem
+GENERATED=Generated-
+
+# Parameter Store accepts the first of several nodes, and all of them read its value.
+generate_password() ( # SECRET
+    file=$(mktemp /run/rancher-gen-password.XXXXXX) || exit
+    trap 'rm -f "$file"' EXIT
+    # These characters need no escapes in a URL.
+    random=$(head -c 16 /dev/urandom | base64 | tr '+/' '_-' | tr -d =) || exit
+    printf %s "$GENERATED$random" >"$file" || exit
+    if ! problem=$(aws ssm put-parameter --type SecureString --name "$SECRETS_PATH/$1" --value "file://$file" 2>&1); then
+        [[ $problem =~ ParameterAlreadyExists|TooManyUpdates ]] || die "$problem"
+    fi
+    parameter "$1" 2>/dev/null || { sleep 3 && parameter "$1"; }
+)
+
+need_program() { # PROGRAM DEB RPM
+    if command -v "$1" >/dev/null; then return; fi
+    if command -v apt-get >/dev/null; then
+        apt_get -qq update
+        apt_get -qq --no-remove --no-install-recommends install "$2"
+    else
+        yum -q -y install "$3"
+    fi </dev/null
+}
+
+need_authorities() {
+    if [ -s "$AUTHORITIES" ]; then return; fi
+    need_program curl curl curl
+    curl -fsSL --connect-timeout 20 -o "$AUTHORITIES.$$" "$AUTHORITIES_URL" ||
+        die "cannot download $AUTHORITIES_URL. Allow HTTPS to the internet, or put the file at $AUTHORITIES"
+    mv "$AUTHORITIES.$$" "$AUTHORITIES"
+}
+
+# The functions for the engines use the variables of create_user. Passwords reach the clients in their environment and on
+# their standard input. Without a terminal, \password reads the standard input.
+postgres_as() { # USER PASSWORD DATABASE OPTION...
+    PGPASSWORD=$2 PGSSLMODE=verify-full PGSSLROOTCERT=$AUTHORITIES PGCONNECT_TIMEOUT=10 \
+        setsid -w timeout 120 psql -XqAtw -v ON_ERROR_STOP=1 -h "$host" -p "$port" -U "$1" -d "$3" "${@:4}"
+}
+
+postgres_try() {
+    local owner
+    owner=$(postgres_as "$user" "$password" "$database" -c \
+        "SELECT datdba::regrole FROM pg_database WHERE datname = current_database() AND NOT pg_has_role(datdba, 'USAGE')") || return
+    [ -z "$owner" ] || die "the database belongs to $owner"
+}
+
+# The lock makes nodes take turns. \password sends a hash, so the server's log cannot contain the password.
+# The administrator of RDS is no superuser: it has to be a member of a role to give it a database.
+postgres_create() { # ADMINISTRATOR PASSWORD
+    printf '%s\n' "$password" "$password" |
+        postgres_as "$1" "$2" postgres -v "user=$user" -v "database=$database" -v "replace=$replace" -f /dev/fd/3 3<<'SQL'
+SELECT pg_advisory_lock(hashtext('rancher-gen'));
+SELECT NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'user') AS new_user,
+       NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') AS new_database \gset
+\if :new_user
+    BEGIN;
+    CREATE ROLE :"user" LOGIN;
+    \password :"user"
+    COMMIT;
+\elif :replace
+    \password :"user"
+\endif
+\if :new_database
+    GRANT :"user" TO CURRENT_USER;
+    CREATE DATABASE :"database" OWNER :"user";
+    REVOKE ALL ON DATABASE :"database" FROM PUBLIC;
+\endif
+SQL
+}
+
+# The client repeats a failed statement between two lines of dashes, and the statement can contain a password.
+mysql_as() { # USER PASSWORD OPTION...
+    MYSQL_PWD=$2 timeout 120 mariadb --no-defaults --batch --binary-mode --default-character-set=utf8mb4 --connect-timeout=10 \
+        --ssl-ca="$AUTHORITIES" --ssl-verify-server-cert -h "$host" -P "$port" -u "$1" "${@:3}" 2>&1 | sed '/^-----/,/^-----/d'
+}
+
+mysql_try() { mysql_as "$user" "$password" -D "$database" -e 'DO 1'; }
+
+# The administrator of RDS cannot grant ALL. Source: Amazon RDS User Guide, "Master user account privileges".
+mysql_create() { # ADMINISTRATOR PASSWORD
+    local account
+    account="'$user'@'%' IDENTIFIED BY '$(printf %s "$password" | sed "s/[\\\\']/&&/g")'"
+    {
+        echo "SET SESSION sql_mode = ''; DO GET_LOCK('rancher-gen', 100);"
+        echo "CREATE DATABASE IF NOT EXISTS \`$database\`;"
+        printf 'CREATE USER IF NOT EXISTS %s;\n' "$account"
+        if $replace; then printf 'ALTER USER %s;\n' "$account"; fi
+        echo 'GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES,'
+        echo 'EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, EVENT, TRIGGER'
+        echo "ON \`${database//_/\\_}\`.* TO '$user'@'%';"
+    } | mysql_as "$1" "$2"
+}
+
+# Reads the administrator's secret only if the user cannot work yet.
+create_user() { # OCCASION ENGINE SERVER USER DATABASE SECRET
+    local engine=$2 server=$3 user=$4 database=$5 host port arn password administrator problem replace=false
+    read -r host port arn <<<"$(cat "$HERE/database-$server")"
+    # shellcheck source=/dev/null
+    password=$(set -- "$6" && . "$NEW_SECRETS" && printf %s "${!1}")
+    case $engine in
+    postgres) need_program psql postgresql-client postgresql ;;
+    # The smaller package mariadb-client-core has a version in its name on Ubuntu 22.04.
+    mysql) need_program mariadb mariadb-client mariadb ;;
+    esac
+    need_authorities
+    if ("${engine}_try") >/dev/null 2>&1; then return; fi
+
+    # Running clients need the present password. Only a person's choice replaces it, and only in an update.
+    if [ "$1" = update ] && [[ $password != "$GENERATED"* ]]; then replace=true; fi
+    need_program python3 python3 python3
+    administrator=$(aws secretsmanager get-secret-value --secret-id "$arn" --query SecretString --output text) ||
+        die "cannot read the administrator's secret of $server"
+    administrator=$(printf %s "$administrator" | python3 -c 'import json, sys; print("{username} {password}".format(**json.load(sys.stdin)))')
+    problem=$("${engine}_create" "${administrator%% *}" "${administrator#* }" 2>&1) ||
+        die "cannot create the user $user in $server at $host:$port:" "$problem"
+    problem=$("${engine}_try" 2>&1) ||
+        die "the user $user exists in $server, but cannot use the database $database:" "$problem" \
+            "If the password differs, put the present one or a new one into $SECRETS_PATH/$6, and deploy again." \
+            "If the database has another owner, give it to $user, or choose another \`database\`."
+    echo "the user $user of $server is ready"
+}
+
+create_users() { # first-boot or update
+    case $NODE in server-1 | server-2)
+        create_user "$1" postgres store k3s k3s DB_PASSWORD ;;
+    esac
+}
+
+fetch_secrets() {
+    local name value lines='' problems=''
+    find_databases
+    for name in $SECRETS; do
+        if ! value=$(secret "$name" 2>"$HERE/error"); then
+            if grep -q ParameterNotFound "$HERE/error"; then
+                problems+="the secret $name is missing. Create it from a file with its value:"$'\n'
+                problems+="  aws ssm put-parameter --region $AWS_DEFAULT_REGION --type SecureString --tier Intelligent-Tiering --name $SECRETS_PATH/$name --value file://FILE"$'\n'
+            else
+                problems+="the parameter $SECRETS_PATH/$name cannot be read: $(tail -n1 "$HERE/error")"$'\n'
+            fi
+            continue
+        fi
+        # The shell has removed the last line break, which a key needs.
+        value=${value//$'\r'/}
+        if [[ $value == *$'\n'* ]]; then value+=$'\n'; fi
+        # systemd and shells read double quotes in the same way.
+        case $value in
+        *[!A-Za-z0-9._:/+=@%,-]*) lines+="$name=\"$(printf %s "$value" | sed 's/[\\"`$]/\\&/g' && echo '"')"$'\n' ;;
+        *) lines+="$name=$value"$'\n' ;;
+        esac
+    done
+    [ -z "$problems" ] || die "${problems%$'\n'}"
+    (umask 077 && printf %s "$lines" >"$NEW_SECRETS")
+}
+
+# Prints the services of this node whose data may be on another node. It is safe to start a service if the record has its
+# folder on this node, or if the node only adds an instance to those of the record.
+services_with_other_data() {
+    aws s3 cp --only-show-errors "s3://$BUCKET/nodes/data" - | awk -F'\t' -v here="$ADDRESS" '
+        new { is[$0]; if ($1 == here) own[$0] = $2; next }
+        { delete own[$0]; recorded[$2]; if (!($0 in is)) leaves[$2] }
+        END { for (line in own) if (!(own[line] in recorded) || own[line] in leaves) print own[line] }' new=1 "$HERE/data" new=0 -
+}
+
+# Terraform creates the marker with the address of the first server. Only that server acts on it, so no two nodes race.
+MARKER=s3://$BUCKET/kubernetes/founder
+
+mark_founded() { echo founded | aws s3 cp --only-show-errors - "$MARKER"; }
+
+found_or_join() {
+    local founder=''
+    if grep -q '^K8S_ETCD=' "$FOLDER/kubernetes.conf"; then founder=$(aws s3 cp --only-show-errors "$MARKER" -); fi
+    # The local mark lets a first boot that has failed try again. A machine that replaces this one has no such mark.
+    if [ "$founder" = "$ADDRESS" ]; then
+        mark_founded
+        : >"$STATE/founder"
+    fi
+    if [ -e "$STATE/founder" ]; then
+        installer --no-way-back --found
+        rm "$STATE/founder"
+    else
+        # A replaced node cannot join before a deployment has deleted its predecessor, and must not block that deployment.
+        installer --no-way-back --no-wait
+        echo "$NODE joins the cluster by itself. If it replaces a node, run: rancher-gen deploy"
+    fi
+}
+
+first_boot() {
+    local waiting
+    NEW_SECRETS=/run/rancher-gen-first-boot.env
+    waiting=$(services_with_other_data | sort -u | xargs)
+    if [ -e "$STATE/folder/healthy" ]; then
+        echo "$NODE is installed already"
+    elif [ -n "$waiting" ]; then
+        echo "$NODE waits for a deployment, because another node may have the data of: $waiting"
+    else
+        fetch_secrets
+        # This installs Docker, which has to check daemon.json in the next step.
+        installer --pull
+        create_users first-boot
+        if [ -e "$FOLDER/kubernetes.conf" ]; then
+            found_or_join
+        else
+            installer --no-way-back
+            # The members of a new quorum may still wait for each other. This waits until they are healthy.
+            if [ ! -e "$STATE/folder/healthy" ]; then installer --restart; fi
+        fi
+        if [ -e "$FOLDER/docker/daemon.json" ]; then systemctl restart docker; fi
+    fi
+    rm -rf "$NEW_SECRETS" "$STATE/first-boot.sh" "$STATE/first-boot"
+}
+
+send() { # FOLDER URL
+    local path=$1
+    if [[ $1 != /* ]]; then path=$(docker volume inspect -f '{{.Mountpoint}}' "$1"); fi
+    # Without a size, the CLI uploads 50 GB at most.
+    installer --send "$1" | aws s3 cp --only-show-errors --expected-size "$((2 * $(du -sb "$path/" | cut -f1)))" - "$2"
+}
+
+step=$1
+shift
+case $step in
+first-boot) first_boot ;;
+secrets) fetch_secrets ;;
+install) installer "$@" ;;
+users) ;;
+founded) mark_founded ;;
+send) send "$@" ;;
+receive) aws s3 cp --only-show-errors "$2" - | installer --receive "$1" ;;
+finish)
+    rm -f "$NEW_SECRETS"
+    # Exit code 1 means differences. Some members do not listen on all of their ports, so these are no failure.
+    if [ -e "$FOLDER/probe.sh" ] && ! differences=$("$FOLDER/probe.sh" 2>&1); then echo "$differences"; fi
+    ;;
+*) die "unknown step: $step" ;;
+esac
+# At this point of an update, the firewall allows a new database, and no container has changed.
+if [ "$step" = users ] || [ "$step $*" = 'install --open' ]; then create_users update; fi

@@ -1,0 +1,1 @@
+../../rancher-rke2-aws/terraform/provider.tf

@@ -1,0 +1,1 @@
+../../../../rancher-rke2/nodes/server-1/charts/10-cert-manager.yaml

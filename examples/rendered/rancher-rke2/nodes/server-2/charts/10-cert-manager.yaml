@@ -1,0 +1,1 @@
+../../server-1/charts/10-cert-manager.yaml

@@ -1,0 +1,1 @@
+../../server-1/charts/20-rancher.yaml
