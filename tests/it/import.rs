@@ -305,6 +305,17 @@ fn each_project_gets_its_own_folder_on_the_node() {
 }
 
 #[test]
+fn a_job_keeps_its_restarts_after_a_failure() {
+    let imported = import(
+        "services:
+  a: {image: 'a:1', depends_on: {b: {condition: service_completed_successfully}}}
+  b: {image: 'b:1', restart: on-failure}\n",
+    );
+    assert_says(&imported.text, "restart: on-failure");
+    assert!(!imported.ran.err.contains("Not carried over"), "{}", imported.ran.err);
+}
+
+#[test]
 fn several_nodes_share_one_network_or_are_refused() {
     let compose = b"services: {db: {image: 'db:1'}}".as_slice();
     let files = [("one/compose.yaml", compose), ("two/compose.yaml", compose)];

@@ -20,7 +20,7 @@ fn topology(version: u8, ending: &str, database: u8) -> String {
   worker-{database}: {{placement: n-1, image: 'lab/idle:1', after: migrate}}
   once: {{placement: n-2, image: 'lab/servers:1', restart: 'no', command: ['true']}}
   hang: {{placement: n-2, run: [sleep, infinity], schedule: '0 0 29 feb *', time-limit: 1s}}
-  leap: {{placement: n-1, image: 'lab/servers:1', schedule: '0 0 29 feb *', command: [sh, -c, 'echo leaping; exit 4']}}
+  leap: {{placement: n-1, image: 'lab/servers:1', schedule: '0 0 29 feb *', restart: 'on-failure:1', command: [sh, -c, 'echo leaping; exit 4']}}
   tick: {{placement: n-2, run: [sh, -c, 'touch /tmp/ticked; echo tock'], user: nobody, schedule: '* * * * *'}}
 "
     )
@@ -104,7 +104,8 @@ fn a_migration_runs_once_before_the_replicas_and_timers_run_the_other_jobs() {
     assert_says(&pair.cluster.ends_with(0, "status"), "leap n-1 1 - job, has not run yet");
     assert_says(&pair.cluster.ends_with(0, "run tick"), "n-2 | tock n-2: tick has succeeded");
     assert_says(&pair.cluster.ends_with(1, "run hang"), "the job hang did not end within 1s");
-    assert_says(&pair.cluster.ends_with(1, "run leap"), "leaping");
+    assert_says(&pair.cluster.ends_with(1, "run leap"), "exit code 4, and starts again");
+    assert_eq!(pair.cluster.run("n-1", "journalctl -t leap -o cat | grep -cx leaping"), "2");
     let status = pair.cluster.ends_with(1, "status");
     assert_says(&status, "its last run ended with exit code 4");
     assert_says(&status, "its last run was stopped at its `time-limit`");

@@ -1,5 +1,6 @@
 //! The service and the timer of a job, and the script that records its runs.
 
+use rancher_topology::document::Restart;
 use rancher_topology::topology::{InstanceId, Job, NodeId, Topology};
 use serde::Serialize;
 
@@ -36,6 +37,8 @@ struct Container {
     network: Vec<String>,
     /// The same for each of its bridges.
     bridges: Vec<Vec<String>>,
+    /// The most repetitions of a run that fails, for `restart: on-failure`. 0 stands for no limit.
+    retries: Option<u16>,
     grace: u64,
     stop_timeout: Option<u64>,
     sandbox: Vec<Raw>,
@@ -103,6 +106,7 @@ fn container(topology: &Topology, instance: InstanceId, version: u16) -> Contain
             .filter(|own| !own.existing)
             .map(compose::bridge_creation)
             .collect(),
+        retries: (*service.restart == Restart::OnFailure).then(|| service.options.restart_limit.unwrap_or(0)),
         grace: compose::grace_seconds(service),
         stop_timeout: stack.stop_timeout(topology),
         sandbox: directives::sandbox(version, directives::Needs::Engine),

@@ -153,8 +153,12 @@ impl document::Service {
             ("active-passive", self.active_passive.map(|_| name), once),
             (
                 "restart",
-                self.restart.filter(|policy| *policy != Restart::No).map(|_| name),
-                "remove the key, or write `restart: \"no\"` if `<<` brings it: a job that has ended is not restarted",
+                self.restart
+                    .filter(|policy| {
+                        *policy != Restart::No && (*policy != Restart::OnFailure || self.image.is_empty())
+                    })
+                    .map(|_| name),
+                "remove the key, or write `restart: \"no\"` if `<<` brings it: a job that has succeeded is not restarted, and only a container can have `on-failure`",
             ),
         ];
         keys.into_iter().filter_map(|(key, span, help)| Some((key, span?, help))).collect()

@@ -404,12 +404,14 @@ impl Converter<'_> {
         if self.jobs.contains(service.key) {
             service.new.set("job", Value::new("true"));
             self.comment(service, "job", "another service waits for its end; it runs once for each version");
-            if !never {
+            if restart.word().starts_with("on-failure") {
+                service.new.set("restart", restart);
+            } else if !never {
                 self.leave_out(
                     service,
                     &restart,
                     "`restart`",
-                    "a job that fails stops the deployment instead",
+                    "a job that has succeeded does not start again",
                 );
             }
         } else if restart.word().is_empty() {
