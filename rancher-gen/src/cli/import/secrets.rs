@@ -210,9 +210,9 @@ impl Secrets {
                 let before = before.trim_end_matches('$');
                 let value = &text[done + before.len()..range.end];
                 let plain = decoded(value).filter(|_| text[range.end..].starts_with('@'));
-                let wanted =
-                    self.known.get(value).map_or(if name.is_empty() { owner } else { name }, String::as_str);
-                let name = self.name(plain.as_deref().unwrap_or(value), &wanted.to_owned(), service);
+                let wanted = self.known.get(value).cloned();
+                let wanted = wanted.as_deref().unwrap_or(if name.is_empty() { owner } else { name });
+                let name = self.name(plain.as_deref().unwrap_or(value), wanted, service);
                 let name = if plain.is_some() { name + " url" } else { name };
                 out.extend([literal(before), reference(&name)]);
                 done = range.end;

@@ -3,6 +3,7 @@
 # The rendered units call this script:
 #
 #   job.sh started JOB VERSION | succeeded JOB | ended JOB
+#   job.sh retry MOST COMMAND... repeats a command that fails; 0 is no limit
 #   job.sh guard COMMAND...      runs `compose up` or `docker wait` without the containers that install.sh holds
 set -u
 export LC_ALL=C
@@ -38,6 +39,18 @@ ended() { # JOB
     record "$1" "$version" "$began" "$code"
 }
 
+# Compose ignores `restart` for a single run.
+retry() { # MOST COMMAND...
+    local code count=0
+    while :; do
+        "${@:2}" && return
+        code=$?
+        if [ "$1" != 0 ] && [ "$((++count))" -gt "$1" ]; then return "$code"; fi
+        echo "the job ended with exit code $code, and starts again in 3 s" >&2
+        sleep 3
+    done
+}
+
 is_held() { grep -qsxF -- "$1" "$STATE/held"; }
 
 exists() { docker inspect --type=container "$1" >/dev/null 2>&1; }
@@ -67,6 +80,7 @@ case ${1-} in
 started) record "$2" "$3" "$(date +%s)" ;;
 succeeded) succeeded "$2" ;;
 ended) ended "$2" ;;
+retry) retry "${@:2}" ;;
 guard) guard "${@:2}" ;;
 *) echo "usage: see the top of $0" >&2 && exit 2 ;;
 esac
