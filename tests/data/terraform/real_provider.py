@@ -99,7 +99,6 @@ def correct_mock():
 
 def complete_caches():
     """The mock of ElastiCache lacks the members of a replication group, and the groups of users."""
-    from moto.core.exceptions import ServiceException
     from moto.core.responses import ActionResult
     from moto.elasticache.models import ElastiCacheBackend
     from moto.elasticache.responses import ElastiCacheResponse
@@ -118,10 +117,6 @@ def complete_caches():
                 "AtRestEncryptionEnabled": cache.at_rest_encryption_enabled, "TransitEncryptionEnabled": cache.transit_encryption_enabled,
             }
 
-    @after(ElastiCacheBackend, "delete_replication_group")
-    def forget(backend, cache, *_, **__):
-        del backend.replication_groups[cache.replication_group_id]
-
     groups = {}
 
     def create(response):
@@ -133,15 +128,8 @@ def complete_caches():
         groups[name] = group | {"ARN": arn, "Status": "active"}
         return ActionResult(groups[name])
 
-    def find(response):
-        name = response._get_param("UserGroupId")
-        if name not in groups:
-            raise ServiceException("UserGroupNotFound", name)
-        return groups[name]
-
     ElastiCacheResponse.create_user_group = create
-    ElastiCacheResponse.describe_user_groups = lambda own: ActionResult({"UserGroups": [find(own)]})
-    ElastiCacheResponse.delete_user_group = lambda own: ActionResult(groups.pop(find(own)["UserGroupId"]))
+    ElastiCacheResponse.describe_user_groups = lambda own: ActionResult({"UserGroups": [groups[own._get_param("UserGroupId")]]})
 
 
 def record_calls(path):
