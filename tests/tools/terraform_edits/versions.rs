@@ -49,7 +49,9 @@ fn the_topologies_have_every_type_of_resource() {
         missing.extend(types(&fs::read_to_string(entry.unwrap().path()).unwrap()));
     }
     assert!(missing.contains("instance"));
-    for text in topologies().iter().map(String::as_str).chain([SITE, company().as_str()]) {
+    // The password of a cache needs newer programs, so only the test in company.rs applies it.
+    let cache = company() + "databases: {sessions: {engine: redis-7.1, password: {secret: PASSWORD}}}\n";
+    for text in topologies().iter().map(String::as_str).chain([SITE, cache.as_str()]) {
         for name in files(&rendered(text).tree).flat_map(|(_, contents)| types(&contents)) {
             missing.remove(&name);
         }
