@@ -3580,7 +3580,7 @@ take_over() {
     done
     for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
     if takes_over_now; then
-        say "  note: the old containers stay as the way back: $STATE/folder/install.sh --hand-back. Never run \`docker compose up\` or \`down -v\` in their folder"
+        say "  note: the old containers stay as the way back: $STATE/folder/install.sh --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
     fi
     if [ -n "$DRY" ]; then return; fi
     for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
