@@ -60,6 +60,8 @@ fn the_firewall_lets_pods_reach_their_node_and_closes_their_networks() {
 #[test]
 fn plan_stops_at_what_would_break_the_cluster() {
     let project = Project::new();
+    let four_servers = edited(PLAIN, &[("count: 3", "count: 4")]);
+    let two_agents = edited(PLAIN, &[("count: 1", "count: 2")]);
     for (old, edit, present, absent) in [
         (PLAIN, ("v1.35.7", "v1.34.10"), "# STOP: Kubernetes cannot go back", "stay available"),
         (PLAIN, ("rke2r1", "rke2r2"), "restarts rke2-server", "STOP"),
@@ -71,6 +73,8 @@ fn plan_stops_at_what_would_break_the_cluster() {
             "restarts rke2-server",
             "health check",
         ),
+        (four_servers.as_str(), ("count: 4", "count: 3"), "leaves the cluster", "INTERRUPTED"),
+        (two_agents.as_str(), ("count: 2", "count: 1"), "leaves the cluster", "INTERRUPTED"),
         (K3S, ("count: 2", "count: 1"), "# STOP: first take server-2 out of the cluster", "stay available"),
     ] {
         let plan = project.compare(&["plan"], old, &edited(old, &[edit]));

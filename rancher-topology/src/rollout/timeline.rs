@@ -24,6 +24,8 @@ pub(super) struct Timeline<'a> {
     of_new: BTreeMap<NodeId, Vec<(usize, &'a Step)>>,
     /// The old nodes that Terraform deletes or replaces.
     pub(super) lost: BTreeSet<NodeId>,
+    /// The time at which the first remaining node gets its new firewall rules.
+    first_closing: Option<usize>,
 }
 
 /// The servers behind a list of addresses, in the old and the new topology.
@@ -50,7 +52,9 @@ impl<'a> Timeline<'a> {
                 of_old.entry(node).or_default().push((time, step));
             }
         }
-        Self { old, new, end: steps.len(), of_old, of_new, lost: lost_machines(old, new) }
+        let closes = |step: &Step| step.firewall && matches!(step.action, Action::Update(_));
+        let first_closing = steps.iter().position(closes).map(|position| position + 1);
+        Self { old, new, end: steps.len(), of_old, of_new, lost: lost_machines(old, new), first_closing }
     }
 
     /// Returns the positions of the steps in a period.
@@ -71,8 +75,16 @@ impl<'a> Timeline<'a> {
             matches!(step.action, Action::Install(_))
                 || [&own.removed, &own.recreated, &own.restarted].iter().any(|names| names.contains(&name))
         })?;
-        let is_deleted = matches!(step.action, Action::Uninstall(_)) && self.lost.contains(&node);
-        Some(if is_deleted { 0 } else { *time })
+        Some(match step.action {
+            Action::Uninstall(_) if self.lost.contains(&node) => 0,
+            // `deploy` takes a node out of Kubernetes before the other firewalls stop allowing it.
+            Action::Uninstall(_)
+                if self.new.kubernetes.is_some() && self.old.kubernetes_on(node).is_some() =>
+            {
+                self.first_closing.unwrap_or(*time)
+            }
+            _ => *time,
+        })
     }
 
     /// Returns the times at which the new instance of a service starts or restarts.
