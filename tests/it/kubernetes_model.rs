@@ -65,6 +65,7 @@ fn plan_stops_at_what_would_break_the_cluster() {
     for (old, edit, present, absent) in [
         (PLAIN, ("v1.35.7", "v1.34.10"), "# STOP: Kubernetes cannot go back", "stay available"),
         (PLAIN, ("rke2r1", "rke2r2"), "restarts rke2-server", "STOP"),
+        (PLAIN, ("rke2r1", "rke2r2"), "restarts rke2-agent", "INTERRUPTED"),
         (PLAIN, ("2.14.3", "2.15.0"), "# Helm upgrades Rancher", "stay available"),
         (PLAIN, ("count: 3", "count: 5"), "all services stay available", "voters"),
         (

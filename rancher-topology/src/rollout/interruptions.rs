@@ -145,6 +145,9 @@ pub(super) fn interruptions(
         all.push(Interruption::new(Thing::Service(client), None, Reason::ServerMoves { server, settings }));
     }
     all.retain(|one| !matches!(one.thing, Thing::Service(id) if new[id].is_job()));
+    // An agent of Kubernetes serves only its own node, and its pods run on during a restart.
+    let agent = new.kubernetes.as_ref().and_then(|own| own.agent_service).map(Thing::Service);
+    all.retain(|one| Some(one.thing) != agent || !matches!(one.reason, Reason::TooFew { .. }));
     all.sort_by_key(|one| (!one.reason.is_certain(), one.steps));
     (all, unchecked)
 }
