@@ -102,6 +102,7 @@ fn the_usual_variants_have_no_findings() {
     for edits in [
         "profile: cis && names: [K8s.example.com, 192.0.2.7] && snapshots: {every: 30m, keep: 48, bucket: copies}",
         "ingress: 10.60.1.101",
+        "server-config: {disable: [rke2-metrics-server, rke2-snapshot-controller]}",
         "ingress: 10.60.1.101 && endpoints: => endpoints:\n  public: {addresses: internet, traffic-to: rancher}",
         "ingress-controller: none &&   rancher: { =>   # && , rancher] => ]",
         "  rancher: { =>   # && , rancher] => , ingress]",
@@ -127,6 +128,14 @@ fn each_mistake_has_one_finding_with_its_remedy() {
             "kubernetes-cluster",
             "write `ingress-controller`",
         ),
+        (
+            PLAIN,
+            "server-config: {disable: [rke2-metric-server]}",
+            "kubernetes-setting",
+            "did you mean `rke2-metrics-server`?",
+        ),
+        (PLAIN, "server-config: {disable: coredns}", "kubernetes-setting", "did you mean `rke2-coredns`?"),
+        (K3S, "server-config: {disable: 'runtimes,flannel'}", "kubernetes-setting", "one of `coredns`"),
         (PLAIN, "agent => GPU", "kubernetes-cluster", "use lowercase"),
         (PLAIN, "agent-config: {etcd-arg: a}", "kubernetes-setting", "the agent of RKE2 has no setting"),
         (

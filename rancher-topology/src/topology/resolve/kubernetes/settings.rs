@@ -8,10 +8,33 @@ use serde_json::Value;
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{Kubernetes, Rancher, Settings};
-use crate::scalar::Duration;
+use crate::scalar::{Distribution, Duration};
 
 const CONFIG_KEYS: &str = include_str!("config-keys.txt");
 const CHART_VALUES: &str = include_str!("chart-values.txt");
+
+/// Returns the packaged components that `disable` can name. Other keys choose the network plug-in and the ingress controller.
+///
+/// Sources: `DisableItems` in rancher/rke2 and k3s-io/k3s; `charts/chart_versions.yaml` in rancher/rke2.
+const fn components(distribution: Distribution) -> &'static [&'static str] {
+    match distribution {
+        Distribution::Rke2 => &[
+            "rke2-coredns",
+            "rke2-metrics-server",
+            "rke2-runtimeclasses",
+            "rke2-security-responder",
+            "rke2-snapshot-controller",
+            "rke2-snapshot-controller-crd",
+            "rke2-snapshot-validation-webhook",
+            "rke2-ovirt-csi-driver",
+            "harvester-cloud-provider",
+            "harvester-csi-driver",
+            "rancher-vsphere-cpi",
+            "rancher-vsphere-csi",
+        ],
+        Distribution::K3s => &["coredns", "local-storage", "metrics-server", "runtimes", "servicelb"],
+    }
+}
 
 /// A line of a table.
 #[derive(Clone, Copy)]
@@ -129,8 +152,35 @@ impl Resolver<'_> {
         written.iter().map(|(key, value)| (key.to_string(), value.value.clone())).collect()
     }
 
+    /// Checks the names in `disable`. The server ignores a name that it does not know.
+    fn check_disabled(&mut self, spec: &Kubernetes) {
+        let Some((_, written)) = spec.server_config.iter().find(|(key, _)| key.as_str() == "disable") else {
+            return;
+        };
+        let known = components(spec.distribution());
+        let items = written.value.as_array().map_or(std::slice::from_ref(&written.value), Vec::as_slice);
+        for name in items.iter().filter_map(Value::as_str).flat_map(|text| text.split(',')).map(str::trim) {
+            // An ingress controller has its own error.
+            if known.contains(&name) || name.contains("traefik") || name.contains("ingress-nginx") {
+                continue;
+            }
+            let prefixed = known.iter().copied().find(|own| own.strip_prefix("rke2-") == Some(name));
+            let help = match prefixed.or_else(|| nearest(name, known.iter().copied())) {
+                Some(near) => format!("did you mean `{near}`?"),
+                None => format!("write one of `{}`", known.join("`, `")),
+            };
+            let message = format!(
+                "`disable` cannot name `{}` with {}",
+                name.escape_debug(),
+                spec.distribution().title()
+            );
+            self.error(Diagnostic::error("kubernetes-setting", message, written.span).help(help));
+        }
+    }
+
     /// Returns the checked `server-config` and `agent-config`.
     pub(super) fn configs(&mut self, spec: &Kubernetes) -> [Vec<(String, Value)>; 2] {
+        self.check_disabled(spec);
         [("server", &spec.server_config), ("agent", &spec.agent_config)].map(|(role, written)| {
             let title = format!("the {role} of {}", spec.distribution().title());
             self.settings(&Reader::new(title, CONFIG_KEYS, &spec.service(role)), written)
