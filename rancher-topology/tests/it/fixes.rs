@@ -19,7 +19,13 @@ const BY_HAND: &[(&str, &[&str])] = &[
     ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
     (
         "the user decides how the cluster is built, and where its copies are",
-        &["kubernetes-by-hand", "kubernetes-network", "kubernetes-snapshots", "lets-encrypt-unreachable"],
+        &[
+            "kubernetes-by-hand",
+            "kubernetes-ingress-tainted",
+            "kubernetes-network",
+            "kubernetes-snapshots",
+            "lets-encrypt-unreachable",
+        ],
     ),
     (
         "the user chooses the release, and the time for the upgrade",

@@ -189,6 +189,12 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         (PLAIN, "service-network: 10.42.8.0/24", "kubernetes-network", "overlaps the pod network"),
         (PLAIN, "10.60.8.0/24 => 10.43.8.0/24", "kubernetes-network", "the endpoint `office`"),
         (PLAIN, "pod-network: 10.42.0.0/23", "kubernetes-network", "too small for 4 nodes"),
+        (
+            PLAIN,
+            "server-config: {node-taint: ['CriticalAddonsOnly=true:NoExecute']}",
+            "kubernetes-ingress-tainted",
+            "forwards to the agents",
+        ),
         (PLAIN, "snapshots: {every: 7h}", "wrong-value", "divides an hour or a day"),
         (PLAIN, "checksums: {k3s: abc}", "wrong-value", "64 digits"),
         (PLAIN, "air-gap: {folder: /srv/a}", "kubernetes-cluster", "`registry`"),

@@ -17,6 +17,7 @@ security-groups: {}
 
 mod kubernetes_by_hand;
 mod kubernetes_cluster;
+mod kubernetes_ingress_tainted;
 mod kubernetes_network;
 mod kubernetes_setting;
 mod kubernetes_snapshots;
@@ -36,6 +37,7 @@ pub(super) const FAMILY: Family = Family {
         &kubernetes_support::LINT,
         &kubernetes_snapshots::LINT,
         &kubernetes_by_hand::LINT,
+        &kubernetes_ingress_tainted::LINT,
         &lets_encrypt_unreachable::LINT,
     ],
 };

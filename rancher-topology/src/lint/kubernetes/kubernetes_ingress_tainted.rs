@@ -1,0 +1,64 @@
+//! An address for the ports 80 and 443 that leads only to servers with a taint.
+
+use crate::diagnostic::Severity;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::scalar::Distribution;
+
+pub(super) const LINT: Lint = Lint {
+    id: "kubernetes-ingress-tainted",
+    severity: Severity::Warning,
+    summary: "The ports 80 and 443 lead only to servers whose taint keeps the ingress controller away.",
+    reason: "A virtual address, and the load balancer of the API, forward only to the servers. The ingress controller \
+             of RKE2 does not run on a node with a `NoSchedule` or `NoExecute` taint, so nothing answers there.",
+    source: "docs.rke2.io, \"High Availability\"; rancher/rke2, issue 1758.",
+    bad: with_servers!(
+        "\
+kubernetes:
+  version: v1.35.7+rke2r1
+  servers: server
+  address: 10.0.1.100
+  snapshots: {bucket: example-snapshots}
+  server-config: {node-taint: ['CriticalAddonsOnly=true:NoExecute']}
+"
+    ),
+    good: with_servers!(
+        "\
+kubernetes:
+  version: v1.35.7+rke2r1
+  servers: server
+  address: 10.0.1.100
+  snapshots: {bucket: example-snapshots}
+  server-config: {node-taint: ['tier=control:PreferNoSchedule']}
+"
+    ),
+    instead_of: &[],
+    found: Found::Whole(check),
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    let Some((spec, cluster)) = cx.document.kubernetes.as_ref().zip(cx.topology.kubernetes.as_ref()) else {
+        return;
+    };
+    // The ingress of K3s tolerates the usual taints of servers.
+    let Some(ingress) = cluster.ingress.filter(|_| cluster.distribution == Distribution::Rke2) else {
+        return;
+    };
+    let Some((_, taints)) = spec.server_config.iter().find(|(key, _)| key.as_str() == "node-taint") else {
+        return;
+    };
+    let text = taints.value.to_string();
+    if (text.contains(":NoSchedule") || text.contains(":NoExecute"))
+        && cx.topology[ingress].targets.iter().all(|node| cluster.is_server(*node))
+    {
+        let remedy = if cluster.agents.is_empty() {
+            "add agents and name a second load balancer in `ingress`"
+        } else {
+            "name a second load balancer in `ingress`, which also forwards to the agents"
+        };
+        findings.push(
+            LINT.finding("this taint keeps the ingress controller off the servers", taints.span)
+                .why("the ports 80 and 443 lead only to the servers")
+                .help(format!("{remedy}; allow this if the controller tolerates the taint")),
+        );
+    }
+}
