@@ -41,6 +41,21 @@ fn the_users_values_arrive_unchanged_beside_the_derived_ones() {
 }
 
 #[test]
+fn tainted_nodes_get_no_pod_of_rancher() {
+    for (keys, replicas) in [
+        ("server-config: {node-taint: 'a=b:PreferNoSchedule'}", 3),
+        ("server-config: {node-taint: ['a=b:NoExecute']}\n  ingress: front", 1),
+    ] {
+        let balancer = "  lb: {count: 2, first-address: 10.60.1.31, os: debian-13, engine: none}
+load-balancers: {front: {placement: lb, address: 10.60.1.101}}
+kubernetes:";
+        let text = PLAIN.replace("  servers: server", &format!("  servers: server\n  {keys}"));
+        let text = if keys.contains("front") { text.replace("kubernetes:", balancer) } else { text };
+        assert_eq!(values(&text)["replicas"], replicas, "{keys}");
+    }
+}
+
+#[test]
 fn a_private_authority_takes_the_place_of_cert_manager() {
     let text = with("private-ca: true");
     let own = values(&text);

@@ -84,11 +84,23 @@ fn cert_manager_values(cluster: &Kubernetes) -> Value {
     values
 }
 
+/// Returns the number of nodes that can run Rancher's pods, and at least one. A pod without a node fails the deployment.
+fn schedulable_nodes(cluster: &Kubernetes, rancher: &Rancher) -> usize {
+    let has_tolerations = rancher.values.iter().any(|(key, _)| key == "extraTolerations");
+    let count = |nodes: &[NodeId], config: &[(String, Value)]| {
+        let mut taints =
+            config.iter().filter(|(key, _)| key == "node-taint").map(|(_, value)| value.to_string());
+        let is_tainted = taints.any(|text| text.contains(":NoSchedule") || text.contains(":NoExecute"));
+        if is_tainted && !has_tolerations { 0 } else { nodes.len() }
+    };
+    (count(&cluster.servers, &cluster.server_config) + count(&cluster.agents, &cluster.agent_config)).max(1)
+}
+
 /// Source: `chart/values.yaml` in rancher/rancher.
 fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
     let is_nginx = *cluster.ingress_controller == IngressController::IngressNginx;
     let class = if is_nginx { "nginx" } else { "traefik" };
-    let nodes = cluster.servers.len() + cluster.agents.len();
+    let nodes = schedulable_nodes(cluster, rancher);
     let mut values = json!({
         "hostname": rancher.hostname,
         "replicas": nodes.min(REPLICAS),
