@@ -27,7 +27,7 @@ impl Refusal for InvalidAddress {
             Self::Range(word) if means_internet(word) => Some("`internet`".to_owned()),
             Self::Range(word) => word.parse::<DnsName>().ok().map(|name| format!("`host: {name}`")),
             Self::Name(word) => {
-                word.parse::<AddressRange>().ok().map(|range| format!("`addresses: {range}`"))
+                word.parse::<AddressRange>().ok().map(|range| format!("a name such as `app.example.com`; only an entry of `endpoints` can have `addresses: {range}` instead"))
             }
         }
     }

@@ -184,7 +184,7 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         (AWS, "+rke2r1 =>  ", "wrong-value", "v1.35.7+rke2r1"),
         (PLAIN, "addresses: 10.60.8.0/24 => addresses: internet", "kubernetes-cluster", "second address"),
         (PLAIN, "2.14.3 => 2.14", "wrong-value", "three numbers"),
-        (PLAIN, "rancher.example.com => 10.60.1.100", "wrong-value", "not a DNS name"),
+        (PLAIN, "rancher.example.com => 10.60.1.100", "wrong-value", "not a DNS name write a name such as"),
         (PLAIN, "pod-network: 10.60.128.0/17", "kubernetes-network", "overlaps the network `lan`"),
         (PLAIN, "service-network: 10.42.8.0/24", "kubernetes-network", "overlaps the pod network"),
         (PLAIN, "10.60.8.0/24 => 10.43.8.0/24", "kubernetes-network", "the endpoint `office`"),
