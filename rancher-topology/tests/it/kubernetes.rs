@@ -216,7 +216,13 @@ fn each_mistake_has_one_finding_with_its_remedy() {
             "reserved-name",
             "another name",
         ),
-        (&haproxy, "placement: lb => placement: server", "listener-port-taken", "already uses port"),
+        (&haproxy, "placement: lb => placement: server", "listener-port-taken", "outside the Kubernetes"),
+        (
+            &haproxy,
+            "placement: lb => placement: server && address: front => address: 10.60.1.101 && ingress: front",
+            "process-conflict",
+            "outside the Kubernetes",
+        ),
         (
             AWS,
             "address: api => address: 10.50.1.100 &&   api: { =>   #",

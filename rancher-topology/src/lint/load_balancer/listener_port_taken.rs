@@ -72,17 +72,25 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     || published.any(|ports| ports.protocol == Protocol::Tcp && ports.host.contains(port))
             };
             let instances = own.nodes.iter().flat_map(|node| topology.instances_on(*node));
-            let other = match instances.map(|one| &topology[topology[*one].service]).find(has_port) {
-                Some(service) => service.name.as_str(),
+            let found =
+                instances.map(|one| topology[*one].service).find(|service| has_port(&&topology[*service]));
+            let other = match found {
+                Some(service) => topology[service].name.as_str(),
                 None if port == u16::from(PortNumber::SSH) => "sshd",
                 None => continue,
             };
             let message =
                 format!("`{other}` already uses port {port} on the nodes of `{}`", topology[id].name);
+            // The cluster's ports are fixed, and a host port of its ingress takes the packets before HAProxy does.
+            let help = if found.is_some_and(|service| topology.is_of_kubernetes(service)) {
+                "place the load balancer on nodes outside the Kubernetes cluster, or write a free IP address in `address` or `ingress` instead"
+            } else {
+                "choose another port or other nodes; allow this if the server binds only the node's address"
+            };
             findings.push(
                 LINT.finding(message, listener.span)
                     .why("a server that listens on all addresses also takes the port of the virtual address")
-                    .help("choose another port or other nodes; allow this if the server binds only the node's address"),
+                    .help(help),
             );
         }
     }

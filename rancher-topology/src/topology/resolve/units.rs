@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::flow::cycles;
 use crate::product::contains;
 use crate::scalar::NEWEST_DOCKER;
-use crate::topology::{Service, ServiceId, ServiceNetwork, Topology};
+use crate::topology::{Service, ServiceId, ServiceKind, ServiceNetwork, Topology};
 
 impl Resolver<'_> {
     pub(super) fn units(&mut self, topology: &Topology) {
@@ -115,10 +115,17 @@ impl Resolver<'_> {
             None => return,
         };
         let message = format!("`{}` and `{}` both use {shared} on a node", other.name, one.name);
+        // Load balancers share their processes, except with a virtual address on the servers of Kubernetes.
+        let are_balancers = one.kind == ServiceKind::Balancer && other.kind == ServiceKind::Balancer;
+        let help = if are_balancers && self.document.kubernetes.is_some() {
+            "place the load balancer on nodes outside the Kubernetes cluster, or write a free IP address in `address` or `ingress` instead"
+        } else {
+            "place them on different nodes, or give each its own unit and files"
+        };
         self.error(
             Diagnostic::error("process-conflict", message, one.span)
                 .also(other.span, "the other service")
-                .help("place them on different nodes, or give each its own unit and files"),
+                .help(help),
         );
     }
 
