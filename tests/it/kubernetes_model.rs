@@ -58,6 +58,17 @@ fn the_firewall_lets_pods_reach_their_node_and_closes_their_networks() {
 }
 
 #[test]
+fn diff_names_the_versions() {
+    let project = Project::new();
+    for (edit, line) in [
+        (("rke2r1", "rke2r2"), "Kubernetes: v1.35.7+rke2r2, was v1.35.7+rke2r1"),
+        (("2.14.3", "2.15.0"), "Rancher: 2.15.0, was 2.14.3"),
+    ] {
+        assert_says(&project.compare(&["diff"], PLAIN, &edited(PLAIN, &[edit])), line);
+    }
+}
+
+#[test]
 fn plan_stops_at_what_would_break_the_cluster() {
     let project = Project::new();
     let four_servers = edited(PLAIN, &[("count: 3", "count: 4")]);

@@ -40,6 +40,8 @@ pub struct Changes {
     pub quorum: Vec<QuorumChange>,
     /// Changes to addresses and address ranges.
     pub addresses: Vec<ValueChange>,
+    /// Changes to the versions of Kubernetes, Rancher and cert-manager.
+    pub versions: Vec<ValueChange>,
 }
 
 /// Packets that the two topologies treat differently.
@@ -275,6 +277,7 @@ impl Changes {
             placement,
             quorum: placement::quorum(old, new, &matched),
             addresses: values::addresses(old, new, &matched),
+            versions: values::versions(old, new),
         }
     }
 
@@ -295,5 +298,6 @@ impl Changes {
             && self.data.is_empty()
             && self.quorum.is_empty()
             && self.addresses.is_empty()
+            && self.versions.is_empty()
     }
 }

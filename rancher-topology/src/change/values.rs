@@ -96,6 +96,23 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
     all.found
 }
 
+pub(super) fn versions(old: &Topology, new: &Topology) -> Vec<ValueChange> {
+    let [before, after] = [old, new].map(|topology| {
+        let cluster = topology.kubernetes.as_ref();
+        let rancher = cluster.and_then(|own| own.rancher.as_ref());
+        [
+            ("Kubernetes", cluster.map(|own| own.version.to_string())),
+            ("Rancher", rancher.map(|own| own.version.to_string())),
+            (
+                "cert-manager",
+                rancher.and_then(|own| own.cert_manager.as_ref()).map(|own| own.value.to_string()),
+            ),
+        ]
+    });
+    let rows = before.into_iter().zip(after);
+    rows.filter_map(|((what, before), (_, after))| difference(|| what.to_owned(), before, after)).collect()
+}
+
 fn pools<'t>(old: &'t Topology, new: &'t Topology, all: &mut Values<'t>) {
     let list = |networks: &[ipnet::Ipv4Net]| {
         let words: Vec<String> = networks.iter().map(ToString::to_string).collect();

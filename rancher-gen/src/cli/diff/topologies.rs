@@ -53,6 +53,8 @@ struct Printed {
     quorum: Vec<QuorumOf>,
     /// Changes to addresses and networks.
     addresses: Vec<Value>,
+    /// Changes to the versions of Kubernetes, Rancher and cert-manager.
+    versions: Vec<Value>,
     /// Rendered files.
     outputs: Vec<RenderedFile>,
     /// Containers that are recreated because their definition changes.
@@ -275,6 +277,7 @@ impl Shown<'_> {
         add("stored data", data.into_iter().map(|data| plain(data.message)).collect());
         add("quorum", changes.quorum.iter().map(quorum).map(plain).collect());
         add("addresses", changes.addresses.iter().map(value).map(plain).collect());
+        add("versions", changes.versions.iter().map(value).map(plain).collect());
         add("recreated containers", self.restarts.iter().map(restart).map(plain).collect());
         add("restarted processes", self.processes.iter().map(restart).map(plain).collect());
         let outdated = self.outdated.iter().map(restart).map(plain).collect();
@@ -454,6 +457,7 @@ impl Shown<'_> {
             data: data::all(self.old, self.new, &changes.data),
             quorum: changes.quorum.iter().map(quorum).collect(),
             addresses: changes.addresses.iter().map(value).collect(),
+            versions: changes.versions.iter().map(value).collect(),
             outputs: self.files.iter().map(file).collect(),
             restarts: restarts(&self.restarts),
             processes: restarts(&self.processes),
