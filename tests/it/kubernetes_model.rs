@@ -14,6 +14,7 @@ fn the_examples_give_the_answers_of_their_readmes() {
         ("rke2", "reach office kubernetes --port 6443", "through kubernetes-address:6443"),
         ("rke2", "simulate --fail server-1", "nothing is lost"),
         ("rke2", "simulate", "any 2 of server-1"),
+        ("rke2", "simulate --fail server-1 --fail server-2", "components are lost"),
         ("rke2", "show", "the nodes trust the release's own list"),
         ("rke2", "logs rancher", "runs in pods"),
         ("rke2-aws", "reach internet rancher", "only through load balancer front:443"),
@@ -24,6 +25,7 @@ fn the_examples_give_the_answers_of_their_readmes() {
         let mut words: Vec<&str> = command.split(' ').collect();
         words.insert(1, "topology.yaml");
         let ran = rancher_gen(&top().join(format!("examples/rancher-{example}")), &words);
+        assert!(!ran.out.contains("cannot work without"), "{}", ran.out);
         assert_says(&(ran.out + &ran.err), answer);
     }
 }

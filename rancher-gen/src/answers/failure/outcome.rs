@@ -63,7 +63,8 @@ fn requires_hint(topology: &Topology, outcome: &Outcome) -> Option<String> {
     let is_declared = |id: ServiceId| topology[id].kind == ServiceKind::Declared;
     outcome.lost_flows.iter().chain(&outcome.possible).find_map(|flow| {
         let FlowEndpoint::Service(client) = flow.client else { return None };
-        if topology[client].is_job() {
+        // The services of Kubernetes have no entry that could get `requires`.
+        if topology[client].is_job() || topology.is_of_kubernetes(client) {
             return None;
         }
         let server = match flow.server {
