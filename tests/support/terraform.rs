@@ -11,6 +11,9 @@ use serde_json::Value;
 use super::terraform_state::{data, files};
 use super::tools::{program, python, run};
 
+/// Terraform has a small heap, so by default it spends much of its time collecting garbage.
+pub const FEWER_COLLECTIONS: (&str, &str) = ("GOGC", "400");
+
 /// A Terraform working directory. Each command starts and stops the stub provider.
 pub struct Folder {
     files: tempfile::TempDir,
@@ -73,6 +76,7 @@ impl Folder {
             .env("TF_VAR_allow_missing_nodes", "true")
             .env("TF_CLI_ARGS", "-no-color")
             .env("CHECKPOINT_DISABLE", "1")
+            .envs([FEWER_COLLECTIONS])
             .env_remove("TF_CLI_CONFIG_FILE")
             .envs(variables.iter().copied());
         command

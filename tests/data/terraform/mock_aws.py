@@ -12,7 +12,10 @@ With SCRIPT, the PROXY protocol policies are not made from the state: the script
 
 Exits 1, and names every resource, when something was refused. Needs: pip install 'moto[server]'
 """
+import atexit
+import gc
 import json
+import logging
 import os
 import pathlib
 import re
@@ -22,8 +25,24 @@ import tempfile
 
 import boto3
 from botocore.config import Config
-from moto.server import ThreadedMotoServer
+from botocore.loaders import Loader
 
+
+def start() -> str:
+    """Starts the mock, which runs until the process ends, and returns its URL."""
+    # Nearly all objects are the descriptions of AWS's services, so a search for garbage finds little, also at the exit.
+    gc.disable()
+    atexit.register(gc.freeze)
+    # moto makes a new session or loader for each service, and each of them would search all descriptions again.
+    Loader.list_available_services = Loader().list_available_services
+    boto3.Session.get_available_regions = boto3.Session().get_available_regions
+    os.environ["MOTO_DISABLE_GLOBAL_CORS"] = "true"
+    logging.getLogger("werkzeug").setLevel(logging.ERROR)
+    from moto.server import ThreadedMotoServer
+
+    server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)
+    server.start()
+    return "http://%s:%d" % server.get_host_and_port()
 
 
 def drop_empty(**kw):
@@ -375,19 +394,14 @@ def main():
         resources = json.load(f)["values"]["root_module"]["resources"]
     resources = [r for r in resources if r["mode"] == "managed" and not (script and is_proxy_policy(r))]
     zone = next(r["values"]["availability_zone"] for r in resources if r["type"] == "aws_subnet")
-    server = ThreadedMotoServer(ip_address="127.0.0.1", port=0, verbose=False)
-    server.start()
-    try:
-        endpoint = "http://%s:%d" % server.get_host_and_port()
-        mock = Mock(endpoint, zone.rstrip("abcdefghijklmnopqrstuvwxyz"))
-        refused = replay(mock, resources)
-        if refused:
-            sys.exit("\n".join(refused))
-        if script:
-            run(script[0], endpoint)
-        print(json.dumps(mock.everything()))
-    finally:
-        server.stop()
+    endpoint = start()
+    mock = Mock(endpoint, zone.rstrip("abcdefghijklmnopqrstuvwxyz"))
+    refused = replay(mock, resources)
+    if refused:
+        sys.exit("\n".join(refused))
+    if script:
+        run(script[0], endpoint)
+    print(json.dumps(mock.everything()))
 
 
 if __name__ == "__main__":

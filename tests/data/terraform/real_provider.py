@@ -3,17 +3,25 @@
     real_provider.py PROVIDER
 
 Prints one line of JSON with the environment for Terraform, and runs until its standard input is closed. One provider
-process serves all commands, because its start takes seconds.
+process serves all commands, because its start takes seconds. The mock has none of the policies that AWS manages.
 """
 import json
-import logging
 import os
+import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 import uuid
+from concurrent import futures
 from xml.etree import ElementTree
+
+import grpc
+
+# Python would write a cache of the next two files into the project.
+sys.dont_write_bytecode = True
+import mock_aws  # noqa: E402
+from schema_provider import decode, field, fields  # noqa: E402
 
 IMAGES = [
     ("136693071363", "debian-12-amd64-1", "x86_64"),
@@ -136,13 +144,41 @@ def record_calls(path):
     """Writes the IAM action of each call into a file, with its password. The names of REST calls, such as those of S3, are not in the request."""
     from moto.core.responses import BaseResponse
 
+    calls = open(path, "ab", buffering=0)
+
     @after(BaseResponse, "setup_class")
     def record(response, *_, **__):
         scope = response.headers.get("Authorization", "").split("/")
         action = response.querystring.get("Action", [response.headers.get("X-Amz-Target", "").rpartition(".")[2]])[0]
         if action and len(scope) > 3:
-            with open(path, "a") as calls:
-                print(f"{scope[3]}:{action}", *map(repr, response.querystring.get("Passwords.member.1", [])), file=calls)
+            words = [f"{scope[3]}:{action}", *map(repr, response.querystring.get("Passwords.member.1", []))]
+            calls.write(f"{' '.join(words)}\n".encode())
+
+
+class Relay(grpc.GenericRpcHandler):
+    """Passes Terraform's calls to the provider, but leaves the types that no template names out of the schema.
+
+    Each command asks for the schema, and the whole one costs both programs seconds.
+    """
+
+    # The fields of the answer with resources, data sources, ephemeral resources, lists and actions.
+    TYPES = (2, 3, 8, 9, 11)
+
+    def __init__(self, socket: str) -> None:
+        self.provider = grpc.insecure_channel(f"unix:{socket}", [("grpc.max_receive_message_length", -1)])
+        here = pathlib.Path(__file__).resolve().parent
+        files = [*here.parents[2].glob("templates/**/*.tf.j2"), here / "company.tf", here / "aws-provider-schema.json"]
+        used = {name for file in files for name in re.findall(rb"aws_\w+", file.read_bytes())}
+        whole = self.provider.unary_unary("/tfplugin5.Provider/GetSchema")(b"")
+        self.schema = b"".join(field(number, value) for number, value in fields(whole)
+                               if number not in self.TYPES or decode(value)[1] in used)
+
+    def service(self, call: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler | None:
+        # The other calls are optional streams without an end, and each would keep a thread.
+        if not call.method.startswith("/tfplugin5.Provider/"):
+            return None
+        return grpc.unary_unary_rpc_method_handler(lambda request, _: (
+            self.schema if call.method.endswith("/GetSchema") else self.provider.unary_unary(call.method)(request)))
 
 
 def serve(provider, folder):
@@ -150,17 +186,11 @@ def serve(provider, folder):
     with open(images, "w") as file:
         json.dump([image(number, *row) for number, row in enumerate(IMAGES)], file)
     # moto reads these when it is imported.
-    os.environ.update(MOTO_AMIS_PATH=images, MOTO_IAM_LOAD_MANAGED_POLICIES="true", AWS_EC2_METADATA_DISABLED="true",
-                      MOTO_ACM_VALIDATION_WAIT="0")
-    from moto.server import ThreadedMotoServer
-
+    os.environ.update(MOTO_AMIS_PATH=images, AWS_EC2_METADATA_DISABLED="true", MOTO_ACM_VALIDATION_WAIT="0")
+    url = mock_aws.start()
     correct_mock()
     complete_caches()
     record_calls(os.path.join(folder, "calls"))
-    logging.getLogger("werkzeug").setLevel(logging.ERROR)
-    server = ThreadedMotoServer("127.0.0.1", 0, verbose=False)
-    server.start()
-    url = "http://127.0.0.1:%d" % server.get_host_and_port()[1]
     # The proxy catches every request that ignores the endpoint, so that none leaves this machine.
     environment = {
         "AWS_ENDPOINT_URL": url, "HTTP_PROXY": url, "HTTPS_PROXY": url, "NO_PROXY": "127.0.0.1", "HOME": folder,
@@ -168,11 +198,20 @@ def serve(provider, folder):
         "CALLS": os.path.join(folder, "calls"),
     }
     quiet = {name: "off" for name in ("TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_PROVIDER_AWS")}
-    process = subprocess.Popen([provider, "-debug"], env=environment | quiet | {"TMPDIR": folder}, text=True,
+    # In this mode the provider does not pause before it asks for a status. It replays nothing: that code is only in its own tests.
+    quick = {"VCR_MODE": "REPLAY_ONLY", "VCR_PATH": folder, "GOGC": "off", "GOMEMLIMIT": "1GiB"}
+    process = subprocess.Popen([provider, "-debug"], env=environment | quiet | quick | {"TMPDIR": folder}, text=True,
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     try:
         line = next(line for line in process.stdout if "TF_REATTACH_PROVIDERS=" in line)
-        print(json.dumps(environment | {"TF_REATTACH_PROVIDERS": line.split("'")[1]}), flush=True)
+        reattach = json.loads(line.split("'")[1])
+        address, = (own["Addr"] for own in reattach.values())
+        # Terraform makes up to 30 calls at once, and some of them wait.
+        relay = grpc.server(futures.ThreadPoolExecutor(64), [Relay(address["String"])])
+        address["String"] = os.path.join(folder, "relay")
+        relay.add_insecure_port(f"unix:{address['String']}")
+        relay.start()
+        print(json.dumps(environment | {"TF_REATTACH_PROVIDERS": json.dumps(reattach)}), flush=True)
         sys.stdin.read()
     finally:
         process.kill()

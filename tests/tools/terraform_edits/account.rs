@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::project::CERTIFICATE;
 use crate::support::fixtures::terraform_edits::{PROVIDER, Project};
+use crate::support::terraform::FEWER_COLLECTIONS;
 use crate::support::terraform_state::data;
 use crate::support::tools::{installed, program, python, run};
 
@@ -53,8 +54,7 @@ impl Account {
                 ("CHECKPOINT_DISABLE", "1"),
                 ("TF_INPUT", "0"),
                 ("TF_CLI_ARGS_apply", "-auto-approve -no-color"),
-                // Terraform spends most of a plan collecting garbage from the provider's schema.
-                ("GOGC", "400"),
+                FEWER_COLLECTIONS,
             ]);
         shell
     }

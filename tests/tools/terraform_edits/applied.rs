@@ -28,7 +28,7 @@ if waits:
 fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
     let project = Project::new();
     let account = Account::start(&project);
-    // The provider waits more than a minute for a database.
+    // No step changes the database, so it is left out.
     let first = edited(SHOP, &[("databases:\n", "#"), (", traffic-to: [store]", "")]);
     project.render(&first, &[]);
     account.apply();
