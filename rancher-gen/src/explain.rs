@@ -67,9 +67,8 @@ pub fn explained(lint: &Lint, colour: bool) -> String {
     out
 }
 
-/// Returns the contents of [`explained`] as Markdown.
-#[must_use]
-pub fn markdown(lint: &Lint) -> String {
+/// Returns the contents of [`text`] as Markdown.
+pub(crate) fn description(lint: &Lint) -> String {
     let mut out = format!(
         "**{}.** {}\n\n{}\n\nSource: {}\n",
         capital(severity(lint.severity)),
@@ -80,6 +79,13 @@ pub fn markdown(lint: &Lint) -> String {
     if !lint.can_be_allowed() {
         out.push_str("\nThis error prevents rendering, and `allow` cannot suppress it.\n");
     }
+    out
+}
+
+/// Returns the contents of [`explained`] as Markdown.
+#[must_use]
+pub fn markdown(lint: &Lint) -> String {
+    let mut out = description(lint);
     let _ = write!(
         out,
         "\n```yaml\n{}```\n\n```text\n{}```\n",

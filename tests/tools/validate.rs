@@ -69,6 +69,9 @@ fn sarif_output_matches_its_schema() {
     assert_eq!(result["level"], "warning");
     let index = usize::try_from(result["ruleIndex"].as_u64().unwrap()).unwrap();
     assert_eq!(run["tool"]["driver"]["rules"][index]["id"], result["ruleId"]);
+    let rules = run["tool"]["driver"]["rules"].as_array().unwrap();
+    let has_example = |rule: &&Value| rule["help"]["markdown"].as_str().unwrap().contains("```yaml");
+    assert_eq!(rules.iter().filter(has_example).collect::<Vec<_>>(), [&rules[index]]);
     // A crab is one character and two UTF-16 code units.
     let deleted = &result["fixes"][0]["artifactChanges"][0]["replacements"][0]["deletedRegion"];
     assert_eq!(deleted["endColumn"], json!(87), "{deleted}");

@@ -36,6 +36,9 @@ struct Counted {
 
 impl Counted {
     fn and(self, bytes: &[u8]) -> Self {
+        if bytes.is_ascii() {
+            return Self { characters: self.characters + bytes.len(), utf16: self.utf16 + bytes.len() };
+        }
         // Every byte except a continuation byte starts a character. A four-byte character needs two UTF-16 code units.
         let characters = bytes.iter().filter(|byte| **byte & 0xC0 != 0x80).count();
         let of_two_units = bytes.iter().filter(|byte| **byte >= 0xF0).count();

@@ -2,7 +2,7 @@
 //!
 //! Source: OASIS, "Static Analysis Results Interchange Format (SARIF) Version 2.1.0". Numbers refer to its sections.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::fix::Editor;
 use rancher_topology::lint::{Lint, Report};
@@ -158,8 +158,10 @@ struct Rules {
 impl Rules {
     fn of(report: &Report) -> Self {
         let mut rules = Self { all: Vec::new(), positions: BTreeMap::new() };
+        let allowed = report.allowed.iter().map(|allowed| &allowed.finding);
+        let reported: BTreeSet<&str> = report.findings.iter().chain(allowed).map(|one| one.id).collect();
         for lint in lints() {
-            rules.add(lint.id, || rule(lint));
+            rules.add(lint.id, || rule(lint, reported.contains(lint.id)));
         }
         for finding in &report.findings {
             rules.add(finding.id, || json!({"id": finding.id}));
@@ -179,12 +181,14 @@ impl Rules {
     }
 }
 
-fn rule(lint: &Lint) -> Value {
+/// Only a rule with results gets its examples, because each of them has to be validated.
+fn rule(lint: &Lint, has_results: bool) -> Value {
+    let markdown = if has_results { explain::markdown(lint) } else { explain::description(lint) };
     json!({
         "id": lint.id,
         "shortDescription": {"text": lint.summary},
         "fullDescription": {"text": lint.reason},
-        "help": {"text": explain::text(lint), "markdown": explain::markdown(lint)},
+        "help": {"text": explain::text(lint), "markdown": markdown},
         "helpUri": explain::address(lint.id),
         "defaultConfiguration": {"level": level(lint.severity)},
     })
