@@ -1,20 +1,22 @@
 //! The files of the nodes of Kubernetes, and its commands.
 
+use rancher_gen::tree::Tree;
+
 use crate::support::cli::{assert_says, rancher_gen};
 use crate::support::examples::{file, rendered, top};
 
 const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
 const K3S: &str = include_str!("../../examples/rancher-k3s-aws/topology.yaml");
 
-fn definition(topology: &str, process: &str) -> String {
-    let tree = rendered(topology).tree;
-    let settings = file(&tree, &format!("nodes/{process}/settings"));
+fn definition(tree: &Tree, process: &str) -> String {
+    let settings = file(tree, &format!("nodes/{process}/settings"));
     settings.lines().find(|line| line.starts_with("definition")).unwrap().to_owned()
 }
 
 #[test]
 fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_charts() {
     let (server, agent) = ("server-1/processes/rke2-server", "agent-1/processes/rke2-agent");
+    let before = rendered(PLAIN).tree;
     for (old, new, restarts) in [
         ("v1.35.7", "v1.35.8", [true, true]),
         ("  servers: server", "  servers: server\n  names: [api.example.com]", [true, false]),
@@ -24,8 +26,9 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
     ] {
         let edited = PLAIN.replace(old, new);
         assert_ne!(edited, PLAIN);
+        let after = rendered(&edited).tree;
         assert_eq!(
-            [server, agent].map(|own| definition(&edited, own) != definition(PLAIN, own)),
+            [server, agent].map(|own| definition(&after, own) != definition(&before, own)),
             restarts,
             "{new}"
         );
@@ -43,6 +46,15 @@ fn servers_with_a_datastore_join_nothing_and_a_written_list_extends_ours() {
     assert_says(config, r#"disable: ["traefik", "servicelb"]"#);
     assert!(!config.contains("etcd") && !file(&tree, "nodes/server-1/kubernetes.conf").contains("K8S_JOIN"));
     assert!(!file(&tree, "terraform/setup.tf").contains("founder"));
+}
+
+#[test]
+fn snapshots_go_to_the_bucket() {
+    let tree = rendered(include_str!("../../examples/rancher-rke2-aws/topology.yaml")).tree;
+    let config = file(&tree, "nodes/server-1/processes/rke2-server/files/etc/rancher/rke2/config.yaml");
+    for line in ["etcd-s3: true", r#"etcd-s3-bucket: "example-snapshots""#, r#"etcd-s3-region: "eu-"#] {
+        assert_says(config, line);
+    }
 }
 
 #[test]

@@ -1,11 +1,14 @@
-//! The first boot of Kubernetes on AWS. Scripts that note their calls take the place of the AWS CLI and of `install.sh`.
+//! A node of Kubernetes before it starts: its first boot on AWS, and the checks of `install.sh`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use crate::support::examples::{file, rendered};
+use crate::support::cli::assert_says;
+use crate::support::examples::{file, onto, rendered};
+use crate::support::machine::Machine;
 use crate::support::netns::Namespace;
+use crate::support::tools::run;
 
 const AWS: &str = r#"case $* in
 *'/kubernetes/founder -') cat "$BUCKET_FOLDER/founder" ;;
@@ -20,6 +23,7 @@ fn write_script(path: &Path, text: &str) {
     fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
+/// Scripts that note their calls take the place of the AWS CLI and of `install.sh`.
 #[test]
 fn only_the_first_machine_of_the_first_server_founds_the_cluster() {
     let tree = rendered(include_str!("../../examples/rancher-rke2-aws/topology.yaml")).tree;
@@ -66,5 +70,50 @@ fn only_the_first_machine_of_the_first_server_founds_the_cluster() {
             "{machine}: {printed}"
         );
         assert_eq!(output.status.success(), fails.is_empty(), "{printed}");
+    }
+}
+
+const AGENT: &str = "
+name: lab
+network: {name: lan, cidr: 172.22.0.0/16, subnets: {a: {cidr: 172.22.1.0/24}}}
+nodes:
+  server: {count: 3, first-address: 172.22.1.11, os: debian-12, engine: rke2}
+  agent: {count: 1, first-address: 172.22.1.210, os: debian-12, engine: rke2}
+kubernetes:
+  version: v1.34.3+rke2r1
+  servers: server
+  address: 172.22.1.100
+  air-gap: {folder: /var/lib/releases, registry: lab.invalid}
+";
+
+/// Writes a release and the secrets, and takes back the changes of a case.
+const RELEASE: &str = r"rm -rf /var/lib/{releases,rancher-gen} /usr/local/bin/ufw
+mkdir -p /var/lib/releases/v1.34.3+rke2r1/bin /etc/rancher-gen && cd /var/lib/releases/v*
+printf '#!/bin/sh\necho rke2 version v1.34.3+rke2r1\n' | install /dev/stdin bin/rke2
+tar -czf rke2.linux-amd64.tar.gz bin && sha256sum rke2* >sha256sum-amd64.txt
+echo KUBERNETES_AGENT_TOKEN=token >/etc/rancher-gen/secrets.env
+ip link set eth0 mtu 1500 && ip route replace default via 172.22.0.1";
+
+#[test]
+fn a_new_node_checks_its_release_and_its_network() {
+    let machine = Machine::new();
+    let pinned = format!("  checksums: {{rke2.linux-amd64.tar.gz: {}}}", "ab".repeat(32));
+    let ufw = r"printf '#!/bin/sh\necho Status: active\n' | install /dev/stdin /usr/local/bin/ufw";
+    for (keys, change, succeeds, expected) in [
+        ("", "", true, "fetch and check rke2"),
+        ("", "echo >>rke2.linux-amd64.tar.gz", false, "does not have the SHA-256 in sha256sum-amd64.txt"),
+        (&pinned, "", false, "does not have the SHA-256 in `checksums`"),
+        ("", ufw, false, "ufw would drop"),
+        ("", "ip link set eth0 mtu 1400", true, "uses more than 1350"),
+        ("", "ip route replace default dev docker0", true, "default route through docker0"),
+    ] {
+        onto(&rendered(&format!("{AGENT}{keys}")).tree, &machine.out());
+        run(machine.command("bash").args(["-ec", &format!("{RELEASE}\n{change}")]));
+        let node = machine.out().join("nodes/agent-1");
+        let told =
+            if succeeds { machine.done(&node, &["--pull"]) } else { machine.refused(&node, &["--pull"]) };
+        assert_says(&told, expected);
+        assert_eq!(told.contains("note:"), succeeds && !change.is_empty(), "{told}");
+        assert_eq!(machine.path("var-lib/rancher-gen/kubernetes/v1.34.3+rke2r1/program").exists(), succeeds);
     }
 }

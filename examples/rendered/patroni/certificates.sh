@@ -20,20 +20,23 @@ quietly() { # COMMAND
     output=$("$@" 2>&1) || die "this failed: $*: $output"
 }
 
+# OpenSSL 3 reads all authorities of the system first, which takes five times as long as the rest.
+x509() { SSL_CERT_FILE=/dev/null openssl x509 "$@"; }
+
 # Prints the names that a certificate does not cover.
 missing_names() { # CERTIFICATE DNS:NAME,IP:ADDRESS,…
     local name option
     tr , '\n' <<<"$2" | while read -r name; do
         case $name in IP:*) option=-checkip ;; *) option=-checkhost ;; esac
         name=${name#*:}
-        [[ $(openssl x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
+        [[ $(x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
     done
 }
 
 is_usable() { # SECRET NAMES
     openssl verify -CAfile ca.crt -untrusted "$1.crt" "$1.crt" &&
-        openssl x509 -in "$1.crt" -noout -checkend "$MARGIN" &&
-        [ "$(openssl x509 -in "$1.crt" -noout -pubkey)" = "$(openssl pkey -in "$1.key" -pubout)" ] &&
+        x509 -in "$1.crt" -noout -checkend "$MARGIN" &&
+        [ "$(x509 -in "$1.crt" -noout -pubkey)" = "$(openssl pkey -in "$1.key" -pubout)" ] &&
         [ -z "$(missing_names "$(cat "$1.crt")" "$2")" ]
 } >/dev/null 2>&1
 
@@ -55,7 +58,7 @@ authority() { # NAME
         mv new.crt ca.crt
         echo "created the certificate authority $PWD/ca.crt"
     fi
-    openssl x509 -in ca.crt -noout -checkend "$MARGIN" >/dev/null || echo "warning: $PWD/ca.crt expires within 90 days" >&2
+    x509 -in ca.crt -noout -checkend "$MARGIN" >/dev/null || echo "warning: $PWD/ca.crt expires within 90 days" >&2
 }
 
 certificate() { # SECRET SERVICE NAMES

@@ -11,15 +11,15 @@ export LC_ALL=C
 STATE=${RANCHER_GEN_STATE:-/run/rancher-gen}/health
 
 state_of() { # NAME: prints whether it runs, a process in its network, the number of restarts and the time of the last start
-    local unit restarts
+    local unit key value
+    local -A is=()
     case $1 in
     etcd) unit=etcd.service ;;
     patroni) unit=patroni.service ;;
     esac
+    while IFS='=' read -r key value; do is[$key]=$value; done < <(TZ=UTC systemctl show -p ActiveState -p NRestarts -p InactiveExitTimestamp "$unit")
     # A unit that has failed, or that keeps starting, still counts: its check has to fail.
-    if [ "$(systemctl is-active "$unit")" = inactive ]; then return; fi
-    restarts=$(systemctl show -p NRestarts "$unit" | cut -d= -f2)
-    echo "true $$ ${restarts:-0} $(TZ=UTC systemctl show -p InactiveExitTimestamp "$unit" | cut -d= -f2)"
+    if [ "${is[ActiveState]-}" != inactive ]; then echo "true $$ ${is[NRestarts]:-0} ${is[InactiveExitTimestamp]-}"; fi
 }
 
 # Runs with the node's bash in the container's network, so the image needs no program. PORT [PATH]
@@ -35,7 +35,7 @@ echo "${answer-refuses connections}"
 exit 1'
 
 ask() { # CONTAINER SECONDS PORT [PATH]: one check; REASON says why it failed
-    # install.sh has looked up the process already.
+    # install.sh and `watch` have looked up the process already.
     local answer pid=${RANCHER_GEN_PID-}
     [ -n "$pid" ] || read -r _ pid _ < <(state_of "$1") || pid=0
     if [ "$pid" = 0 ]; then
@@ -71,15 +71,17 @@ check() { # CONTAINER
 # Runs a check if it is due, and fails while the container is unhealthy. $STATE stores the health, the time of the last
 # check, and the number of consecutive successes (positive) or failures (negative).
 watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
-    local health=starting time=0 count=0 running restarts started now
-    read -r running _ restarts started < <(state_of "$1")
+    local health=starting time=0 count=0 running restarts started now RANCHER_GEN_PID
+    # shellcheck disable=SC2034 # only checks of ports need the process
+    read -r running RANCHER_GEN_PID restarts started < <(state_of "$1")
     # The container was stopped, or belongs to the node's other mode.
     if [ "${running-}" != true ]; then
         rm -f "$STATE/$1"
         return 0
     fi
     if [ -e "$STATE/$1" ]; then read -r health time count REASON <"$STATE/$1"; fi
-    now=$(date +%s) started=$(date -d "$started" +%s)
+    printf -v now '%(%s)T' -1
+    started=$(date -d "$started" +%s)
     # The first check is due an interval after the start. A container that keeps crashing has always just started.
     if [ "$time" -lt "$started" ] && [ "$restarts" = 0 ]; then health=starting time=$started count=0; fi
     # The timer can be a second early.

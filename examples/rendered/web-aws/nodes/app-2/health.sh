@@ -27,7 +27,7 @@ echo "${answer-refuses connections}"
 exit 1'
 
 ask() { # CONTAINER SECONDS PORT [PATH]: one check; REASON says why it failed
-    # install.sh has looked up the process already.
+    # install.sh and `watch` have looked up the process already.
     local answer pid=${RANCHER_GEN_PID-}
     [ -n "$pid" ] || pid=$(docker inspect -f '{{.State.Pid}}' "$1" 2>/dev/null) || pid=0
     if [ "$pid" = 0 ] && ! docker ps -q >/dev/null; then REASON='Docker does not answer' && return 1; fi
@@ -53,15 +53,17 @@ check() { # CONTAINER
 # Runs a check if it is due, and fails while the container is unhealthy. $STATE stores the health, the time of the last
 # check, and the number of consecutive successes (positive) or failures (negative).
 watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
-    local health=starting time=0 count=0 running restarts started now
-    read -r running restarts started < <(docker inspect -f '{{.State.Running}} {{.RestartCount}} {{.State.StartedAt}}' "$1" 2>/dev/null)
+    local health=starting time=0 count=0 running restarts started now RANCHER_GEN_PID
+    # shellcheck disable=SC2034 # only checks of ports need the process
+    read -r running RANCHER_GEN_PID restarts started < <(docker inspect -f '{{.State.Running}} {{.State.Pid}} {{.RestartCount}} {{.State.StartedAt}}' "$1" 2>/dev/null)
     # The container was stopped, or belongs to the node's other mode.
     if [ "${running-}" != true ]; then
         rm -f "$STATE/$1"
         return 0
     fi
     if [ -e "$STATE/$1" ]; then read -r health time count REASON <"$STATE/$1"; fi
-    now=$(date +%s) started=$(date -d "$started" +%s)
+    printf -v now '%(%s)T' -1
+    started=$(date -d "$started" +%s)
     # The first check is due an interval after the start. A container that keeps crashing has always just started.
     if [ "$time" -lt "$started" ] && [ "$restarts" = 0 ]; then health=starting time=$started count=0; fi
     # The timer can be a second early.
@@ -87,7 +89,7 @@ watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
 
 # A call of `docker` would start it again through its socket, although an administrator has stopped it.
 docker_is_stopped() {
-    [ -z "${DOCKER_HOST-}" ] && systemctl -q is-active docker.socket && ! systemctl -q is-active docker.service
+    [ -z "${DOCKER_HOST-}" ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
 } 2>/dev/null
 
 if [ $# = 0 ] && docker_is_stopped; then

@@ -84,25 +84,33 @@ WITH_RESULT=''
 
 declare -A RESULT=() RESULT_LISTS=()
 
-json() { # TEXT
-    local text=${1//\\/\\\\}
-    text=${text//\"/\\\"} text=${text//$'\n'/\\n} text=${text//$'\t'/\\t}
-    printf '"%s"' "${text//[[:cntrl:]]/}"
+# These set JSON, because a subshell for each value would take most of the time of a report.
+to_json() { # TEXT
+    JSON=${1//\\/\\\\}
+    JSON=${JSON//\"/\\\"} JSON=${JSON//$'\n'/\\n} JSON=${JSON//$'\t'/\\t}
+    JSON=\"${JSON//[[:cntrl:]]/}\"
 }
 
-json_list() { # TEXTS
-    local text separator=''
-    printf '['
-    for text; do printf %s "$separator" && json "$text" && separator=,; done
-    printf ']'
+to_json_list() { # TEXTS
+    local text list=''
+    for text; do to_json "$text" && list+=,$JSON; done
+    JSON="[${list#,}]"
 }
+
+json() { to_json "$1" && printf %s "$JSON"; } # TEXT
+
+json_list() { to_json_list "$@" && printf %s "$JSON"; } # TEXTS
 
 report() { RESULT[$1]=$2; } # KEY JSON
 
 report_item() { RESULT_LISTS[$1]+=${RESULT_LISTS[$1]:+,}$2; } # KEY JSON
 
 report_text() { # KEY TEXT: appends to a list
-    if [ -n "$WITH_RESULT" ]; then report_item "$1" "$(json "$2")"; fi
+    if [ -n "$WITH_RESULT" ]; then to_json "$2" && report_item "$1" "$JSON"; fi
+}
+
+report_row() { # KEY TEXTS: appends them to a list, as a list
+    if [ -n "$WITH_RESULT" ]; then to_json_list "${@:2}" && report_item "$1" "$JSON"; fi
 }
 
 print_result() {
@@ -351,7 +359,11 @@ if [ -e "$HERE/files.list" ]; then
     while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
 fi
 
-digest() { sha256sum <"$1" | cut -d' ' -f1; }
+digest() { # FILE
+    local line
+    line=$(sha256sum <"$1")
+    echo "${line%% *}"
+}
 
 mode_of() { # TARGET: sets FILE_MODE
     FILE_MODE=${MODES_OF["${1#"$ETC"/}"]-}
@@ -474,7 +486,8 @@ plan() {
 }
 
 dropped() { # TARGET
-    printf '%s\n' ${DROP[@]+"${DROP[@]}"} | grep -qxF "$1"
+    local IFS=$'\n'
+    has_line "${DROP[*]-}" "$1"
 }
 
 changed() { [ -n "${PUT[*]-}" ] || [ -n "${DROP[*]-}" ] || [ -n "$INTERRUPTED" ]; }
@@ -615,21 +628,33 @@ keep_folder() { # healthy|first
 installed_mode() {
     local mode
     for mode in managed static; do
-        if "${SYSTEMCTL[@]}" -q is-enabled "rancher-gen-$mode.target" 2>/dev/null; then echo "$mode" && return; fi
+        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && "${SYSTEMCTL[@]}" -q is-enabled "rancher-gen-$mode.target" 2>/dev/null; then
+            echo "$mode" && return
+        fi
     done
 }
 
 compose_file_of() { # UNIT
-    sed -n 's/^ExecStop.* -f \([^ ]*\) .*/\1/p' "$UNITS/$1" 2>/dev/null | head -n1
+    local line
+    [ -e "$UNITS/$1" ] || return 0
+    while IFS= read -r line; do
+        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then echo "${BASH_REMATCH[1]}" && return; fi
+    done <"$UNITS/$1"
 }
 
 # A line for each container of the enabled mode: its unit and its name.
 installed_containers() {
-    local unit file
-    sed -n 's/^Wants=//p' "$UNITS/rancher-gen-$(installed_mode).target" 2>/dev/null | tr ' ' '\n' | while read -r unit; do
-        file=$(compose_file_of "$unit")
-        if [ -n "$file" ]; then sed -n "s/^    container_name: /$unit /p" "$file" | tr -d '"'; fi
-    done
+    local target line unit file
+    target=$UNITS/rancher-gen-$(installed_mode).target
+    [ -e "$target" ] || return 0
+    while IFS= read -r line; do
+        [[ $line == Wants=* ]] || continue
+        for unit in ${line#Wants=}; do
+            if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
+            file=$(compose_file_of "$unit")
+            if [ -n "$file" ]; then sed -n "/^    container_name: / { s//$unit /; s/\"//g; p }" "$file"; fi
+        done
+    done <"$target"
 }
 
 # --- the state of containers --------------------------------------------------------------------------------------
@@ -1202,17 +1227,20 @@ remove_secret_files() {
 # A folder for each container or process. A container mounts its folder, and a process gets a symbolic link to it.
 CERTIFICATES=$ETC/certificates
 
+# OpenSSL 3 reads all authorities of the system first, which takes five times as long as the rest.
+x509() { SSL_CERT_FILE=/dev/null openssl x509 "$@"; }
+
 # Prints the names that a certificate does not cover.
 missing_names() { # CERTIFICATE DNS:NAME,IP:ADDRESS,…
     local name option
     tr , '\n' <<<"$2" | while read -r name; do
         case $name in IP:*) option=-checkip ;; *) option=-checkhost ;; esac
         name=${name#*:}
-        [[ $(openssl x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
+        [[ $(x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
     done
 }
 
-certificate_list() { cat "$HERE/certificates.list" 2>/dev/null; }
+certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
 
 certificate_part() { # SECRET 1|2|3: the authority, the certificate or the key
     value_of_secret "$1" | cut -s -d: -f"$2" | base64 -d 2>/dev/null
@@ -1226,7 +1254,7 @@ certificate_problem() { # NAME SECRET NAMES
     command -v openssl >/dev/null || return
     text=$(certificate_part "$2" 2)
     missing=$(missing_names "$text" "$3" | paste -sd' ')
-    if ! openssl x509 -noout -checkend 0 <<<"$text" >/dev/null; then
+    if ! x509 -noout -checkend 0 <<<"$text" >/dev/null; then
         echo "it has expired"
     elif [ -n "$missing" ]; then
         echo "it does not cover $missing"
@@ -1245,7 +1273,7 @@ certificates_are_valid() {
         problem=$(certificate_problem "$name" "$secret" "$names")
         if [ -n "$problem" ]; then
             problems+=$'\n'"  $name: $problem"
-        elif [[ $(certificate_part "$secret" 2 | openssl x509 -noout -checkend $((30 * 86400)) 2>/dev/null) == *'will expire'* ]]; then
+        elif [[ $(certificate_part "$secret" 2 | x509 -noout -checkend $((30 * 86400)) 2>/dev/null) == *'will expire'* ]]; then
             say "  note: the certificate of $name expires within 30 days. Renew it with certificates.sh"
         fi
     done < <(certificate_list)
@@ -1256,6 +1284,7 @@ Run \`certificates.sh FOLDER\` of the rendered tree with this cluster's folder, 
 # The digest is written last, so that the next run finishes an interrupted one.
 install_certificates() {
     local name secret owner names link folder sum file part
+    if [ ! -e "$HERE/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
     if [ -z "$HELD$ONLY_JOB" ]; then remove_certificates "$(certificate_list | cut -f1,5)"; fi
     while IFS=$TAB read -r name secret owner names link; do
         if leaves_alone "$name"; then continue; fi
@@ -1457,7 +1486,9 @@ installed_processes() {
 }
 
 property() { # UNIT NAME
-    TZ=UTC systemctl show -p "$2" "$1" 2>/dev/null | cut -d= -f2-
+    local line
+    line=$(TZ=UTC systemctl show -p "$2" "$1" 2>/dev/null)
+    if [ -n "$line" ]; then printf '%s\n' "${line#*=}"; fi
 }
 
 # Units and users come with packages, so this runs after their installation.
@@ -1517,14 +1548,15 @@ enable_processes() {
         unit=$(process_setting "$HERE" "$name" unit)
         if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
     done
+    read_links
 }
 
 # A process gets only its own secrets, under the names of its variables.
 secrets_of() { # PROCESS
     local variable secret
-    process_setting "$HERE" "$1" secret | while read -r variable secret; do
+    while read -r variable secret; do
         printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
-    done
+    done < <(process_setting "$HERE" "$1" secret)
 }
 
 variables_with_secrets() { # PROCESS
@@ -1538,7 +1570,9 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
 }
 
 applied() { # PROCESS RECORD
-    cat "$APPLIED/$1/$2" 2>/dev/null
+    local text=''
+    IFS= read -r -d '' text 2>/dev/null <"$APPLIED/$1/$2"
+    printf %s "$text"
 }
 
 record_applied() { # PROCESS RECORD TEXT
@@ -1740,10 +1774,28 @@ may_found() {
     done
 }
 
+# The topology knows neither the MTU nor the routes of a machine, so a new node checks what the pod network assumes.
+# Sources: the issues rancher/rke2#4777, rancher/rke2#3875 and rancher/rancher#13984.
+suits_the_pod_network() {
+    local own mtu
+    if ufw_blocks; then
+        die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\`: the rendered firewall takes its place"
+    fi
+    read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
+    if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
+        say "  note: the pod network follows the default route through ${BASH_REMATCH[1]}, but the node's address is on $own. Name $own in \`flannel-iface\` for K3s, or in a HelmChartConfig for RKE2"
+    fi
+    [[ $(ip -o link show dev "$own") =~ \ mtu\ ([0-9]+) ]] && mtu=${BASH_REMATCH[1]}
+    if [ "${mtu:-1500}" -lt 1500 ]; then
+        say "  note: $own has the MTU $mtu. Large packets between pods are lost if the network plug-in uses more than $((mtu - 50))"
+    fi
+}
+
 kubernetes_can_start() {
     if ! wants_kubernetes; then return; fi
     member_can_change
     if [ -n "$START" ]; then may_found; fi
+    has_joined || suits_the_pod_network
     # Sources: the documentation of RKE2, "Air-Gap Install" and "Known Issues".
     if [ -n "$K8S_AIR_GAP" ] && [ -z "$(ip route show default)" ]; then
         die "Kubernetes needs a default route, and nothing was changed. Add one; it may lead nowhere"
@@ -1944,10 +1996,10 @@ report_kubernetes_details() {
     local started expiry file=$K8S_DATA/agent/client-kubelet.crt
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
     started=$(date -ud "$(property "$(kubernetes_unit)" InactiveExitTimestamp)" '+%F %T')
-    report_item containers "$(json_list "$KUBERNETES" "$K8S_PROGRAM:$(version_of "$K8S_BINARY")" "$started")"
+    report_row containers "$KUBERNETES" "$K8S_PROGRAM:$(version_of "$K8S_BINARY")" "$started"
     if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
-    expiry=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
-    report_item certificates "$(json_list "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)")"
+    expiry=$(x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
+    report_row certificates "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)"
 }
 
 # --- the release of RKE2 or K3s ---------------------------------------------------------------------------------------
@@ -2260,15 +2312,16 @@ process_targets() {
 }
 
 process_files() { # SOURCE<tab>TARGET, a line each
-    local name path
+    local name path templates
     for name in $PROCESSES; do
+        templates=$(process_setting "$HERE" "$name" template)
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
         for path in $(process_setting "$HERE" "$name" variable); do
             goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
         done
         while IFS=$TAB read -r _ _ path; do
             if [ -d "$ROOT$path" ]; then die "$path is a folder here, so it cannot be a file of $name"; fi
-            if process_setting "$HERE" "$name" template | grep -qxF -- "$path"; then
+            if has_line "$templates" "$path"; then
                 # --diff compares the template in place of the file.
                 goes "$HERE/processes/$name/files$path" "$ETC/processes/$name/files$path"
                 if live; then goes "$FILLED_FILES$path" "$path"; fi
@@ -2465,12 +2518,16 @@ lacks_nvme_tool() { [ -e "$HERE/disk.sh" ] && [ -e /dev/nvme0 ] && ! command -v 
 
 # A unit that runs a file which was not rendered would only fail later.
 units_are_whole() {
-    local unit path
-    for unit in $(here | grep -Ev '^rancher-gen-(run|job)@'); do
-        for path in $(setting 'Exec[A-Za-z]*' "$unit" | grep -o "$ETC/[^ ]*"); do
-            is_planned "$path" ||
-                die "$unit runs $path, which was not rendered: render compose files and units together"
-        done
+    local unit line path pattern="($ETC/[^ ]*)(.*)"
+    for unit in $(here); do
+        case $unit in rancher-gen-run@* | rancher-gen-job@*) continue ;; esac
+        while IFS= read -r line; do
+            [[ $line == Exec* ]] || continue
+            while [[ $line =~ $pattern ]]; do
+                path=${BASH_REMATCH[1]} line=${BASH_REMATCH[2]}
+                is_planned "$path" || die "$unit runs $path, which was not rendered: render compose files and units together"
+            done
+        done <"$HERE/systemd/$unit"
     done
 }
 
@@ -2485,7 +2542,7 @@ right_host() {
     right_environment
     if [ -n "$ANY_HOST" ]; then return; fi
     for address in $ADDRESSES; do
-        if ip -o addr show to "$address" | grep -q .; then return; fi
+        if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
     done
     die "this host is not $NODE: it has none of its addresses ($ADDRESSES); --any-host skips this check"
 }
@@ -2500,11 +2557,14 @@ set_selinux_booleans() {
     done
 }
 
+ufw_blocks() {
+    local status
+    command -v ufw >/dev/null && status=$(ufw status verbose 2>/dev/null) && [[ $status == 'Status: active'* && $status != *'allow (incoming)'* ]]
+}
+
 # A packet has to pass both firewalls. The rules of ufw belong to the administrator and can be right, so this is only a note.
 tell_ufw() {
-    local status
-    status=$(ufw status verbose 2>/dev/null)
-    if [[ $status != 'Status: active'* || $status == *'allow (incoming)'* ]]; then return; fi
+    ufw_blocks || return 0
     say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. The rendered docs/nodes/$NODE.md lists the ports. Once the rendered firewall is loaded, \`ufw disable\` leaves the filtering to it"
 }
 
@@ -2619,7 +2679,11 @@ setting() { # NAME UNIT: the values of a setting
 }
 
 here() { # the names of the units of this folder that are installed
-    printf '%s\n' "${NEW[@]##*  }" | grep -vxF -- "$(process_targets)" | units # never empty
+    local target of_processes=''
+    if [ -n "$PROCESSES" ]; then of_processes=$(process_targets); fi
+    for target in "${NEW[@]##*  }"; do # never empty
+        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then echo "${target##*/}"; fi
+    done
 }
 
 can_be_enabled() { # UNIT
@@ -2664,18 +2728,26 @@ retire() { # UNIT
     if can_be_enabled "$1"; then attempt "${SYSTEMCTL[@]}" disable "$1"; fi
 }
 
-# Enables or disables a unit, and mentions it if that changes something.
+# Enables or disables a unit, and mentions it if that changes something. `read_links` has to follow.
+HAS_NEW_LINKS=''
 set_enabled() { # enable|disable UNIT
     local told
     if [ -z "$DRY" ]; then
-        told=$("${SYSTEMCTL[@]}" "$1" "$2" 2>&1) || die "this failed: systemctl $1 $2: $told"
+        told=$("${SYSTEMCTL[@]}" "$1" "$2" --no-reload 2>&1) || die "this failed: systemctl $1 $2: $told"
         if [ -z "$told" ]; then return; fi
+        HAS_NEW_LINKS=yes
     fi
     say "  systemctl $1 $2"
 }
 
+# systemd reads all its units again, so this happens once for all links.
+read_links() {
+    if live && [ -n "$HAS_NEW_LINKS" ]; then systemctl daemon-reload 8>&- || die "this failed: systemctl daemon-reload"; fi
+    HAS_NEW_LINKS=''
+}
+
 enable_units() {
-    local unit action state
+    local unit action
     for unit in $(here); do
         if ! can_be_enabled "$unit"; then continue; fi
         case $unit in
@@ -2683,13 +2755,9 @@ enable_units() {
         *.target) action=disable ;;
         *) action=enable ;;
         esac
-        # Each change makes systemd read all its units again.
-        if ! reloads_units; then
-            if "${SYSTEMCTL[@]}" -q is-enabled "$unit" 2>/dev/null; then state=enable; else state=disable; fi
-            if [ "$state" = "$action" ]; then continue; fi
-        fi
         set_enabled "$action" "$unit"
     done
+    read_links
 }
 
 # A deployment saves this time if no unit changes.
@@ -2741,7 +2809,8 @@ remind() { # [SECONDS]: until the old rules come back
 # --- containers ---------------------------------------------------------------------------------------------------
 
 project_of() { # STACK
-    echo "rancher-gen-$1" | tr 'A-Z.' 'a-z-'
+    local name=${1,,}
+    echo "rancher-gen-${name//./-}"
 }
 
 in_project() { # PROJECT: the ids of its containers
@@ -2930,7 +2999,7 @@ CRASH_PATIENCE=12
 
 # A call of `docker` would start it again through its socket, although an administrator has stopped it.
 docker_is_stopped() {
-    [ -z "${DOCKER_HOST-}" ] && systemctl -q is-active docker.socket && ! systemctl -q is-active docker.service
+    [ -z "${DOCKER_HOST-}" ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
 } 2>/dev/null
 
 is_supervised() { # CONTAINER
@@ -3036,7 +3105,7 @@ report_health() {
             is_process "$name" || docker ps -q >/dev/null 2>&1 || WHY='Docker does not answer'
         fi
         say "not healthy: $name: $WHY"
-        report_item health "$(json_list "$name" "$WHY")"
+        report_row health "$name" "$WHY"
         failed=yes
     done
     [ -z "$failed" ]
@@ -3504,7 +3573,7 @@ plan_take_over() {
             TO_STOP+=("$id")
             names+="${names:+, }${NAME_OF[$id]}"
         done
-        if [ -n "$names" ]; then report_item takes-over "$(json_list "$entry" "$names")"; fi
+        if [ -n "$names" ]; then report_row takes-over "$entry" "$names"; fi
         if [ -n "$found" ]; then found=project; fi
         if is_recorded project "$entry" || is_recorded "${found:-absent}" "$entry"; then continue; fi
         is_first=yes TO_RECORD+=("${found:-absent}$US$entry")
@@ -3800,7 +3869,7 @@ http_status() { # NAME PORT PATH
     read -r _ status _ < <(timeout 3 bash -c 'exec 3<>"/dev/tcp/$1/$2" && printf %s "$3" >&3 && head -n1 <&3' - "$ADDRESSES" "$2" "$request" 2>/dev/null)
     if [[ $status != [2-5][0-9][0-9]* || $status == 400* ]]; then
         if [ -e "$CERTIFICATES/$1/tls.key" ]; then client=(-cert "$CERTIFICATES/$1/tls.crt" -key "$CERTIFICATES/$1/tls.key"); fi
-        read -r _ status _ < <(printf %s "$request" | timeout 3 openssl s_client -quiet -connect "$ADDRESSES:$2" ${client[@]+"${client[@]}"} 2>/dev/null)
+        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 3 openssl s_client -quiet -connect "$ADDRESSES:$2" ${client[@]+"${client[@]}"} 2>/dev/null)
     fi
     echo "${status%$'\r'}"
 }
@@ -3853,7 +3922,7 @@ report_state() {
     # shellcheck disable=SC2046
     docker_is_stopped || look_at $(installed_containers | cut -d' ' -f2)
     if [ -s "$STATE/cluster.json" ]; then report cluster "$(tr -d '\n' <"$STATE/cluster.json")"; fi
-    while IFS=$TAB read -r kind service folder; do report_item data "$(json_list "$kind" "$service" "$folder")"; done < <(list_data)
+    while IFS=$TAB read -r kind service folder; do report_row data "$kind" "$service" "$folder"; done < <(list_data)
     if ! is_installed; then return; fi
     report installed true
     # A node that rancher-gen 0.1 installed has units and no record.
@@ -3870,14 +3939,14 @@ report_details() {
     for name in $(installed_containers | cut -d' ' -f2) $(kept_containers); do
         if [ -z "${FACTS[$name]+set}" ] && docker_is_stopped; then break; fi
         facts_of "$name" || continue
-        report_item containers "$(json_list "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')")"
+        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
     done
     report_kubernetes_details
     for path in "$CERTIFICATES"/*/tls.crt; do
         [ -e "$path" ] || continue
-        started=$(openssl x509 -noout -enddate -in "$path" 2>/dev/null) || continue
+        started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
         path=${path%/*}
-        report_item certificates "$(json_list "${path##*/}" "$(date -ud "${started#*=}" +%F)")"
+        report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
     done
 }
 
@@ -3888,7 +3957,7 @@ report_differences() {
         target=${line#*"$TAB"}
         report_text put "$target"
         if [[ $ACTION == inspect && $target == "$ETC"/compose*.yaml && -e $target ]]; then
-            report_item compose-files "$(json_list "${target##*/}" "$(cat "$target")")"
+            report_row compose-files "${target##*/}" "$(cat "$target")"
         fi
     done
     for target in ${DROP[@]+"${DROP[@]}"}; do report_text remove "$target"; done
@@ -3940,7 +4009,7 @@ job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
 wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
 
 job_field() { # JOB NUMBER
-    job_list | awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }'
+    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
 }
 
 job_unit() { echo "rancher-gen-job@$1.service"; }
@@ -4330,7 +4399,7 @@ prepare() {
 }
 
 install_all() {
-    local names before after new firewall=''
+    local name names before after new firewall=''
     run_due_jobs
     prepare
     if live && [ -z "$DRY" ] && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
@@ -4401,7 +4470,8 @@ install_all() {
     if [[ -z $STILL && -n $COMPOSE ]]; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
     # Do not mark this version as healthy while containers still use the old files.
     if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
-    new=$(printf '%s\n' "$after" | grep -vxF -- "$before" | cut -d' ' -f1 | paste -sd' ')
+    new=''
+    while read -r name; do has_line "$before" "$name" || new+=${new:+ }${name%% *}; done <<<"$after"
     if [ -n "$new" ]; then
         report changed true
         say "$NODE: done. Containers that were started: $new"
@@ -4464,7 +4534,7 @@ still_to_do() {
     if ! live && grep -Eqs "^(secret|variable|template)$TAB" "$HERE"/processes/*/settings; then
         say "  still to do: run install.sh on the started node, to give the host processes their secrets"
     fi
-    if printf '%s\n' ${PUT[@]+"${PUT[@]}"} | grep -q "$TAB$DAEMON\$"; then
+    if [[ "${PUT[*]-} " == *"$TAB$DAEMON "* ]]; then
         if live; then
             say "  still to do: systemctl restart docker, which reads $DAEMON and restarts the containers"
         else
@@ -4643,7 +4713,8 @@ uninstall_all() {
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
 }
 
-BEGAN=$(date '+%F %T') STILL='' WHY='' AWAITING=''
+printf -v BEGAN '%(%F %T)T' -1
+STILL='' WHY='' AWAITING=''
 case $ACTION in
 install) install_all ;;
 confirm) confirm_all ;;

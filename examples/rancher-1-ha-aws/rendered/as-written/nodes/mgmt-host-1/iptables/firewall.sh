@@ -22,7 +22,10 @@ PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 STATE=${RANCHER_GEN_STATE:-/var/lib/rancher-gen/firewall}
 # Identifies this boot. Includes the start time of PID 1, because a system container reboots without its kernel.
-BOOT=$(cat /proc/sys/kernel/random/boot_id)-$(sed 's/.*) //' /proc/1/stat | cut -d' ' -f20)
+read -r BOOT </proc/sys/kernel/random/boot_id
+read -r line </proc/1/stat
+read -ra fields <<<"${line##*) }"
+BOOT+=-${fields[19]-}
 CHAIN=RANCHER-GEN
 # The chains that `open` adds. Its sets end in `.add`.
 ADDED=$CHAIN-ADD
@@ -48,32 +51,28 @@ usage() {
 
 # --- iptables and ip6tables ---------------------------------------------------------------------------------------
 
-families() {
-    echo 4
-    # This file exists only if the kernel has IPv6. Its size is always 0, so `-s` would not work.
-    if [ -e /proc/net/if_inet6 ]; then echo 6; fi
-}
+# This file exists only if the kernel has IPv6. Its size is always 0, so `-s` would not work.
+FAMILIES=4
+if [ -e /proc/net/if_inet6 ]; then FAMILIES='4 6'; fi
 
-tool() { # FAMILY [-restore|-save]
-    if [ "$1" = 6 ]; then echo "ip6tables${2:-}"; else echo "iptables${2:-}"; fi
-}
+# The program of each family. Its companions end in -restore and -save.
+TOOL=([4]=iptables [6]=ip6tables)
 
 ipt() { # FAMILY ARGUMENTS
-    local command
-    command=$(tool "$1")
-    shift
-    "$command" -w -t mangle "$@"
+    "${TOOL[$1]}" -w -t mangle "${@:2}"
 }
 
 # Another program may change the table at the same time. nf_tables serialises changes, and iptables-restore 1.6.2 and
 # later can wait for the lock. Older versions fail, so they are retried.
 restore() { # FAMILY FILE [--test]
-    local command file=$2 tries=3 try
-    command=$(tool "$1" -restore)
+    local command=${TOOL[$1]}-restore file=$2 tries=3 try
     shift 2
-    if "$command" --help 2>&1 </dev/null | grep -q -- --wait; then command="$command --wait=10" tries=1; fi
-    if "${command%% *}" --version 2>/dev/null </dev/null | grep -q nf_tables; then tries=1; fi
-    for try in $(seq "$tries"); do
+    if [[ $("$command" --help 2>&1 </dev/null) == *--wait* ]]; then
+        command="$command --wait=10" tries=1
+    elif [[ $("$command" --version 2>/dev/null </dev/null) == *nf_tables* ]]; then
+        tries=1
+    fi
+    for ((try = 1; try <= tries; try++)); do
         if [ "$try" != 1 ]; then sleep 1; fi
         if for_this_host "$file" | $command --noflush "$@"; then return 0; fi
     done
@@ -88,17 +87,15 @@ default_devices() { # the interfaces of the default routes
 }
 
 device_of() { # ADDRESS
-    ip -o addr show to "$1" | awk '{ print $2; exit }'
+    local name
+    read -r _ name _ < <(ip -o addr show to "$1") && echo "$name"
 }
 
 # Succeeds if the interface is external. A bridge for guests (containers and VMs) has only veth and tap ports. All other
 # kinds of ports have a type or a device in /sys.
-leads_out() { # INTERFACE
-    local word port
-    if default_devices | grep -qxF -- "$1"; then return 0; fi
-    for word in $ADDRESSES; do
-        if [ "$(device_of "$word")" = "$1" ]; then return 0; fi
-    done
+leads_out() { # INTERFACE, with OUTER
+    local port
+    if [[ $OUTER == *$'\n'"$1"$'\n'* ]]; then return 0; fi
     if [ ! -e "/sys/class/net/$1/bridge" ]; then
         # On a node of Kubernetes, the tunnels and the interfaces of pods are guests too.
         if is_guest flannel.1 && matches "$1" 'flann+ cali+ vxlan.cali+ cilium_+ lxc+'; then return 1; fi
@@ -127,13 +124,13 @@ is_guest() { matches "$1" "$GUESTS"; } # INTERFACE
 
 # Lists the external interfaces that need extra rules: bridges, and names that match a guest pattern, such as `br-lan`.
 own_interfaces() {
-    local path name
+    local path name word OUTER=''
     for path in /sys/class/net/*; do
         name=${path##*/}
-        if [ "$name" != lo ] && { [ -e "$path/bridge" ] || is_guest "$name"; } && covered "$name" &&
-            leads_out "$name"; then
-            echo "$name"
-        fi
+        if [ "$name" = lo ] || { [ ! -e "$path/bridge" ] && ! is_guest "$name"; } || ! covered "$name"; then continue; fi
+        # The interfaces with a default route or an address of the node.
+        [ -n "$OUTER" ] || OUTER=$'\n'$(default_devices; for word in $ADDRESSES; do device_of "$word"; done)$'\n'
+        if leads_out "$name"; then echo "$name"; fi
     done
 }
 
@@ -185,7 +182,7 @@ tell_others() {
 # --- chains and the jump into them --------------------------------------------------------------------------------
 
 rules() { # FAMILY: our chains and their rules, in iptables-restore format
-    "$(tool "$1" -save)" -t mangle | grep -E "^(:|-A )${CHAIN}[ -]" | sed 's/ \[[0-9:]*\]$/ [0:0]/'
+    "${TOOL[$1]}-save" -t mangle | grep -E "^(:|-A )${CHAIN}[ -]" | sed 's/ \[[0-9:]*\]$/ [0:0]/'
 }
 
 saved() { # FAMILY: like `rules`, without the additions of `open`
@@ -193,32 +190,41 @@ saved() { # FAMILY: like `rules`, without the additions of `open`
 }
 
 chains() { # FAMILY
-    rules "$1" | sed -n 's/^:\([^ ]*\) .*/\1/p'
+    "${TOOL[$1]}-save" -t mangle | sed -n "s/^:\($CHAIN\(-[^ ]*\)\?\) .*/\1/p"
 }
 
 HOOKS='PREROUTING INPUT FORWARD'
 
-entry() { # HOOK: our chain that the hook jumps to
-    if [ "$1" = PREROUTING ]; then echo "$CHAIN"; else echo "$CHAIN-BR"; fi
-}
+# Our chain that each hook jumps to.
+declare -A ENTRY=([PREROUTING]=$CHAIN [INPUT]=$CHAIN-BR [FORWARD]=$CHAIN-BR)
 
-jumps() { # FAMILY HOOK [PATTERN of rules that do not count]: the rule numbers of our jumps
-    ipt "$1" -S "$2" | grep '^-A' | grep -v -- "${3:-^$}" | grep -n -- "-j $(entry "$2")\$" | cut -d: -f1
+# Sets JUMPS to the rule numbers of our jumps, the highest first, each with a space behind it.
+find_jumps() { # FAMILY HOOK [PATTERN of rules that do not count]
+    local rule number=0
+    JUMPS=''
+    while IFS= read -r rule; do
+        if [[ $rule != -A* || $rule =~ ${3:-^$} ]]; then continue; fi
+        number=$((number + 1))
+        if [[ $rule == *"-j ${ENTRY[$2]}" ]]; then JUMPS="$number $JUMPS"; fi
+    done < <(ipt "$1" -S "$2")
 }
 
 # Makes our jump the first rule and removes duplicates. Inserting first ensures that a jump exists at all times.
 jump_first() { # FAMILY HOOK
     local number
-    if [ "$(jumps "$1" "$2" | tr '\n' ' ')" = "1 " ]; then return 0; fi
-    ipt "$1" -I "$2" 1 -j "$(entry "$2")" || return 1
-    for number in $(jumps "$1" "$2" | sort -rn); do
+    find_jumps "$1" "$2"
+    if [ "$JUMPS" = "1 " ]; then return 0; fi
+    ipt "$1" -I "$2" 1 -j "${ENTRY[$2]}" || return 1
+    find_jumps "$1" "$2"
+    for number in $JUMPS; do
         if [ "$number" != 1 ]; then ipt "$1" -D "$2" "$number" || return 1; fi
     done
 }
 
 jump_never() { # FAMILY HOOK
     local number
-    for number in $(jumps "$1" "$2" | sort -rn); do ipt "$1" -D "$2" "$number" || return 1; done
+    find_jumps "$1" "$2"
+    for number in $JUMPS; do ipt "$1" -D "$2" "$number" || return 1; done
 }
 
 # Atomically replaces the loaded chains with the chains of a file.
@@ -228,7 +234,7 @@ replace() { # FAMILY FILE
     restore "$1" "$2" || return 1
     for hook in $HOOKS; do
         case $wanted in
-        *" $(entry "$hook") "*) jump_first "$1" "$hook" || return 1 ;;
+        *" ${ENTRY[$hook]} "*) jump_first "$1" "$hook" || return 1 ;;
         *) jump_never "$1" "$hook" || return 1 ;;
         esac
     done
@@ -297,7 +303,7 @@ remember() {
     local family name folder=$STATE/before.new
     rm -rf "$folder"
     mkdir -p "$folder/sets" || return 1
-    for family in $(families); do
+    for family in $FAMILIES; do
         if [ -n "$(chains "$family")" ]; then
             { echo '*mangle' && saved "$family" && echo COMMIT; } >"$folder/rules.v$family" || return 1
         fi
@@ -314,7 +320,7 @@ bring_back() {
         names="$names ${file##*/}"
         load_set "${file##*/}" "$file" || failed=1
     done
-    for family in $(families); do
+    for family in $FAMILIES; do
         file=$STATE/before/rules.v$family
         if [ -e "$file" ]; then replace "$family" "$file" || failed=1; else remove "$family" || failed=1; fi
     done
@@ -350,10 +356,9 @@ covered() { # INTERFACE: succeeds if the rules apply to it
 # At boot, interfaces and addresses can appear late. The rules apply to them as soon as they exist.
 preflight() { # [start]
     local word device
-    for word in $(families); do
+    for word in $FAMILIES; do
         for device in '' -restore -save; do
-            command -v "$(tool "$word" "$device")" >/dev/null 2>&1 ||
-                die "$(tool "$word" "$device") is missing: install the package iptables"
+            command -v "${TOOL[word]}$device" >/dev/null 2>&1 || die "${TOOL[word]}$device is missing: install the package iptables"
         done
     done
     if [ -n "$SETS" ] && ! command -v ipset >/dev/null 2>&1; then die "ipset is missing: install the package ipset"; fi
@@ -396,7 +401,7 @@ load_files() {
     for name in $SETS; do
         file=$(set_file "$name") && load_set "$name" "$file" || return 1
     done
-    for family in $(families); do replace "$family" "$HERE/rules.v$family" || return 1; done
+    for family in $FAMILIES; do replace "$family" "$HERE/rules.v$family" || return 1; done
     drop_sets_but "$SETS"
 }
 
@@ -455,8 +460,9 @@ open() {
     for name in $SETS; do
         load_set "$name" "$(set_file "$name")" "$name.add" || die "the set $name could not be loaded, and nothing was opened"
     done
-    for family in $(families); do
-        if [ -z "$(jumps "$family" PREROUTING)" ]; then continue; fi
+    for family in $FAMILIES; do
+        find_jumps "$family" PREROUTING
+        if [ -z "$JUMPS" ]; then continue; fi
         if ! { union "$family" >"$file" && replace "$family" "$file"; }; then
             for name in $SETS; do ipset destroy "$name.add" 2>/dev/null; done
             die "the rules in $HERE could not be added"
@@ -570,7 +576,7 @@ stop() {
     local family
     lock
     disarm
-    for family in $(families); do remove "$family" || die "the chains of IPv$family could not be removed"; done
+    for family in $FAMILIES; do remove "$family" || die "the chains of IPv$family could not be removed"; done
     drop_sets_but
     rm -rf "$STATE"
 }
@@ -584,20 +590,20 @@ check() {
         set_file "$name" >/dev/null || failed=1
         if ! has_set "$name"; then ipset create "$name" hash:net && created="$created $name"; fi
     done
-    for family in $(families); do restore "$family" "$HERE/rules.v$family" --test || failed=1; done
+    for family in $FAMILIES; do restore "$family" "$HERE/rules.v$family" --test || failed=1; done
     for name in $created; do ipset destroy "$name"; done
     return "$failed"
 }
 
 status() {
-    local family numbers name loaded=0
-    for family in $(families); do
+    local family name loaded=0
+    for family in $FAMILIES; do
         # Calico and Cilium put their jumps first again and again. They pass new connections on to ours.
-        numbers=$(jumps "$family" PREROUTING ' -j \(cali-PREROUTING\|CILIUM_PRE_mangle\)$' | tr '\n' ' ')
-        case $numbers in
+        find_jumps "$family" PREROUTING ' -j (cali-PREROUTING|CILIUM_PRE_mangle)$'
+        case $JUMPS in
         '') echo "IPv$family: not loaded" && loaded=3 ;;
         '1 ') echo "IPv$family: loaded" ;;
-        *) echo "IPv$family: loaded, but the jump is duplicated or not the first rule (at $numbers)" && loaded=3 ;;
+        *) echo "IPv$family: loaded, but the jump is duplicated or not the first rule (at $JUMPS)" && loaded=3 ;;
         esac
     done
     for name in $(own_interfaces); do
