@@ -39,9 +39,11 @@ impl Lab {
     /// It has to succeed before each deployment, because it protects the kernel settings of the real host.
     fn prepare(&self, machine: &str) {
         let folder = self.0.desk().join(machine).join("docker/kubernetes");
-        run(program("cp").arg("-al").arg(installed("kubernetes").canonicalize().unwrap()).arg(&folder));
         run(program("cp").arg("-rT").arg(top().join("tests/data/kubernetes")).arg(&folder));
-        self.0.run(machine, "/var/lib/docker/kubernetes/prepare.sh rke2 v1.34.{3,4}+rke2r1");
+        let programs = installed("kubernetes").canonicalize().unwrap();
+        let programs = programs.file_name().unwrap().display();
+        let prepare = format!("ln -s /tools/{programs}/* . && ./prepare.sh rke2 v1.34.{{3,4}}+rke2r1");
+        self.0.run(machine, &format!("cd /var/lib/docker/kubernetes && {prepare}"));
     }
 
     /// Runs `rancher-gen kubernetes`, which must succeed; what it printed.
@@ -89,6 +91,7 @@ impl Lab {
             self.kubectl(&format!("exec {client} -- /busybox wget -qO- http://{address}:8000")),
             "server-2"
         );
+        self.kubectl(&format!("exec {client} -- /busybox nc -w 5 10.60.1.21 10250 -e /busybox true"));
         eventually("the service", || reaches(&self.0.machines["agent-1"].network, "10.43.0.80/80"));
         assert!(reaches(&self.0.operator, "10.60.1.100/80"));
         assert!(!reaches(&self.0.machines["agent-1"].network, "10.60.1.11/2379"));

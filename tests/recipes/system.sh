@@ -15,7 +15,12 @@ build_system() { # SUITE "INSTALLED..." "AVAILABLE..."
         --customize-hook='mkdir -p "$1/var/packages/partial" &&
             APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get -qq -o "Dir::Cache::archives=$1/var/packages" install --download-only $AVAILABLE' \
         "$1" "$ROOT" "deb $(debian_mirror) $1 main"
-    for file in "$ROOT"/var/packages/*.deb; do mv "$file" "$ROOT/var/packages/$(dpkg-deb -f "$file" Package).deb"; done
+    # Many machines install a package, so it is decompressed once, here.
+    for file in "$ROOT"/var/packages/*.deb; do
+        dpkg-deb -R "$file" package && rm "$file"
+        dpkg-deb -Znone -b package "$ROOT/var/packages/$(sed -n 's/^Package: //p' package/DEBIAN/control).deb" >/dev/null
+        rm -r package
+    done
     for file in "$ROOT"/var/packages/*.deb; do
         dpkg-deb -f "$file"
         printf 'Filename: %s\nSize: %s\nSHA256: %s\n\n' "${file##*/}" "$(stat -c %s "$file")" "$(sha256sum <"$file" | cut -d' ' -f1)"
@@ -27,6 +32,8 @@ build_system() { # SUITE "INSTALLED..." "AVAILABLE..."
         dev-{hugepages,mqueue}.mount getty.target; do
         mask "$unit"
     done
+    # They look for disks, consoles and init scripts at each `systemctl daemon-reload`.
+    rm "$ROOT"/lib/systemd/system-generators/systemd-*
     ssh-keygen -q -t ed25519 -N '' -f "$OUT/key"
     install -D -m 600 "$OUT/key.pub" "$ROOT/root/.ssh/authorized_keys"
     mkdir "$OUT/docker"

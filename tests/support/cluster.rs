@@ -44,8 +44,29 @@ pub struct Cluster {
     /// The folder in `.tools` with the operator's Ansible.
     pub ansible: &'static str,
     wire: Namespace,
-    folder: tempfile::TempDir,
+    folder: Memory,
     sockets: tempfile::TempDir,
+}
+
+/// A temporary folder in memory. Servers wait for the disk at each write, and a simulated power loss loses nothing anyway.
+struct Memory(tempfile::TempDir);
+
+impl Memory {
+    fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        run(program("mount").args(["-t", "tmpfs", "-o", "mode=700", "tmpfs"]).arg(folder.path()));
+        Self(folder)
+    }
+
+    fn path(&self) -> &Path {
+        self.0.path()
+    }
+}
+
+impl Drop for Memory {
+    fn drop(&mut self) {
+        let _ = program("umount").arg("--lazy").arg(self.path()).output();
+    }
 }
 
 pub struct Machine {
@@ -63,8 +84,7 @@ impl Cluster {
     }
 
     pub fn with_system(system: System, people: &People, machines: &[(&str, &str)]) -> Self {
-        // Beside the image, because the machines share its files by hard links.
-        let folder = tempfile::tempdir_in(system.folder()).unwrap();
+        let folder = Memory::new();
         let [wire, operator, stranger] = ["wire", "operator", "stranger"].map(Namespace::new);
         wire.ip("link add br0 type bridge");
         wire.ip("link set br0 up");

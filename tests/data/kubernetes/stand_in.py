@@ -115,7 +115,7 @@ def write(path: Path, text: str) -> None:
 
 def until(holds: Callable[[], object]) -> None:
     while not holds():
-        time.sleep(0.5)
+        time.sleep(0.3)
 
 
 def sha256(data: bytes) -> str:
@@ -169,7 +169,7 @@ def start(name: str, *command: object) -> None:
             return
         stop(name)
     with open(f"/var/log/{name}.log", "a") as log:
-        shim = subprocess.Popen([RUN / "containerd-shim", SOCKET, *words], stdout=log, stderr=log, start_new_session=True, env={"GOGC": "400", "GOMAXPROCS": "1", "PATH": os.environ["PATH"]})
+        shim = subprocess.Popen([RUN / "containerd-shim", SOCKET, *words], stdout=log, stderr=log, start_new_session=True, env={"GOGC": "400", "PATH": os.environ["PATH"]})
     write(record, json.dumps([shim.pid, *words]))
 
 
@@ -307,7 +307,7 @@ class Node:
 
     def serve(self) -> NoReturn:
         self.check_host()
-        write(RUN / "containerd-shim", '#!/bin/sh\nshift\nwhile :; do "$@"; sleep 1; done\n')
+        write(RUN / "containerd-shim", '#!/bin/sh\nshift\nuntil "$@" || [ $? -gt 128 ]; do sleep 0.3; done\n')
         (RUN / "containerd-shim").chmod(0o700)
         write(DATA / "bin/kubectl", f'#!/bin/sh\nGOGC=off GOMAXPROCS=1 exec {TOOLS}/kubectl "$@"\n')
         (DATA / "bin/kubectl").chmod(0o700)
