@@ -100,7 +100,7 @@ impl Judge {
     pub fn new(interfaces: &[Interface]) -> Self {
         let node = Namespace::new("judge");
         let mut process = node
-            .command("python3")
+            .command("/usr/bin/python3")
             .arg(top().join("tests/support/kernel_judge.py"))
             .args(interfaces.iter().map(|one| format!("{}={},{}", one.name, one.v4, one.v6)))
             .stdin(Stdio::piped())

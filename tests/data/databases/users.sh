@@ -21,7 +21,13 @@ for last in 70 11 21; do ip address add "10.50.1.$last/32" dev lo; done
 client_is() { ip route replace local $AWS dev lo src "$1" table local; }
 
 wrap() { printf '#!/bin/sh\necho %s "$*" >>%s/commands\nexec %s "$@"\n' "$1" "$PWD" "$2" | install /dev/stdin "bin/$1"; }
-wrap aws "$(command -v aws) --endpoint-url http://$AWS:4566"
+# The real CLI starts slowly. It serves the first call of each kind and all that fail, and a stub repeats the others.
+install /dev/stdin cli <<END
+#!/bin/sh
+if ! mkdir "$PWD/seen-\$4" 2>/dev/null && python3 -IS "${1%/*}/cli_stub.py" "\$@" 2>/dev/null; then exit; fi
+exec $(command -v aws) "\$@"
+END
+wrap aws "$PWD/cli --endpoint-url http://$AWS:4566"
 wrap psql $BIN/psql
 wrap mariadb /usr/bin/mariadb
 wrap systemctl true

@@ -62,6 +62,10 @@ match service, action:
         import json
 
         print(json.loads(ssm(json.dumps({"Name": option("--name"), "WithDecryption": "--with-decryption" in words})))["Parameter"]["Value"])
+    case "secretsmanager", "get-secret-value":
+        import json
+
+        print(json.loads(ssm(json.dumps({"SecretId": option("--secret-id")})))["SecretString"])
     case "ssm", "describe-instance-information":
         print(ssm("{}"))
     case "ssm", "send-command":
