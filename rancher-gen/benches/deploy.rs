@@ -59,7 +59,9 @@ fn main() {
         } else {
             cluster.deploy(&topology, "");
         }
-        start.elapsed().as_secs_f64()
+        let seconds = start.elapsed().as_secs_f64();
+        println!("{}, tag {tag}: {seconds:.1} s", if is_playbook { "playbook" } else { "deploy" });
+        seconds
     };
     // For each tool, the times without a change and with a new tag.
     let mut times: [[Vec<f64>; 2]; 2] = Default::default();

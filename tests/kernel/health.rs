@@ -76,7 +76,7 @@ case $1 in
 ps) exit \"${ENGINE:-0}\" ;;
 inspect)
     case $4 in web | db) pid=$PID running=true ;; idle) pid=0 running=false ;; *) exit 1 ;; esac
-    case $3 in *Pid*) echo \"$pid\" ;; *) echo \"$running ${RESTARTS:-0} ${STARTED:-2026-01-02T03:04:05.678901234Z}\" ;; esac
+    case $3 in '{{.State.Pid}}') echo \"$pid\" ;; *) echo \"$running $pid ${RESTARTS:-0} ${STARTED:-2026-01-02T03:04:05.678901234Z}\" ;; esac
     ;;
 esac
 ";

@@ -49,23 +49,31 @@ pub struct Cluster {
 }
 
 /// A temporary folder in memory. Servers wait for the disk at each write, and a simulated power loss loses nothing anyway.
-struct Memory(tempfile::TempDir);
+struct Memory {
+    folder: tempfile::TempDir,
+    /// It frees the memory when its input closes, so also if the test is killed.
+    guard: Child,
+}
 
 impl Memory {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         run(program("mount").args(["-t", "tmpfs", "-o", "mode=700", "tmpfs"]).arg(folder.path()));
-        Self(folder)
+        let free = r#"trap '' INT TERM; read -r _; umount --lazy "$0""#;
+        let guard =
+            program("sh").args(["-c", free]).arg(folder.path()).stdin(Stdio::piped()).spawn().unwrap();
+        Self { folder, guard }
     }
 
     fn path(&self) -> &Path {
-        self.0.path()
+        self.folder.path()
     }
 }
 
 impl Drop for Memory {
     fn drop(&mut self) {
-        let _ = program("umount").arg("--lazy").arg(self.path()).output();
+        // Waiting closes the input.
+        let _ = self.guard.wait();
     }
 }
 

@@ -86,7 +86,8 @@ fn cert_manager_values(cluster: &Kubernetes) -> Value {
 
 /// Returns the number of nodes that can run Rancher's pods, and at least one. A pod without a node fails the deployment.
 fn schedulable_nodes(cluster: &Kubernetes, rancher: &Rancher) -> usize {
-    let has_tolerations = rancher.values.iter().any(|(key, _)| key == "extraTolerations");
+    let has_tolerations =
+        rancher.values.iter().any(|(key, value)| key == "extraTolerations" && *value != json!([]));
     let count = |nodes: &[NodeId], config: &[(String, Value)]| {
         let mut taints =
             config.iter().filter(|(key, _)| key == "node-taint").map(|(_, value)| value.to_string());

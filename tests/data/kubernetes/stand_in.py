@@ -19,6 +19,7 @@ import os
 import secrets
 import signal
 import socket
+import socketserver
 import ssl
 import subprocess
 import sys
@@ -443,7 +444,10 @@ class Server(Node):
                 self.end_headers()
                 self.wfile.write(body.encode())
 
-        class Listener(http.server.ThreadingHTTPServer):
+        # An HTTPServer would wait for a DNS server, to learn its own name.
+        class Listener(socketserver.ThreadingTCPServer):
+            allow_reuse_address = daemon_threads = True
+
             def handle_error(self, *_: object) -> None:
                 """Health checks connect, and send nothing."""
 

@@ -23,9 +23,9 @@ pub(super) use topologies::{restart, schema};
   rancher-gen diff --rules before.txt after.txt --chain FORWARD --format json
 
 For topologies, lists the changes to traffic between machines (with example
-packets), listeners, load balancers, placement, quorums, addresses, containers
-and rendered files. `matrix` shows unchanged traffic too. On AWS, the resources
-that `terraform apply` deletes, replaces or interrupts come first: see
+packets), listeners, load balancers, placement, quorums, addresses, versions,
+containers and rendered files. `matrix` shows unchanged traffic too. On AWS, the
+resources that `terraform apply` deletes, replaces or interrupts come first: see
 docs/aws.md. `rancher-gen schema diff` prints the JSON Schema.
 
 With --rules, compares which packets are allowed and where the nat table sends

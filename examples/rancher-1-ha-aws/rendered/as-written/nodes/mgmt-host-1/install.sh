@@ -1778,8 +1778,8 @@ may_found() {
 # Sources: the issues rancher/rke2#4777, rancher/rke2#3875 and rancher/rancher#13984.
 suits_the_pod_network() {
     local own mtu
-    if ufw_blocks; then
-        die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\`: the rendered firewall takes its place"
+    if [ -z "$FORCE" ] && ufw_blocks; then
+        die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\` just before you try again: the node is open until the rendered firewall is loaded. If ufw allows the pod network, add --force"
     fi
     read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
     if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
@@ -2747,7 +2747,7 @@ read_links() {
 }
 
 enable_units() {
-    local unit action
+    local unit action state
     for unit in $(here); do
         if ! can_be_enabled "$unit"; then continue; fi
         case $unit in
@@ -2755,6 +2755,11 @@ enable_units() {
         *.target) action=disable ;;
         *) action=enable ;;
         esac
+        # The plan of a deployment names only the links that change.
+        if [ -n "$DRY" ] && ! reloads_units; then
+            if "${SYSTEMCTL[@]}" -q is-enabled "$unit" 2>/dev/null; then state=enable; else state=disable; fi
+            if [ "$state" = "$action" ]; then continue; fi
+        fi
         set_enabled "$action" "$unit"
     done
     read_links

@@ -24,7 +24,8 @@ STATE=${RANCHER_GEN_STATE:-/var/lib/rancher-gen/firewall}
 # Identifies this boot. Includes the start time of PID 1, because a system container reboots without its kernel.
 read -r BOOT </proc/sys/kernel/random/boot_id
 read -r line </proc/1/stat
-read -ra fields <<<"${line##*) }"
+# shellcheck disable=SC2206 # the fields are numbers and letters
+fields=(${line##*) })
 BOOT+=-${fields[19]-}
 CHAIN=RANCHER-GEN
 # The chains that `open` adds. Its sets end in `.add`.
