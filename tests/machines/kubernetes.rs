@@ -93,7 +93,7 @@ impl Lab {
         );
         self.kubectl(&format!("exec {client} -- /busybox nc -w 5 10.60.1.21 10250 -e /busybox true"));
         eventually("the service", || reaches(&self.0.machines["agent-1"].network, "10.43.0.80/80"));
-        assert!(reaches(&self.0.operator, "10.60.1.100/80"));
+        eventually("the ingress", || reaches(&self.0.operator, "10.60.1.100/80"));
         assert!(!reaches(&self.0.machines["agent-1"].network, "10.60.1.11/2379"));
         self.0.stranger.ip("route add 10.42.0.0/15 via 10.60.1.21");
         let of_nodes = ["100/80", "100/6443", "11/22", "11/9345", "11/2379", "21/10250", "21/30080"]
@@ -136,6 +136,7 @@ fn reaches(client: &Namespace, target: &str) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     let all = ["agent-1", "server-1", "server-2", "server-3"];
     let mut lab = Lab::new();

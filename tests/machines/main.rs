@@ -31,7 +31,6 @@ mod first_boot;
 mod first_example;
 mod import;
 mod jobs;
-#[cfg(feature = "conda-tests")]
 mod kubernetes;
 mod one_node;
 mod pair;
