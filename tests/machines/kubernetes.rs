@@ -98,13 +98,13 @@ impl Lab {
         self.0.stranger.ip("route add 10.42.0.0/15 via 10.60.1.21");
         let of_nodes = ["100/80", "100/6443", "11/22", "11/9345", "11/2379", "21/10250", "21/30080"]
             .map(|end| format!("10.60.1.{end}"));
-        for target in of_nodes.into_iter().chain([
-            "10.43.0.80/80".to_owned(),
-            "10.43.0.1/443".to_owned(),
-            format!("{address}/8000"),
-        ]) {
-            assert!(!reaches(&self.0.stranger, &target), "{target}");
-        }
+        let of_pods = ["10.43.0.80/80".to_owned(), "10.43.0.1/443".to_owned(), format!("{address}/8000")];
+        let stranger = &self.0.stranger;
+        std::thread::scope(|scope| {
+            for target in of_nodes.iter().chain(&of_pods) {
+                scope.spawn(move || assert!(!reaches(stranger, target), "{target}"));
+            }
+        });
     }
 
     fn replace_first_server(&mut self) {
