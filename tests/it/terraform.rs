@@ -4,14 +4,14 @@ use std::path::Path;
 
 use rancher_topology::topology::Origin;
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, topology};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, terraform_tree, topology};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform_state::files;
 
 #[test]
 fn an_independent_hcl_parser_reads_the_output() {
     for text in [AS_WRITTEN, HARDENED, ODD, BARE] {
-        for (path, contents) in files(&rendered(text).tree) {
+        for (path, contents) in files(&terraform_tree(text)) {
             if Path::new(&path).extension().is_some_and(|ending| ending == "tf") {
                 let body = hcl::parse(&contents).unwrap_or_else(|error| panic!("{path}: {error}"));
                 assert!(body.blocks().count() > 0 || path.ends_with("outputs.tf"), "{path} is empty");
@@ -90,15 +90,15 @@ fn the_script_runs_the_wiki_commands() {
 #[test]
 fn a_plain_network_has_no_terraform() {
     let plain = ODD.replace("provider: aws", "provider: plain");
-    assert_eq!(files(&rendered(&plain).tree).count(), 0);
+    assert_eq!(files(&terraform_tree(&plain)).count(), 0);
 }
 
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_pool_has_a_file_with_one_line_per_node() {
-    let setup = file(&rendered(FLEET).tree, "terraform/setup.tf").lines().count();
+    let setup = file(&terraform_tree(FLEET), "terraform/setup.tf").lines().count();
     assert!((5_000..5_500).contains(&setup), "{setup} lines");
-    let tree = rendered(&format!("{FLEET}deploy: ansible\n")).tree;
+    let tree = terraform_tree(&format!("{FLEET}deploy: ansible\n"));
     let nodes = file(&tree, "terraform/nodes-box.tf");
     assert_eq!(nodes.matches("address = \"10.0.").count(), 5_000);
     assert!(nodes.len() < 5_000 * 100, "{} bytes", nodes.len());

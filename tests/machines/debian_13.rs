@@ -73,12 +73,10 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     let folder = tempfile::tempdir().unwrap();
     write_and_render(folder.path());
     let people = People { operator: "10.20.9.1/16", stranger: "10.20.8.1/16" };
-    let cluster = Cluster::with_system(System::Debian13, &people, &NODES);
+    let mut cluster = Cluster::with_system(System::Debian13, &people, &NODES);
     for (node, _) in NODES {
         prepare(&cluster, node);
     }
-    let page = |address: &'static str| cluster.stranger.inside(move || get(address.parse().unwrap()));
-    let is_served = || page("10.20.1.100:80").as_deref() == Some("from the vault\n");
 
     let mut vault = std::process::Command::new(installed("newest/bin/ansible-vault"));
     vault.args(["view", "secrets.yaml", "--vault-password-file", "password"]);
@@ -86,8 +84,8 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     cluster.write(&fs::read_to_string(folder.path().join("web.yaml")).unwrap());
     let printed = feed(&mut cluster.rancher_gen("deploy --yes --user admin --secrets -"), &secrets);
     assert!(!printed.contains("note:"), "{printed}");
-    eventually("the page", is_served);
-    assert_eq!(page("10.20.1.10:8080"), None);
+    eventually("the page", || is_served(&cluster));
+    assert_eq!(page(&cluster, "10.20.1.10:8080"), None);
 
     // The playbook takes over, and keeps the secrets. It ends with a warning about ufw.
     cluster.run("web-2", "apt-get -qy install ufw && ufw allow ssh && ufw allow from 10.20.1.10 && ufw allow 80 && ufw --force enable");
@@ -101,5 +99,22 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     let has_address = |node| !cluster.run(node, "ip -o address show to 10.20.1.100").is_empty();
     let (active, standby) = if has_address("web-1") { ("web-1", "web-2") } else { ("web-2", "web-1") };
     cluster.run(active, "systemctl stop haproxy");
-    eventually("the address on the other node", || has_address(standby) && is_served());
+    eventually("the address on the other node", || has_address(standby) && is_served(&cluster));
+
+    // The playbook installs a new machine, with the secrets from the vault. It then serves alone.
+    let (_, address) = NODES.into_iter().find(|(node, _)| *node == active).unwrap();
+    cluster.replace(active, address);
+    prepare(&cluster, active);
+    let words = "-b -e ansible_user=admin -e @../../secrets.yaml --vault-password-file ../../password";
+    cluster.update(&folder.path().join("rendered"), &Vec::from_iter(words.split(' ')));
+    cluster.off(standby);
+    eventually("the page from the new machine", || is_served(&cluster));
+}
+
+fn page(cluster: &Cluster, address: &'static str) -> Option<String> {
+    cluster.stranger.inside(move || get(address.parse().unwrap()))
+}
+
+fn is_served(cluster: &Cluster) -> bool {
+    page(cluster, "10.20.1.100:80").as_deref() == Some("from the vault\n")
 }

@@ -16,12 +16,12 @@ security-groups: {n: {inbound: [{port: 22/tcp, from: 10.50.1.70/32, purpose: ope
 services:
   web:
     image: lab/servers:1
-    command: [sh, -c, 'cp /etc/greeting /tmp/greeting; exec sleep infinity']
+    command: [sh, -c, 'cp /etc/greeting /tmp/greeting; trap exit TERM; sleep infinity & wait']
     placement: n
     files: [{path: /etc/greeting, text: hello}]
   db:
     image: lab/servers:1
-    command: [sh, -c, 'echo started >>/data/log; exec sleep infinity']
+    command: [sh, -c, 'echo started >>/data/log; trap exit TERM; sleep infinity & wait']
     placement: n-1
     volumes: ['/srv/db:/data']
 ";

@@ -42,6 +42,6 @@ install_pypi() { # REQUIREMENT...
 # Builds a program from crates.io. These tools need little CPU time, so they are built without optimisation.
 install_crate() { # NAME VERSION
     CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_DEBUG=0 CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
-        CARGO_TARGET_DIR=$PWD/target cargo install --quiet --locked --root "$PWD/built" "$1@$2" 2> >(grep -v 'to your PATH' >&2)
+        CARGO_PROFILE_RELEASE_PANIC=abort CARGO_TARGET_DIR=$PWD/target cargo install --quiet --locked --root "$PWD/built" "$1@$2" 2> >(grep -v 'to your PATH' >&2)
     install -D -t "$OUT/commands" "built/bin/$1"
 }

@@ -27,7 +27,18 @@ pub fn topology(text: &str) -> Topology {
 
 #[track_caller]
 pub fn rendered(text: &str) -> Rendered {
-    let rendered = render_report(&validate(text), &Templates::embedded(), &Selection::default()).unwrap();
+    rendered_part(text, &Selection::default())
+}
+
+/// Renders only the output `terraform`, which takes a fraction of the time.
+#[track_caller]
+pub fn terraform_tree(text: &str) -> Tree {
+    rendered_part(text, &Selection { only: vec!["terraform"], node: None }).tree
+}
+
+#[track_caller]
+fn rendered_part(text: &str, selection: &Selection) -> Rendered {
+    let rendered = render_report(&validate(text), &Templates::embedded(), selection).unwrap();
     rendered.unwrap_or_else(|| panic!("{:?}", topology(text)))
 }
 

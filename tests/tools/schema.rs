@@ -128,8 +128,16 @@ fn the_schema_accepts_the_forms_that_the_reader_accepts() {
     places(&sample, "", &mut all);
     let mut documents = Vec::new();
     for place in &all {
+        // The validator is slow, so it gets only the section of this place and the required ones.
+        let mut sections = sample.clone();
+        let section = place.split('/').nth(1).unwrap();
+        sections
+            .as_object_mut()
+            .unwrap()
+            .retain(|key, _| [section, "name", "network", "nodes"].contains(&key.as_str()));
+        assert!(read(&sections.to_string()).diagnostics.is_empty(), "{place}");
         for other in others(sample.pointer(place).unwrap()) {
-            let mut document = sample.clone();
+            let mut document = sections.clone();
             *document.pointer_mut(place).unwrap() = other.clone();
             documents.push((place, other, document));
         }

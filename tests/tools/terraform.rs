@@ -14,7 +14,7 @@ use rancher_topology::topology::{Listener, LoadBalancerId, Origin, SubnetId};
 use serde_json::{Value, json};
 
 use crate::recordings::assert_recorded_state;
-use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, topology};
+use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, terraform_tree, topology};
 use crate::support::fixtures::audit_terraform::{EVERY_KIND, assert_no_drift};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform::{Folder, lift_guards};
@@ -40,13 +40,13 @@ services: {}
 #[test]
 fn output_passes_terraform_fmt() {
     for text in [AS_WRITTEN, HARDENED, ODD, BARE, EMPTY, FLEET] {
-        Folder::new(&rendered(text).tree).check_format();
+        Folder::new(&terraform_tree(text)).check_format();
     }
 }
 
 #[test]
 fn the_applied_wiki_cluster_matches_its_topology_and_stays_in_place() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
+    let folder = Folder::new(&terraform_tree(AS_WRITTEN));
     run(&mut folder.terraform(&[], "init -backend=false && validate"));
     let state = folder.applied(&[]);
     let mock = mock_matches_the_topology(AS_WRITTEN, &folder, &state);
@@ -54,13 +54,13 @@ fn the_applied_wiki_cluster_matches_its_topology_and_stays_in_place() {
     the_fifteen_wiki_rules_keep_their_purposes(&state);
     node_and_database_protections_are_enabled(&state);
     additions_change_no_other_resource(&folder);
-    folder.put(&rendered(AS_WRITTEN).tree);
+    folder.put(&terraform_tree(AS_WRITTEN));
     a_stopped_node_and_a_later_key_pair_replace_nothing(&folder);
 }
 
 #[test]
 fn the_applied_hardened_cluster_matches_its_topology_and_the_recorded_state() {
-    let folder = Folder::new(&rendered(HARDENED).tree);
+    let folder = Folder::new(&terraform_tree(HARDENED));
     let state = folder.applied(&[]);
     mock_matches_the_topology(HARDENED, &folder, &state);
     assert_no_drift(HARDENED, &state);
@@ -70,21 +70,21 @@ fn the_applied_hardened_cluster_matches_its_topology_and_the_recorded_state() {
 #[test]
 fn every_kind_of_rule_has_no_drift_and_the_recorded_state() {
     let certificate = ("TF_VAR_site", "arn:aws:acm:eu-west-1:1:certificate/1");
-    let state = Folder::new(&rendered(EVERY_KIND).tree).applied(&[certificate, PREFIX]);
+    let state = Folder::new(&terraform_tree(EVERY_KIND)).applied(&[certificate, PREFIX]);
     assert_no_drift(EVERY_KIND, &state);
     assert_recorded_state("every-kind", &state);
 }
 
 #[test]
 fn an_applied_cluster_with_odd_names_and_rules_matches_its_topology() {
-    let folder = Folder::new(&rendered(ODD).tree);
+    let folder = Folder::new(&terraform_tree(ODD));
     let mock = mock_matches_the_topology(ODD, &folder, &folder.applied(&CERTIFICATES));
     the_script_creates_the_same_policies_as_terraform(&folder, &mock);
 }
 
 #[test]
 fn a_single_private_node_has_no_internet_route() {
-    let folder = Folder::new(&rendered(BARE).tree);
+    let folder = Folder::new(&terraform_tree(BARE));
     let state = folder.applied(&[]);
     assert_eq!(addresses(&state).iter().filter(|address| address.contains("gateway")).count(), 0);
     compare(&topology(BARE), &folder.mock(None), false);
@@ -92,7 +92,7 @@ fn a_single_private_node_has_no_internet_route() {
 
 #[test]
 fn a_cluster_without_nodes_is_applied() {
-    let state = Folder::new(&rendered(EMPTY).tree).applied(&[]);
+    let state = Folder::new(&terraform_tree(EMPTY)).applied(&[]);
     assert_eq!(resources(&state, "aws_instance").count(), 0);
     assert_eq!(resources(&state, "aws_elb").next().unwrap()["values"]["instances"], json!([]));
 }
@@ -167,7 +167,7 @@ fn additions_change_no_other_resource(folder: &Folder) {
         (inbound, "    inbound:\n      - {port: 22/tcp, from: 0.0.0.0/0, purpose: rescue}\n", vec![]),
     ] {
         assert!(AS_WRITTEN.contains(from), "{from}");
-        folder.put(&rendered(&AS_WRITTEN.replacen(from, to, 1)).tree);
+        folder.put(&terraform_tree(&AS_WRITTEN.replacen(from, to, 1)));
         let changes = folder.changes();
         let made: Vec<&str> = of_kind(&changes, "create");
         assert_eq!(made, created);
@@ -201,7 +201,7 @@ fn hostile_texts_come_back_as_they_were_written() {
         .replace("title: Rancher management server nodes", &format!("title: {yaml}"))
         .replace("title: External", &format!("title: {yaml} #"))
         .replacen("title: Setup Rancher HA with AWS", &format!("title: {yaml}"), 1);
-    let folder = Folder::new(&rendered(&text).tree);
+    let folder = Folder::new(&terraform_tree(&text));
     folder.check_format();
     let state = folder.applied(&[]);
     let tags: BTreeMap<String, Value> = resources(&state, "")
@@ -246,7 +246,7 @@ fn node_and_database_protections_are_enabled(state: &Value) {
 
 #[test]
 fn a_database_can_be_destroyed_on_purpose_and_without_a_snapshot() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
+    let folder = Folder::new(&terraform_tree(AS_WRITTEN));
     let state = folder.applied(&[("TF_VAR_deletion_protection", "false"), ("TF_VAR_final_snapshot", "")]);
     let database = &resources(&state, "aws_db_instance").next().unwrap()["values"];
     assert_eq!(database["deletion_protection"], false);
@@ -259,7 +259,7 @@ fn a_database_can_be_destroyed_on_purpose_and_without_a_snapshot() {
 
 #[test]
 fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
-    let folder = Folder::new(&rendered(ODD).tree);
+    let folder = Folder::new(&terraform_tree(ODD));
     let output = folder.terraform(&[], "plan").output().unwrap();
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success(), "{told}");
@@ -270,7 +270,7 @@ fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
 
 #[test]
 fn a_custom_image_skips_the_lookup_and_a_prefix_is_no_drift() {
-    let folder = Folder::new(&rendered(AS_WRITTEN).tree);
+    let folder = Folder::new(&terraform_tree(AS_WRITTEN));
     let state = folder.applied(&[("TF_VAR_image_ids", r#"{"mgmt-host":"ami-0123"}"#), PREFIX]);
     assert_no_drift(AS_WRITTEN, &state);
     assert!(resources(&state, "aws_instance").all(|node| node["values"]["ami"] == "ami-0123"));

@@ -27,7 +27,7 @@ services:
     placement: n-1
     publish: ["80:80"]
     traffic-to: ["app:8080"]
-    health: {probe: {tcp: 80}, interval: 15s}
+    health: {probe: {tcp: 80}, interval: 60s}
     command: [haproxy, -db, -f, /etc/haproxy/shop.cfg]
     files:
       - path: /etc/haproxy/shop.cfg
@@ -53,7 +53,7 @@ services:
     placement: [n-2, n-3]
     publish: ["8080:8080"]
     traffic-to: ["db:5432", "cache:6379"]
-    health: {probe: {http: {port: 8080, path: /health}}, interval: 15s}
+    health: {probe: {http: {port: 8080, path: /health}}, interval: 60s}
     environment:
       GREETING: hello
       PGHOST: 10.50.1.11
@@ -98,7 +98,7 @@ services:
     placement: n-1
     publish: ["5432:5432"]
     volumes: ["/srv/db:/data"]
-    health: {probe: {tcp: 5432}, interval: 15s}
+    health: {probe: {tcp: 5432}, interval: 60s}
     environment:
       POSTGRES_PASSWORD: {secret: DB_PASSWORD}
     command:
@@ -121,7 +121,7 @@ services:
     publish: ["6379:6379"]
     traffic-to: [{to: "cache:6379", scope: other-nodes}]
     volumes: ["/srv/cache:/data"]
-    health: {probe: {tcp: 6379}, interval: 15s}
+    health: {probe: {tcp: 6379}, interval: 60s}
     environment:
       ME: {node-address: n}
       PRIMARY: 10.50.1.11
