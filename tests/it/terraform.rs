@@ -11,7 +11,7 @@ use crate::support::terraform_state::files;
 #[test]
 fn an_independent_hcl_parser_reads_the_output() {
     for text in [AS_WRITTEN, HARDENED, ODD, BARE] {
-        for (path, contents) in files(&terraform_tree(text)) {
+        for (path, contents) in files(&rendered(text).tree) {
             if Path::new(&path).extension().is_some_and(|ending| ending == "tf") {
                 let body = hcl::parse(&contents).unwrap_or_else(|error| panic!("{path}: {error}"));
                 assert!(body.blocks().count() > 0 || path.ends_with("outputs.tf"), "{path} is empty");
@@ -90,13 +90,13 @@ fn the_script_runs_the_wiki_commands() {
 #[test]
 fn a_plain_network_has_no_terraform() {
     let plain = ODD.replace("provider: aws", "provider: plain");
-    assert_eq!(files(&terraform_tree(&plain)).count(), 0);
+    assert_eq!(files(&rendered(&plain).tree).count(), 0);
 }
 
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_pool_has_a_file_with_one_line_per_node() {
-    let setup = file(&terraform_tree(FLEET), "terraform/setup.tf").lines().count();
+    let setup = file(&rendered(FLEET).tree, "terraform/setup.tf").lines().count();
     assert!((5_000..5_500).contains(&setup), "{setup} lines");
     let tree = terraform_tree(&format!("{FLEET}deploy: ansible\n"));
     let nodes = file(&tree, "terraform/nodes-box.tf");

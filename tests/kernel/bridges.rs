@@ -82,7 +82,8 @@ services:
     shell("shellcheck health.sh; docker compose up -d db timed plain");
     assert!(shell("! bash health.sh db 2>&1").contains("its command exits with 1"));
     assert!(shell("! bash health.sh plain 2>&1").contains("its image has no health check"));
-    assert_eq!(shell("timeout 1 bash start.person.sh >/dev/null || docker ps -aq -f name=quiet"), "");
+    let waits = "bash start.person.sh >log & until grep -q 'exits with 1' log; do kill -0 $!; sleep 0.1; done; kill $!";
+    assert_eq!(shell(&format!("{waits}; docker ps -aq -f name=quiet")), "");
     shell("docker exec db /busybox touch /data/ready; bash start.person.sh");
     let checks = shell(
         "docker inspect -f '{{with .Config.Healthcheck}}{{index .Test 0}} {{.Retries}}{{end}}' timed quiet",

@@ -30,7 +30,7 @@ pub fn rendered(text: &str) -> Rendered {
     rendered_part(text, &Selection::default())
 }
 
-/// Renders only the output `terraform`, which takes a fraction of the time.
+/// Renders only the output `terraform`, which is faster. It is for topologies that another test renders completely.
 #[track_caller]
 pub fn terraform_tree(text: &str) -> Tree {
     rendered_part(text, &Selection { only: vec!["terraform"], node: None }).tree

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use rancher_topology::change::resources::{Effect, ResourceChanges};
 
-use crate::support::examples::{onto, rendered, terraform_tree, top, topology};
+use crate::support::examples::{onto, rendered, top, topology};
 use crate::support::fixtures::aws_load_balancers::{SITE, edited, says};
 use crate::support::terraform::{Folder, lift_guards};
 use crate::support::terraform_state::{of_kind, resources};
@@ -12,7 +12,7 @@ use crate::support::tools::{program, python, run};
 
 #[test]
 fn the_state_is_audited_and_survives_renames() {
-    let folder = Folder::new(&terraform_tree(SITE));
+    let folder = Folder::new(&rendered(SITE).tree);
     std::fs::write(folder.path().join("terraform.tfvars"), "site  = \"arn:site\"\nother = \"arn:other\"\n")
         .unwrap();
     folder.check_format();
@@ -54,11 +54,11 @@ fn the_state_is_audited_and_survives_renames() {
         ("api: {", "api: {renamed-from: back, "),
         ("front:", "edge:\n    renamed-from: front"),
     ]);
-    folder.put(&terraform_tree(&renamed));
+    folder.put(&rendered(&renamed).tree);
     assert_eq!(of_kind(&folder.changes(), "delete"), [""; 0]);
     assert_eq!(ResourceChanges::between(&topology(SITE), &topology(&renamed)).changes, []);
 
-    folder.put(&terraform_tree(SITE));
+    folder.put(&rendered(SITE).tree);
     update_finds_a_node_that_a_targeted_apply_replaced(&folder);
 }
 
@@ -86,9 +86,9 @@ fn a_change_of_kind_is_announced_and_guarded() {
         ResourceChanges::between(&topology(&classic), &topology(&application)).changes[0].effect,
         Effect::Replaced
     );
-    let folder = Folder::new(&terraform_tree(&classic));
+    let folder = Folder::new(&rendered(&classic).tree);
     run(&mut folder.terraform(&[], "apply -auto-approve"));
-    folder.put(&terraform_tree(&application));
+    folder.put(&rendered(&application).tree);
     let refused = folder.terraform(&[], "plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("prevent_destroy"), "{refused:?}");
     lift_guards(folder.path(), &topology(&classic));
@@ -96,7 +96,7 @@ fn a_change_of_kind_is_announced_and_guarded() {
 
     run(&mut folder.terraform(&[], "apply next.plan"));
     let back = classic.replace("front: {", "edge: {kind: classic, renamed-from: front, ");
-    folder.put(&terraform_tree(&back));
+    folder.put(&rendered(&back).tree);
     let refused = folder.terraform(&[], "fmt -check && plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("aws_lb.edge"), "{refused:?}");
     lift_guards(folder.path(), &topology(&back.replace("classic", "application")));

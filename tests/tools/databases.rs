@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::recordings::assert_recorded_state;
-use crate::support::examples::{file, rendered, terraform_tree};
+use crate::support::examples::{file, rendered};
 use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform::Folder;
@@ -17,7 +17,7 @@ fn shellcheck_accepts_the_script_that_creates_users() {
 
 #[test]
 fn the_databases_have_the_recorded_state_and_the_cache_has_a_guard() {
-    let folder = Folder::new(&terraform_tree(SHOP));
+    let folder = Folder::new(&rendered(SHOP).tree);
     folder.check_format();
     let state = folder.applied(&[]);
     let ran = Audited::of(SHOP).audit(&state, &[]);

@@ -3,12 +3,12 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen_fed;
-use crate::support::examples::terraform_tree;
+use crate::support::examples::rendered;
 use crate::support::fixtures::endpoints::{has, on_aws};
 
 #[test]
 fn terraform_applies_the_rules_and_audit_reads_them_back() {
-    let folder = crate::support::terraform::Folder::new(&terraform_tree(&on_aws()));
+    let folder = crate::support::terraform::Folder::new(&rendered(&on_aws()).tree);
     let rules = fs::read_to_string(folder.path().join("security-groups.tf")).unwrap();
     has(&rules, "\"112\", from_port = -1, to_port = -1");
     let state = folder.applied(&[]).to_string();

@@ -70,21 +70,21 @@ fn the_applied_hardened_cluster_matches_its_topology_and_the_recorded_state() {
 #[test]
 fn every_kind_of_rule_has_no_drift_and_the_recorded_state() {
     let certificate = ("TF_VAR_site", "arn:aws:acm:eu-west-1:1:certificate/1");
-    let state = Folder::new(&terraform_tree(EVERY_KIND)).applied(&[certificate, PREFIX]);
+    let state = Folder::new(&rendered(EVERY_KIND).tree).applied(&[certificate, PREFIX]);
     assert_no_drift(EVERY_KIND, &state);
     assert_recorded_state("every-kind", &state);
 }
 
 #[test]
 fn an_applied_cluster_with_odd_names_and_rules_matches_its_topology() {
-    let folder = Folder::new(&terraform_tree(ODD));
+    let folder = Folder::new(&rendered(ODD).tree);
     let mock = mock_matches_the_topology(ODD, &folder, &folder.applied(&CERTIFICATES));
     the_script_creates_the_same_policies_as_terraform(&folder, &mock);
 }
 
 #[test]
 fn a_single_private_node_has_no_internet_route() {
-    let folder = Folder::new(&terraform_tree(BARE));
+    let folder = Folder::new(&rendered(BARE).tree);
     let state = folder.applied(&[]);
     assert_eq!(addresses(&state).iter().filter(|address| address.contains("gateway")).count(), 0);
     compare(&topology(BARE), &folder.mock(None), false);
@@ -92,7 +92,7 @@ fn a_single_private_node_has_no_internet_route() {
 
 #[test]
 fn a_cluster_without_nodes_is_applied() {
-    let state = Folder::new(&terraform_tree(EMPTY)).applied(&[]);
+    let state = Folder::new(&rendered(EMPTY).tree).applied(&[]);
     assert_eq!(resources(&state, "aws_instance").count(), 0);
     assert_eq!(resources(&state, "aws_elb").next().unwrap()["values"]["instances"], json!([]));
 }
@@ -167,7 +167,7 @@ fn additions_change_no_other_resource(folder: &Folder) {
         (inbound, "    inbound:\n      - {port: 22/tcp, from: 0.0.0.0/0, purpose: rescue}\n", vec![]),
     ] {
         assert!(AS_WRITTEN.contains(from), "{from}");
-        folder.put(&terraform_tree(&AS_WRITTEN.replacen(from, to, 1)));
+        folder.put(&rendered(&AS_WRITTEN.replacen(from, to, 1)).tree);
         let changes = folder.changes();
         let made: Vec<&str> = of_kind(&changes, "create");
         assert_eq!(made, created);
@@ -201,7 +201,7 @@ fn hostile_texts_come_back_as_they_were_written() {
         .replace("title: Rancher management server nodes", &format!("title: {yaml}"))
         .replace("title: External", &format!("title: {yaml} #"))
         .replacen("title: Setup Rancher HA with AWS", &format!("title: {yaml}"), 1);
-    let folder = Folder::new(&terraform_tree(&text));
+    let folder = Folder::new(&rendered(&text).tree);
     folder.check_format();
     let state = folder.applied(&[]);
     let tags: BTreeMap<String, Value> = resources(&state, "")
@@ -259,7 +259,7 @@ fn a_database_can_be_destroyed_on_purpose_and_without_a_snapshot() {
 
 #[test]
 fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
-    let folder = Folder::new(&terraform_tree(ODD));
+    let folder = Folder::new(&rendered(ODD).tree);
     let output = folder.terraform(&[], "plan").output().unwrap();
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success(), "{told}");

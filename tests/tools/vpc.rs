@@ -6,14 +6,14 @@ use rancher_gen::output::ssh::as_root;
 use serde_json::{Value, json};
 
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{terraform_tree, topology};
+use crate::support::examples::{rendered, topology};
 use crate::support::fixtures::vpc::{ANSIBLE, DATABASE, NO_BASTION, NO_NAT, SESSIONS, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
 use crate::support::tools::{installed, program, python, run};
 
 fn applied(text: &str) -> (Folder, Value) {
-    let folder = Folder::new(&terraform_tree(text));
+    let folder = Folder::new(&rendered(text).tree);
     folder.check_format();
     let state = folder.applied(&[]);
     (folder, state)

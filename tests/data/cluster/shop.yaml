@@ -1,4 +1,5 @@
 # A small shop: a proxy, two applications, a database, and a cache with replicas. All containers run programs of Debian.
+# The health checks have a long interval, because the timer that runs them takes CPU time from the tests.
 name: shop
 network:
   name: rack

@@ -10,7 +10,7 @@ the VPC and do not overlap, that no rule is given twice, that what is referred t
 
 With SCRIPT, the PROXY protocol policies are not made from the state: the script makes them, with aws_stub.py as `aws`.
 
-Exits 1, and names every resource, when something was refused. Needs: pip install 'moto[server]'
+Exits 1, and names every resource, when something was refused. Needs: the packages of tests/recipes/python
 """
 import atexit
 import gc

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use rancher_topology::scalar::Os;
 
-use crate::support::examples::terraform_tree;
+use crate::support::examples::rendered;
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
 
@@ -22,7 +22,7 @@ nodes:
         writeln!(text, "  {name}: {{first-address: 10.0.1.{number}, engine: docker-29, os: {os}{more}}}")
             .unwrap();
     }
-    let folder = Folder::new(&terraform_tree(&text));
+    let folder = Folder::new(&rendered(&text).tree);
     let refused = folder.terraform(&[], "fmt -check && plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("has no public image"), "{refused:?}");
     let state = folder.applied(&[("TF_VAR_image_ids", "{other = \"ami-0123\"}")]);

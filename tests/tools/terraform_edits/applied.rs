@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::account::{Account, is_infrastructure};
 use super::project::{CERTIFICATE, RENAMES};
-use crate::support::examples::{terraform_tree, topology};
+use crate::support::examples::{rendered, topology};
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::{Folder, lift_guards};
 use crate::support::terraform_state::of_kind;
@@ -86,10 +86,10 @@ fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
 /// Terraform itself follows the moves, so this needs no real provider.
 #[test]
 fn renaming_everything_moves_every_resource() {
-    let folder = Folder::new(&terraform_tree(SHOP));
+    let folder = Folder::new(&rendered(SHOP).tree);
     run(&mut folder.terraform(&[CERTIFICATE], "apply -auto-approve"));
     let renamed = Project::new().with_renames(SHOP, &edited(SHOP, &RENAMES).replace("store", "orders"));
-    folder.put(&terraform_tree(&renamed));
+    folder.put(&rendered(&renamed).tree);
     let plan =
         run(&mut folder
             .terraform(&[CERTIFICATE], "fmt -check -diff && plan -out=next >&2 && show -json next"));
