@@ -106,7 +106,7 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     cluster.replace(active, address);
     prepare(&cluster, active);
     let words = "-b -e ansible_user=admin -e @../../secrets.yaml --vault-password-file ../../password";
-    cluster.update(&folder.path().join("rendered"), &Vec::from_iter(words.split(' ')));
+    cluster.update(&folder.path().join("rendered"), &words.split(' ').collect::<Vec<_>>());
     cluster.off(standby);
     eventually("the page from the new machine", || is_served(&cluster));
 }
