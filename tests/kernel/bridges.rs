@@ -82,7 +82,9 @@ services:
     shell("shellcheck health.sh; docker compose up -d db timed plain");
     assert!(shell("! bash health.sh db 2>&1").contains("its command exits with 1"));
     assert!(shell("! bash health.sh plain 2>&1").contains("its image has no health check"));
-    let waits = "bash start.person.sh >log & until grep -q 'exits with 1' log; do kill -0 $!; sleep 0.1; done; kill $!";
+    // The script runs for one more round after its first failed check. The limit only ends a test that hangs.
+    let waits = "timeout 300 bash start.person.sh >log &
+        until grep -qs 'exits with 1' log; do kill -0 $!; sleep 0.1; done; sleep 2; kill $!";
     assert_eq!(shell(&format!("{waits}; docker ps -aq -f name=quiet")), "");
     shell("docker exec db /busybox touch /data/ready; bash start.person.sh");
     let checks = shell(

@@ -30,7 +30,7 @@ pub fn rendered(text: &str) -> Rendered {
     rendered_part(text, &Selection::default())
 }
 
-/// Renders only the output `terraform`, which is faster. It is for topologies that another test renders completely.
+/// Renders only the output `terraform`, which is faster. Another test should render such a topology completely.
 #[track_caller]
 pub fn terraform_tree(text: &str) -> Tree {
     rendered_part(text, &Selection { only: vec!["terraform"], node: None }).tree
