@@ -87,6 +87,8 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     eventually("the page", || is_served(&cluster));
     assert_eq!(page(&cluster, "10.20.1.10:8080"), None);
 
+    cluster.refused(&folder.path().join("rendered"), &["-e", "ansible_user=admin"], "Add -b");
+
     // The playbook takes over, and keeps the secrets. It ends with a warning about ufw.
     cluster.run("web-2", "apt-get -qy install ufw && ufw allow ssh && ufw allow from 10.20.1.10 && ufw allow 80 && ufw --force enable");
     let printed = cluster.update(&folder.path().join("rendered"), &["-b", "-e", "ansible_user=admin"]);

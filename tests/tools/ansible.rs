@@ -89,6 +89,19 @@ fn a_peer_outside_the_limit_can_have_the_installer_of_0_1_1() {
 }
 
 #[test]
+fn a_node_that_cannot_store_the_files_says_why() {
+    let folder = tempfile::tempdir().unwrap();
+    // The archive has to be larger than the buffer of a pipe.
+    let mut random = fastrand::Rng::with_seed(1);
+    let installer: String = (0..200_000).map(|_| random.alphanumeric()).collect();
+    let words = ["--limit", "n-1", "-e", "update_folder=/dev/null/update"];
+    let (succeeded, printed) = play("newest", WEB, folder.path(), &installer, &words);
+    assert!(!succeeded, "{printed}");
+    assert_says(&printed, "Not a directory");
+    assert_says(&printed, "Repair the node");
+}
+
+#[test]
 fn ssh_notices_a_lost_node_and_the_playbook_prints_its_message() {
     let folder = tempfile::tempdir().unwrap();
     let (out, ssh) = (folder.path().join("rendered"), folder.path().join("ssh"));

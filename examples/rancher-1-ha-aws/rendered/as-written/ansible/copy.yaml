@@ -17,6 +17,7 @@
       {% set value = all_secrets[name] | string %}
       {{ name }}={{ value if value is match('[A-Za-z0-9._:/+=@%,-]+$') else '"' ~ value | regex_replace(special, escaped) ~ '"' }}
       {% endfor %}
+    not_root: 77
     # One archive is much faster than the module `copy`, which needs several commands for each file.
     archive: >-
       COPYFILE_DISABLE=1 tar -C {{ playbook_dir | dirname | quote }} -czf - nodes/{{ inventory_hostname }}
@@ -31,7 +32,11 @@
       ansible.builtin.shell:
         cmd: |
           set -e
-          {{ "trap 'rm -rf %s %s' EXIT" | format(update_folder, new_secrets) if ansible_check_mode else '' }}
+          # Ansible loses the message of a command that ends before it has read all its input.
+          trap 'cat >/dev/null; {{ "rm -rf %s %s" | format(update_folder, new_secrets) if ansible_check_mode else "" }}' EXIT
+          if [ ! -w {{ new_secrets | dirname }} ] && [ "$(id -u)" != 0 ]; then
+            echo "The user $(id -un) is not root." >&2 && exit {{ not_root }}
+          fi
           read -r secrets
           (umask 077 && echo "$secrets" | base64 -d >{{ new_secrets }})
           rm -rf {{ update_folder }}
@@ -61,7 +66,8 @@
         msg:
           - "The files could not be copied to {{ inventory_hostname }}, and nothing was changed."
           - "{{ (failure.stderr | default(failure.module_stderr) | default(failure.msg, true)).splitlines()[-4:] | join(' ') }}"
-          - "Repair the node, or leave it out with: --limit '!{{ inventory_hostname }}'"
+          - "{{ 'Add -b, so that Ansible uses sudo.' if copied.rc | default(0) == not_root else repair }}"
       vars:
+        repair: "Repair the node, or leave it out with: --limit '!{{ inventory_hostname }}'"
         failure: "{{ pinged if pinged is unreachable else copied }}"
       when: not copied.stdout | default('') | result_of
