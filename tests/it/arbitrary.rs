@@ -83,6 +83,7 @@ fn ten_thousand_levels_of_nesting_are_rejected() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_examples_render_deterministically_with_either_line_ending() {
     for text in [AS_WRITTEN, HARDENED] {
         check_render(&loaded(text).unwrap());

@@ -89,6 +89,7 @@ fn dynamic_addresses(folder: &Path) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn dropping_essential_host_traffic_is_drift() {
     let folder = folder();
     dynamic_addresses(folder.path());

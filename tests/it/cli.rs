@@ -27,6 +27,7 @@ fn a_second_render_changes_nothing() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn check_and_diff_report_differences_and_write_nothing() {
     let folder = folder();
     let nothing_yet = render(folder.path(), &["--check"]);
@@ -92,6 +93,7 @@ fn a_partial_render_keeps_the_other_files() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_files_of_a_removed_node_are_deleted() {
     let folder = folder();
     render(folder.path(), &[]);
@@ -142,6 +144,7 @@ error[unknown-key]: unknown key `cuont`
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn io_errors_exit_4() {
     let folder = folder();
     for wrong in ["absent.yaml", "."] {
@@ -154,6 +157,7 @@ fn io_errors_exit_4() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_topology_is_read_from_the_standard_input() {
     let folder = tempfile::tempdir().unwrap();
     let ran = rancher_gen_fed(folder.path(), &["render", "-", "--out", "out"], HARDENED);
@@ -164,6 +168,7 @@ fn a_topology_is_read_from_the_standard_input() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn templates_can_be_replaced_and_a_broken_one_is_named() {
     let folder = folder();
     fs::create_dir_all(folder.path().join("mine/iptables")).unwrap();
@@ -263,6 +268,7 @@ fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_diff_for_many_new_nodes_has_a_short_summary() {
     let folder = tempfile::tempdir().unwrap();
     let run = |words: &[&str]| rancher_gen(folder.path(), words);

@@ -54,6 +54,7 @@ fn mistakes_are_named() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn edits_are_announced() {
     let project = Project::new();
     let old = production().replace("snapshots: 0", "snapshots: 7");

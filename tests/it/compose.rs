@@ -1,10 +1,10 @@
 //! Details of the rendered compose files.
 
-use crate::support::examples::{AS_WRITTEN, file, rendered};
+use crate::support::examples::{AS_WRITTEN, file, without_docs};
 
 #[test]
 fn an_engine_without_health_checks_gets_labels_and_a_note() {
-    let all = rendered(AS_WRITTEN);
+    let all = without_docs(AS_WRITTEN);
     let text = file(&all.tree, "nodes/mgmt-host-1/compose.rancher-ha.yaml");
     assert_eq!(text.matches("io.rancher-gen.health\"").count(), 1);
     assert!(!text.contains("healthcheck:"));

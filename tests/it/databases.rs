@@ -3,7 +3,7 @@
 use rancher_topology::scalar::WeeklyWindow;
 use serde_json::json;
 
-use crate::support::examples::{file, rendered};
+use crate::support::examples::{file, rendered, without_docs};
 use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform_state::{recorded_state, values};
@@ -27,6 +27,7 @@ fn check(command: &str, rows: &[(&str, &str, &str)]) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn mistakes_have_a_remedy() {
     check(
         "validate new.yaml",
@@ -98,6 +99,7 @@ fn host_of_is_the_endpoint_only_with_tls() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn diff_announces_the_effects_of_an_apply() {
     check(
         "diff old.yaml new.yaml",
@@ -180,7 +182,7 @@ fn a_cache_has_data_tiering_only_in_the_family_that_needs_it() {
 
 #[test]
 fn nodes_install_a_client_that_every_release_has_and_wait_for_apt() {
-    let tree = rendered(SHOP).tree;
+    let tree = without_docs(SHOP).tree;
     assert!(file(&tree, "terraform/node.sh").contains("need_program mariadb mariadb-client mariadb"));
     for script in ["terraform/setup.sh", "terraform/node.sh", "nodes/web-1/install.sh"] {
         let calls = file(&tree, script)

@@ -96,6 +96,7 @@ fn the_exit_code_says_whether_anything_changes() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn data_that_a_service_no_longer_finds_or_reads_is_named() {
     let with = |db: &str| format!("{OLD}  db: {{{db}}}\n");
     let old = with("image: 'postgres:16', placement: box-1, volumes: '/srv/db:/var/lib/postgresql/data'");

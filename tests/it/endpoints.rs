@@ -31,6 +31,7 @@ fn findings(text: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn reach_answers_alike_for_derived_and_written_rules() {
     for text in [DERIVED.to_owned(), written(INBOUND, OUTBOUND), on_aws()] {
         assert_eq!(findings(&text), "");

@@ -95,6 +95,7 @@ fn a_shared_allow_covers_the_overriding_lines_and_is_used_by_one_environment() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn every_command_needs_the_choice_and_follows_it() {
     let (_folder, run) = project(SHOP);
     assert_eq!(run("validate shop.yaml").code, Some(0));

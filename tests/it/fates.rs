@@ -131,6 +131,7 @@ proptest! {
     #![proptest_config(crate::support::cases::seeded(150))]
 
     #[test]
+    #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
     fn a_plan_mentions_every_folder_at_which_the_update_stops(
         mut services in proptest::collection::vec(proptest::array::uniform5(0..16usize), 2),
         edits in proptest::collection::vec((0..2usize, 0..5usize, 0..16usize), 1..6),

@@ -184,6 +184,7 @@ fn allow_accepts_an_outside_source_unless_the_caller_refuses_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn text_from_outside_the_project_is_rendered_but_never_printed() {
     let runner = Runner::new();
     runner.write("t.yaml", "out", "");
@@ -231,6 +232,7 @@ fn text_from_outside_the_project_is_rendered_but_never_printed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_name_of_a_secret_from_outside_the_project_is_never_printed() {
     let runner = Runner::new();
     fs::write(runner.path("private"), "${{ secret HIDDEN_NAME }}").unwrap();

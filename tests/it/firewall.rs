@@ -1,6 +1,6 @@
 //! The rendered rules suit old versions of iptables.
 
-use crate::support::examples::{HARDENED, rendered};
+use crate::support::examples::{HARDENED, without_docs};
 
 /// Features that CentOS 7 lacks, each with the version that introduced it.
 ///
@@ -33,7 +33,7 @@ const TOO_NEW: [(&str, &str); 21] = [
 
 #[test]
 fn scripts_and_rules_are_compatible_with_centos_7() {
-    let tree = rendered(HARDENED).tree;
+    let tree = without_docs(HARDENED).tree;
     let mut read = 0;
     for (path, file) in tree.iter() {
         let path = path.to_string();

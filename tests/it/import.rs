@@ -43,6 +43,7 @@ fn import(compose: &str) -> Imported {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_form_has_its_place_in_the_topology() {
     for (keys, expected) in [
         ("volumes: ['./a/../b:/b', '../c:/c/:ro']", "volumes: [/srv/shop/b:/b, /srv/c:/c:ro]"),
@@ -98,6 +99,7 @@ fn each_form_has_its_place_in_the_topology() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_loss_is_listed_with_its_line() {
     for (line, remark) in [
         ("build: .", "`build` of `a`"),
@@ -127,6 +129,7 @@ fn each_loss_is_listed_with_its_line() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn secret_values_are_only_in_their_own_file() {
     for keys in [
         "environment: {DB_PASSWORD: VALUE}",

@@ -3,7 +3,7 @@
 use rancher_gen::tree::Tree;
 
 use crate::support::cli::{assert_says, rancher_gen};
-use crate::support::examples::{file, rendered, top};
+use crate::support::examples::{file, rendered, top, without_docs};
 
 const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
 const K3S: &str = include_str!("../../examples/rancher-k3s-aws/topology.yaml");
@@ -16,7 +16,7 @@ fn definition(tree: &Tree, process: &str) -> String {
 #[test]
 fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_charts() {
     let (server, agent) = ("server-1/processes/rke2-server", "agent-1/processes/rke2-agent");
-    let before = rendered(PLAIN).tree;
+    let before = without_docs(PLAIN).tree;
     for (old, new, restarts) in [
         ("v1.35.7", "v1.35.8", [true, true]),
         ("  servers: server", "  servers: server\n  names: [api.example.com]", [true, false]),
@@ -26,7 +26,7 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
     ] {
         let edited = PLAIN.replace(old, new);
         assert_ne!(edited, PLAIN);
-        let after = rendered(&edited).tree;
+        let after = without_docs(&edited).tree;
         assert_eq!(
             [server, agent].map(|own| definition(&after, own) != definition(&before, own)),
             restarts,

@@ -8,6 +8,7 @@ const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
 const K3S: &str = include_str!("../../examples/rancher-k3s-aws/topology.yaml");
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_examples_give_the_answers_of_their_readmes() {
     for (example, command, answer) in [
         ("rke2", "validate", "1 note"),
@@ -71,6 +72,7 @@ fn diff_names_the_versions() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn plan_stops_at_what_would_break_the_cluster() {
     let project = Project::new();
     let four_servers = edited(PLAIN, &[("count: 3", "count: 4")]);

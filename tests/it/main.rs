@@ -51,7 +51,6 @@ mod kubernetes_model;
 mod map;
 mod node_settings;
 mod open_ports;
-mod outputs;
 mod plan;
 mod plan_states;
 mod probe;

@@ -102,6 +102,7 @@ fn a_list_of_clients_is_named_as_unchecked() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn haproxy_can_lack_a_target_although_the_service_runs() {
     let old = format!(
         "{RACK}load-balancers:

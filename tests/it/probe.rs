@@ -38,6 +38,7 @@ fn a_node_tries_declared_connections_and_a_sample_of_blocked_ones() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_large_cluster_is_tried_by_all_nodes_together() {
     let cluster = "
 name: lab

@@ -74,6 +74,7 @@ fn a_pool_without_an_engine_gets_nothing_of_docker() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn plan_and_diff_name_restarts_and_data() {
     let old = topology("none", STORE);
     for (from, to, command, words) in [
@@ -184,6 +185,7 @@ fn plan_placement(keys: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn plan_reports_the_members_that_leave() {
     let (patroni, cassandra) = ("unit: s, product: patroni", "unit: s, product: cassandra");
     for (keys, from, to, present, absent) in [

@@ -1,10 +1,10 @@
 //! The text of the Rancher 1.x output.
 
-use crate::support::examples::{AS_WRITTEN, file, rendered};
+use crate::support::examples::{AS_WRITTEN, file, rendered, without_docs};
 
 #[test]
 fn the_database_script_allows_the_network_and_has_a_password_placeholder() {
-    let tree = rendered(AS_WRITTEN).tree;
+    let tree = without_docs(AS_WRITTEN).tree;
     let statements: Vec<&str> =
         file(&tree, "rancher/database.sql").lines().filter(|line| !line.starts_with("--")).collect();
     assert_eq!(

@@ -8,6 +8,7 @@ use rancher_topology::packet::Family;
 
 /// Wherever a dump is truncated, verdicts that the missing part could change are uncertain.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_truncated_dump_gives_uncertain_verdicts() {
     use rancher_topology::netfilter::{Filter, Hook, HostFacts, Known, Packet, Verdict};
     let whole = "\

@@ -25,6 +25,7 @@ fn random(seed: u64, family: Family) -> RuleSet {
 
 /// A filter has a lower and an upper bound of allowed packets. Between them, the verdict is unknown.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_filter_is_two_sets_of_packets() {
     let mut seen = std::collections::BTreeSet::new();
     for seed in 0..RULE_SETS {
@@ -233,6 +234,7 @@ fn locally_generated_packets_have_no_incoming_interface() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_mask_with_holes_makes_no_endless_matrix() {
     let rules =
         "*filter\n:INPUT DROP [0:0]\n-A INPUT -s ::1:0:0:0:1/::ffff:ffff:ffff:ffff -j ACCEPT\nCOMMIT\n";
@@ -243,6 +245,7 @@ fn a_mask_with_holes_makes_no_endless_matrix() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn chain_loops_are_rejected() {
     let chains = (0..20_000).map(|at| format!(":c{at} - [0:0]\n")).collect::<Vec<_>>().concat();
     let jumps = (0..20_000).map(|at| format!("-A c{at} -j c{}\n", at + 1)).collect::<Vec<_>>().concat();

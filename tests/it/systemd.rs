@@ -1,6 +1,6 @@
 //! The systemd units suit the node's systemd version, and start in order.
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, rendered};
+use crate::support::examples::{AS_WRITTEN, HARDENED, without_docs};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
 
 /// Unit settings with the systemd version that introduced them. Source: systemd's NEWS. 0 means older than on any
@@ -61,7 +61,7 @@ const VALUES_SINCE: [(&str, &str, u16); 5] = [
 #[test]
 fn units_use_only_settings_that_their_systemd_supports() {
     for (text, version) in [(AS_WRITTEN, 219), (HARDENED, 219), (&two_owners(), 219), (&modern(), 252)] {
-        let tree = rendered(text).tree;
+        let tree = without_docs(text).tree;
         let mut read = 0;
         for (path, unit) in tree.iter().filter(|(path, _)| path.to_string().contains("/systemd/")) {
             read += 1;
@@ -102,7 +102,7 @@ fn units_use_only_settings_that_their_systemd_supports() {
 #[test]
 fn no_setting_has_a_trailing_comment() {
     for text in [AS_WRITTEN, HARDENED, &modern(), &two_owners()] {
-        let tree = rendered(text).tree;
+        let tree = without_docs(text).tree;
         for (path, unit) in tree.iter().filter(|(path, _)| path.to_string().contains("/systemd/")) {
             for (_, name, value) in settings(&unit.contents) {
                 let unquoted: String = value.split('\'').step_by(2).collect();
@@ -115,7 +115,7 @@ fn no_setting_has_a_trailing_comment() {
 #[test]
 fn the_firewall_comes_before_the_engine_and_the_engine_before_its_containers() {
     for text in [HARDENED, &modern()] {
-        let tree = rendered(text).tree;
+        let tree = without_docs(text).tree;
         let firewall = unit(&tree, "rancher-gen-firewall.service");
         assert_eq!(values(firewall, "Before"), ["docker.service"]);
         assert_eq!(values(firewall, "WantedBy"), ["multi-user.target"]);
@@ -145,7 +145,7 @@ fn the_firewall_comes_before_the_engine_and_the_engine_before_its_containers() {
 
 #[test]
 fn a_unit_requires_exactly_the_secrets_that_it_uses() {
-    let tree = rendered(HARDENED).tree;
+    let tree = without_docs(HARDENED).tree;
     let of = |name: &str| values(unit(&tree, name), "AssertPathExists");
     assert_eq!(
         of("rancher-gen-person.service"),

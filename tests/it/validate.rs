@@ -28,6 +28,7 @@ fn folder(text: &str) -> tempfile::TempDir {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_exit_code_reflects_the_worst_finding() {
     let cases: [(&str, &[&str], i32); 11] = [
         (GOOD, &[], 0),
@@ -57,6 +58,7 @@ fn the_exit_code_reflects_the_worst_finding() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn an_unchecked_lint_is_reported_and_exits_5() {
     let unknown = HARDENED.replacen(
         "engine: docker-1.10.3\n",

@@ -90,6 +90,7 @@ fn the_examples_of_all_lints_are_read_back() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_written_example_renders_the_same_files() {
     for text in [AS_WRITTEN, HARDENED, &web_aws(), include_str!("../../examples/shop/topology.yaml")] {
         check_text(text);

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::support::compose::yaml;
 use crate::support::engine::Engine;
-use crate::support::examples::{AS_WRITTEN, file, onto, rendered};
+use crate::support::examples::{AS_WRITTEN, file, onto, rendered, without_docs};
 use crate::support::fixtures::health::containers;
 use crate::support::tools::run;
 
@@ -258,7 +258,7 @@ fn the_compose_health_check_tests_the_http_status() {
 
 #[test]
 fn only_containers_that_a_file_can_start_are_checked() {
-    let tree = rendered(AS_WRITTEN).tree;
+    let tree = without_docs(AS_WRITTEN).tree;
     let script = file(&tree, "nodes/mgmt-host-1/health.sh");
     let checked: Vec<&str> =
         script.lines().filter_map(|line| line.trim().strip_prefix("watch ")?.split(' ').next()).collect();

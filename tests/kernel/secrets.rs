@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use crate::support::cli::assert_says;
 use crate::support::engine::Engine;
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered, without_docs};
 use crate::support::fixtures::containers::app;
 use crate::support::fixtures::secrets::{AWKWARD, encodings, line};
 use crate::support::machine::Machine;
@@ -37,7 +37,7 @@ impl Node {
             "run: 'serve ${{{{ secret A }}}}', environment: {{V: '{text}'}}, files: {{/etc/app.conf: '{text}'}}"
         );
         let _ = fs::remove_dir_all(self.machine.path("out"));
-        onto(&rendered(&app("29", &keys).replace("docker-29", "none")).tree, &self.machine.path("out"));
+        onto(&without_docs(&app("29", &keys).replace("docker-29", "none")).tree, &self.machine.path("out"));
         fs::remove_dir_all(self.folder.join("iptables")).unwrap();
         fs::remove_file(self.folder.join("systemd/rancher-gen-firewall.service")).unwrap();
         let script = fs::read_to_string(self.folder.join("install.sh")).unwrap();

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, onto, rendered};
+use crate::support::examples::{AS_WRITTEN, HARDENED, onto, rendered, without_docs};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
 use crate::support::lab::{Lab, script};
 use crate::support::netns::BACK_ENDS;
@@ -56,7 +56,7 @@ fn systemd_accepts_every_unit_as_it_is_installed() {
 
 #[test]
 fn only_containers_that_docker_would_start_at_boot_get_another_restart_policy() {
-    let tree = rendered(HARDENED).tree;
+    let tree = without_docs(HARDENED).tree;
     let all = settings(unit(&tree, "rancher-gen-rancher-ha.service"));
     let command =
         all.iter().filter(|(_, name, _)| name == "ExecStartPre").nth(1).unwrap().2.replace("$$", "$");
@@ -78,7 +78,7 @@ fn only_containers_that_docker_would_start_at_boot_get_another_restart_policy() 
 
 #[test]
 fn the_unit_exits_when_any_network_owner_exits() {
-    let tree = rendered(&two_owners()).tree;
+    let tree = without_docs(&two_owners()).tree;
     let unit = unit(&tree, "rancher-gen-rancher-ha.service");
     let (_, _, command) = settings(unit).into_iter().find(|(_, name, _)| name == "ExecStart").unwrap();
     assert!(command.ends_with(" rancher-ha-parent second-parent"), "{command}");
@@ -114,7 +114,7 @@ fn the_unit_exits_when_any_network_owner_exits() {
 fn the_loader_works_within_the_sandbox_of_its_unit() {
     for back_end in BACK_ENDS {
         let lab = Lab::new(back_end);
-        let tree = rendered(HARDENED).tree;
+        let tree = without_docs(HARDENED).tree;
         let unit = unit(&tree, "rancher-gen-firewall.service");
         let families = values(unit, "RestrictAddressFamilies");
         let trace = lab.folder().join("trace");

@@ -33,10 +33,14 @@ unpack_conda() { # FOLDER PACKAGE...
         CONDA_PKGS_DIRS=$PWD/packages timeout 600 micromamba create -q -y --no-deps -p "$PWD/$1" -c conda-forge "${@:2}"
 }
 
+# Runs the pip that comes with python3-venv, which saves its installation in each environment.
+pip() { "$1" "$(echo /usr/share/python-wheels/pip-*.whl)/pip" --quiet --disable-pip-version-check "${@:2}"; } # PYTHON ARGUMENT...
+
 # Creates a Python environment in $OUT. Debian's Python is optimised, and another one on PATH may not be.
+# The tests use few of the modules, and Python compiles those at their first use.
 install_pypi() { # REQUIREMENT...
-    /usr/bin/python3 -m venv "$OUT"
-    "$OUT/bin/pip" install --quiet "$@"
+    /usr/bin/python3 -m venv --without-pip "$OUT"
+    pip "$OUT/bin/python" install --no-compile "$@"
 }
 
 # Builds a program from crates.io. These tools need little CPU time, so they are built without optimisation.

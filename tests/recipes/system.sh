@@ -34,6 +34,9 @@ build_system() { # SUITE "INSTALLED..." "AVAILABLE..."
     done
     # They look for disks, consoles and init scripts at each `systemctl daemon-reload`.
     rm "$ROOT"/lib/systemd/system-generators/systemd-*
+    # Docker and other Go programs have a small heap, so by default they spend much of their time collecting garbage.
+    echo GOGC=400 >>"$ROOT/etc/environment"
+    printf '[Manager]\nDefaultEnvironment=GOGC=400\n' | install -D -m 644 /dev/stdin "$ROOT/etc/systemd/system.conf.d/go.conf"
     ssh-keygen -q -t ed25519 -N '' -f "$OUT/key"
     install -D -m 600 "$OUT/key.pub" "$ROOT/root/.ssh/authorized_keys"
     mkdir "$OUT/docker"

@@ -38,9 +38,11 @@ impl Namespace {
     }
 
     /// Runs `ip` in the namespace. The arguments are split at whitespace.
-    #[track_caller]
     pub fn ip(&self, words: &str) -> String {
-        run(program("ip").args(["-n", &self.name]).args(words.split_whitespace()))
+        // `ip -n` takes longer, because it also creates a mount namespace.
+        let mut ip = program("ip");
+        ip.args(words.split_whitespace());
+        self.inside(move || run(&mut ip))
     }
 
     /// Runs `work` in the namespace and waits for the result.

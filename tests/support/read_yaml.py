@@ -5,7 +5,6 @@ A duplicate key is an error. If the argument names a JSON Schema, every document
 import json
 import sys
 
-import jsonschema
 import yaml
 
 
@@ -22,6 +21,9 @@ class Strict(yaml.SafeLoader):
 Strict.add_constructor("!unsafe", Strict.construct_scalar)
 documents = [yaml.load(text, Strict) for text in json.load(sys.stdin)]
 if len(sys.argv) > 1:
+    # The import takes longer than most runs.
+    import jsonschema
+
     with open(sys.argv[1], encoding="utf-8") as schema:
         validator = jsonschema.Draft4Validator(json.load(schema))
     wrong = [error for document in documents for error in validator.iter_errors(document)]

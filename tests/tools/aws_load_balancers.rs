@@ -4,7 +4,7 @@ use std::path::Path;
 
 use rancher_topology::change::resources::{Effect, ResourceChanges};
 
-use crate::support::examples::{onto, rendered, top, topology};
+use crate::support::examples::{onto, rendered, top, topology, without_docs};
 use crate::support::fixtures::aws_load_balancers::{SITE, edited, says};
 use crate::support::terraform::{Folder, lift_guards};
 use crate::support::terraform_state::{of_kind, resources};
@@ -54,11 +54,11 @@ fn the_state_is_audited_and_survives_renames() {
         ("api: {", "api: {renamed-from: back, "),
         ("front:", "edge:\n    renamed-from: front"),
     ]);
-    folder.put(&rendered(&renamed).tree);
+    folder.put(&without_docs(&renamed).tree);
     assert_eq!(of_kind(&folder.changes(), "delete"), [""; 0]);
     assert_eq!(ResourceChanges::between(&topology(SITE), &topology(&renamed)).changes, []);
 
-    folder.put(&rendered(SITE).tree);
+    folder.put(&without_docs(SITE).tree);
     update_finds_a_node_that_a_targeted_apply_replaced(&folder);
 }
 
@@ -111,7 +111,7 @@ fn a_change_of_kind_is_announced_and_guarded() {
 #[test]
 fn the_scripts_drain_all_but_the_last_healthy_target() {
     let folder = tempfile::tempdir().unwrap();
-    onto(&rendered(SITE).tree, folder.path());
+    onto(&without_docs(SITE).tree, folder.path());
     run(program("shellcheck").arg(folder.path().join("ansible/drain.sh")));
     run(python().arg(top().join("tests/data/aws_load_balancers/draining.py")).arg(folder.path()));
 }

@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::recordings::assert_recorded_state;
-use crate::support::examples::{file, rendered};
+use crate::support::examples::{file, rendered, without_docs};
 use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform::Folder;
@@ -12,12 +12,12 @@ use crate::support::tools::{feed, program, run};
 
 #[test]
 fn shellcheck_accepts_the_script_that_creates_users() {
-    assert_eq!(feed(program("shellcheck").arg("-"), file(&rendered(SHOP).tree, "terraform/node.sh")), "");
+    assert_eq!(feed(program("shellcheck").arg("-"), file(&without_docs(SHOP).tree, "terraform/node.sh")), "");
 }
 
 #[test]
 fn the_databases_have_the_recorded_state_and_the_cache_has_a_guard() {
-    let folder = Folder::new(&rendered(SHOP).tree);
+    let folder = Folder::new(&without_docs(SHOP).tree);
     folder.check_format();
     let state = folder.applied(&[]);
     let ran = Audited::of(SHOP).audit(&state, &[]);

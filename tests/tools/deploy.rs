@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::support::examples::{file, rendered};
+use crate::support::examples::{file, rendered, without_docs};
 use crate::support::fixtures::deploy::SITE;
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
@@ -10,7 +10,7 @@ use crate::support::tools::{feed, program, run};
 
 #[test]
 fn ansible_switches_it_off_and_restarts_no_node() {
-    let folder = Folder::new(&rendered(SITE).tree);
+    let folder = Folder::new(&without_docs(SITE).tree);
     let refused = folder.terraform(&[("TF_VAR_allow_missing_nodes", "false")], "plan").output().unwrap();
     assert!(
         String::from_utf8_lossy(&refused.stderr).contains("The files of some nodes are missing"),
@@ -54,7 +54,7 @@ fn the_policy_stays_within_the_limit_of_iam() {
 
 #[test]
 fn shellcheck_accepts_the_scripts() {
-    let tree = rendered(SITE).tree;
+    let tree = without_docs(SITE).tree;
     for script in ["terraform/setup.sh", "terraform/node.sh"] {
         assert_eq!(feed(program("shellcheck").arg("-"), file(&tree, script)), "");
     }

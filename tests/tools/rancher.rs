@@ -8,7 +8,7 @@ use rancher_gen::tree::Tree;
 use serde_json::{Value, json};
 
 use crate::support::compose::yaml;
-use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, without_docs};
 use crate::support::tools::{program, run};
 
 const ETC: &str = "/var/lib/rancher/etc";
@@ -56,13 +56,13 @@ fn the_cluster_manager_finds_its_settings_in_the_files() {
     let mut expected: BTreeMap<String, String> =
         as_written.into_iter().map(|(key, value)| (key.into(), value.into())).collect();
     expected.insert("CATTLE_HA_PORT_ZK_QUORUM".into(), "2888".into());
-    assert_eq!(exported(&rendered(AS_WRITTEN).tree, "mgmt-host-2"), expected);
+    assert_eq!(exported(&without_docs(AS_WRITTEN).tree, "mgmt-host-2"), expected);
 
     let changed = HARDENED.replace("2181:12181", "22181:12181").replace("count: 3 ", "count: 5 ").replace(
         "  registration-url: https://rancher.example.com",
         "  database-user: keeper\n  registration-url: https://rancher.example.com:8443",
     );
-    let found = exported(&rendered(&changed).tree, "mgmt-host-2");
+    let found = exported(&without_docs(&changed).tree, "mgmt-host-2");
     assert_eq!(found["CATTLE_HA_PORT_ZK_CLIENT"], "22181");
     assert_eq!(found["CATTLE_HA_CLUSTER_SIZE"], "5");
     assert_eq!(found["CATTLE_AGENT_IP"], "172.22.2.210");
@@ -72,7 +72,7 @@ fn the_cluster_manager_finds_its_settings_in_the_files() {
 
 #[test]
 fn the_example_commands_generate_a_key_and_encrypt_the_password() {
-    let tree = rendered(AS_WRITTEN).tree;
+    let tree = without_docs(AS_WRITTEN).tree;
     let example = file(&tree, "nodes/mgmt-host-1/rancher/secrets.conf.example");
     let folder = tempfile::tempdir().unwrap();
     let commands: Vec<&str> = example.lines().filter_map(|line| line.strip_prefix("#   ")).collect();
@@ -90,7 +90,7 @@ fn the_example_commands_generate_a_key_and_encrypt_the_password() {
 }
 
 fn stack(text: &str) -> (Value, Value) {
-    let tree = rendered(text).tree;
+    let tree = without_docs(text).tree;
     let (docker, rancher) =
         (file(&tree, "rancher/cattle/docker-compose.yml"), file(&tree, "rancher/cattle/rancher-compose.yml"));
     let docker = yaml(&[docker], Some("config_schema_v1.json")).remove(0);
@@ -194,6 +194,6 @@ fn per_node_values_are_omitted_from_the_stack_with_a_note() {
     let expected = json!({"PRICE": "5$$ $${a}", "TOKEN": "${PROXY_TOKEN}"});
     assert_eq!(docker["websocket-proxy-ssl"]["environment"], expected);
     assert_eq!(docker["websocket-proxy-ssl"]["labels"], json!({"price": "5$$"}));
-    let notes = rendered(&changed).notes;
+    let notes = without_docs(&changed).notes;
     assert!(notes.iter().any(|note| note.contains("PLACE of management_websocket-proxy-ssl")), "{notes:?}");
 }

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, without_docs};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
 use crate::support::tools::python;
 
 #[test]
 fn the_modes_are_exclusive_and_stop_their_units() {
-    let tree = rendered(HARDENED).tree;
+    let tree = without_docs(HARDENED).tree;
     let of = |name: &str, setting: &str| values(unit(&tree, name), setting);
     let (managed, fixed) = ("rancher-gen-managed.target", "rancher-gen-static.target");
     let (person, replacement) = ("rancher-gen-person.service", "rancher-gen-rancher-ha.service");
@@ -60,7 +60,7 @@ fn containers(compose: &str) -> BTreeMap<String, (String, Option<String>)> {
 #[test]
 fn every_container_has_exactly_one_supervisor() {
     for text in [AS_WRITTEN, HARDENED, &modern(), &two_owners()] {
-        let tree = rendered(text).tree;
+        let tree = without_docs(text).tree;
         for (name, compose) in [
             ("rancher-gen-person.service", "compose.yaml"),
             ("rancher-gen-rancher-ha.service", "compose.rancher-ha.yaml"),

@@ -14,7 +14,7 @@ use rancher_topology::topology::{Listener, LoadBalancerId, Origin, SubnetId};
 use serde_json::{Value, json};
 
 use crate::recordings::assert_recorded_state;
-use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, terraform_tree, topology};
+use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, terraform_tree, topology, without_docs};
 use crate::support::fixtures::audit_terraform::{EVERY_KIND, assert_no_drift};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform::{Folder, lift_guards};
@@ -167,7 +167,7 @@ fn additions_change_no_other_resource(folder: &Folder) {
         (inbound, "    inbound:\n      - {port: 22/tcp, from: 0.0.0.0/0, purpose: rescue}\n", vec![]),
     ] {
         assert!(AS_WRITTEN.contains(from), "{from}");
-        folder.put(&rendered(&AS_WRITTEN.replacen(from, to, 1)).tree);
+        folder.put(&without_docs(&AS_WRITTEN.replacen(from, to, 1)).tree);
         let changes = folder.changes();
         let made: Vec<&str> = of_kind(&changes, "create");
         assert_eq!(made, created);
@@ -213,7 +213,7 @@ fn hostile_texts_come_back_as_they_were_written() {
     assert_eq!(tags[rule]["Purpose"], hostile);
     assert_eq!(tags[r#"aws_subnet.network["management"]"#]["Title"], hostile);
     assert_eq!(tags[r#"aws_subnet.network["second"]"#]["Assumed"], hostile);
-    assert!(rendered(&text).notes.iter().any(|note| note.contains("the tag `Purpose`")));
+    assert!(without_docs(&text).notes.iter().any(|note| note.contains("the tag `Purpose`")));
     let known = |c: char| c.is_ascii_alphanumeric() || " ._-:/()#,@[]+=&;{}!$*".contains(c);
     let rules = resources(&state, "aws_vpc_security_group_ingress_rule");
     for description in rules.map(|rule| rule["values"]["description"].as_str().unwrap().to_owned()) {
@@ -259,7 +259,7 @@ fn a_database_can_be_destroyed_on_purpose_and_without_a_snapshot() {
 
 #[test]
 fn a_missing_certificate_stops_the_plan_and_names_the_variable() {
-    let folder = Folder::new(&rendered(ODD).tree);
+    let folder = Folder::new(&without_docs(ODD).tree);
     let output = folder.terraform(&[], "plan").output().unwrap();
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success(), "{told}");

@@ -249,6 +249,7 @@ const HIDDEN: &[(&str, &[&str])] = &[
 ];
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_lint_has_an_edit_or_a_reason_for_none() {
     let by_hand: Vec<&str> = BY_HAND.iter().flat_map(|(_, ids)| *ids).copied().collect();
     let mut wrong = Vec::new();
@@ -270,6 +271,7 @@ fn each_lint_has_an_edit_or_a_reason_for_none() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_edits_of_generated_topologies_cause_no_finding() {
     let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &[7; 32]);
     let mut runner = TestRunner::new_with_rng(Config::default(), rng);

@@ -33,6 +33,7 @@ fn a_good_example_has_no_finding() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_finding_has_its_lints_severity_a_location_and_advice() {
     for lint in lints() {
         let text = complete(lint.bad);

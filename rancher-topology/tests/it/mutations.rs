@@ -394,6 +394,7 @@ proptest! {
     #![proptest_config(crate::cases::seeded(40))]
 
     #[test]
+    #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
     fn each_fault_has_its_finding(cluster in cluster()) {
         for (name, make, ids) in FAULTS {
             let mut document = cluster.document();

@@ -47,6 +47,7 @@ fn reached(topology: &Topology) -> BTreeSet<(InstanceId, InstanceId)> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn flows_findings_and_answers_agree_about_every_pair_of_networks() {
     let mut cases = 0;
     for own in NETWORKS {

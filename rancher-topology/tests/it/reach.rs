@@ -129,6 +129,7 @@ fn place(connection: &Connection, client: bool) -> Endpoint {
 
 /// A class is evaluated once, so a query for any single member must give the same answer.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_class_answers_for_each_of_its_members() {
     let text =
         HARDENED.replace("{port: 6379/tcp, from: self,", "{port: 6379/tcp, from: 172.22.2.0/23,").replace(

@@ -40,6 +40,7 @@ fn variables(table: &str) -> impl Iterator<Item = String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn every_spelling_is_found_in_every_place() {
     let spellings = [
         "${DB_HOST}",
@@ -232,6 +233,7 @@ fn allow_accepts_a_value_that_is_no_secret_but_no_login_of_a_registry() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_text_that_the_node_cannot_take_is_a_warning() {
     let rows = |more: usize| {
         let text = |length: usize| "x".repeat(length + more);

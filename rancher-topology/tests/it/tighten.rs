@@ -476,6 +476,7 @@ security-groups: {{clients: {{}}, others: {{}}, all: {{}}, box: {{inbound: [{inb
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn addresses_over_the_quota_become_networks_or_a_group() {
     let text = fleet(200, "{port: 7000-7004/tcp, from: 10.0.0.0/16}");
     let after = tightened(&text);

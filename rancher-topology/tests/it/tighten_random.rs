@@ -232,6 +232,7 @@ proptest! {
     #![proptest_config(crate::cases::seeded(200))]
 
     #[test]
+    #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
     fn tightened_rules_are_minimal_and_allow_every_flow(made in made()) {
         let text = document(made).to_string();
         let loaded = load(&text);

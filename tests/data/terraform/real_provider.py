@@ -18,10 +18,8 @@ from xml.etree import ElementTree
 
 import grpc
 
-# Python would write a cache of the next two files into the project.
-sys.dont_write_bytecode = True
-import mock_aws  # noqa: E402
-from schema_provider import decode, field, fields  # noqa: E402
+import mock_aws
+from schema_provider import decode, field, fields
 
 IMAGES = [
     ("136693071363", "debian-12-amd64-1", "x86_64"),

@@ -44,6 +44,7 @@ fn a_rule_is_reached_and_lost_on_its_own() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn edits_are_announced() {
     for (from, to, expected) in [
         ("8080", "8081", "can fail until its new targets are healthy: front:443"),

@@ -359,6 +359,7 @@ fn the_docs_follow_the_node_count() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_main_page_does_not_grow_with_the_node_count() {
     let [small, large] = [50, 5_000].map(|nodes| docs(&fleet(nodes)));
     for path in ["docs/README.md", "docs/assumptions.md", "docs/topology.mmd"] {

@@ -43,6 +43,7 @@ fn known_words_are_expanded_and_other_text_stays() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn random_texts_never_panic_and_quoted_separators_come_back() {
     let pieces =
         ["${{", "}}", "$", " ", "node", "${{ members kv", "'", "\"", "\\", "{index}", "é", "\r\n", "n"];

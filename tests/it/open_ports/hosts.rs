@@ -12,6 +12,7 @@ const PUBLISHED: &str = "8080/tcp everyone > 172.17.0.2:80";
 const NODE_PORT: &str = "30080/tcp everyone > 10.42.0.5:8080 10.42.1.7:8080";
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn docker_is_certain_from_the_rules_alone() {
     for name in ["docker-20.10", "docker-26.1", "docker-28.5"] {
         let mut expected = [
@@ -135,6 +136,7 @@ fn a_translation_leads_where_the_addresses_say() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_exit_code_answers_a_narrow_question() {
     let ufw = host("ufw-0.36");
     for (from, code) in [

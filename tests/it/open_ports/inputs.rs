@@ -9,6 +9,7 @@ use crate::support::fixtures::open_ports::{host, json, open, plain, rows};
 const WARNING: &str = "# Warning: iptables-legacy tables present, use iptables-legacy-save to see them\n";
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_pasted_text_gives_the_same_rows() {
     for text in [plain("docker-28.5"), host("docker-28.5")] {
         let prefixed =

@@ -88,6 +88,7 @@ fn input_does_not_allow_packets_that_are_sent_elsewhere() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn an_unchanged_rule_leaves_a_difference_certain() {
     let dnat = |to: &str| prerouting("nat", &format!("-p tcp -j DNAT --to {to}"));
     for matches in [

@@ -122,6 +122,7 @@ fn lints_advise_neither_volumes_nor_copies_for_a_process_with_data() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_text_fits_80_columns_except_for_single_long_words() {
     let each =
         rancher_topology::document::Product::built_in().iter().map(|(name, _)| format!("products {name}"));

@@ -45,6 +45,7 @@ fn a_plan_promises_nothing_from_a_node_that_terraform_deletes_first() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn render_compares_with_the_last_render_that_included_terraform() {
     let project = Project::new();
     let fewer = edited(SHOP, &[("count: 3", "count: 2")]);

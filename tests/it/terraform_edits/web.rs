@@ -19,6 +19,7 @@ fn the_example_gives_the_answers_of_its_readme() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn plan_prints_the_steps_that_an_edit_needs() {
     let (project, old) = (Project::new(), web_aws());
     for (edits, present, absent) in [

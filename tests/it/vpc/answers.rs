@@ -36,6 +36,7 @@ fn defaults_follow_the_kind_of_subnet() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn contradictions_are_errors() {
     let many: Vec<String> = (0..40).map(|number| format!("b{number:062}")).collect();
     let many = format!("[{}]", many.join(", "));
@@ -135,6 +136,7 @@ fn a_single_gateway_fails_with_its_zone() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn lost_addresses_routes_and_permissions_are_announced() {
     for (edit, phrase) in [
         (SINGLE, "this Elastic IP is deleted: nat-eu-central-1b"),

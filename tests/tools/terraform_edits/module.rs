@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::private::PRIVATE;
 use super::project::RENAMES;
-use crate::support::examples::{HARDENED, onto, rendered, top, web_aws};
+use crate::support::examples::{HARDENED, onto, rendered, top, web_aws, without_docs};
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::tools::{installed, program, run};
@@ -61,8 +61,8 @@ fn two_calls_of_the_module_have_their_own_names_and_the_callers_tags() {
 fn the_moved_blocks_keep_the_resources_of_a_cluster_that_becomes_a_module() {
     let folder = Folder::new(&rancher_gen::tree::Tree::default());
     let site = "arn:aws:iam::123456789012:server-certificate/site";
-    onto(&rendered(SHOP).tree, &folder.path().join("old"));
-    onto(&rendered(&as_module()).tree, &folder.path().join("rendered"));
+    onto(&without_docs(SHOP).tree, &folder.path().join("old"));
+    onto(&without_docs(&as_module()).tree, &folder.path().join("rendered"));
     let old = folder.path().join("old/terraform");
     run(folder.terraform(&[], &format!("init && apply -auto-approve -var site={site}")).current_dir(&old));
     fs::copy(old.join("terraform.tfstate"), folder.path().join("terraform.tfstate")).unwrap();

@@ -112,6 +112,7 @@ fn a_former_node_is_drained_before_its_services_go() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_pause_separates_the_nodes() {
     let old = SITE.replace("active-passive: false", "update-delay: 1s");
     let found = calls(&old, &old.replace("app:1", "app:2"), |_, _| {});

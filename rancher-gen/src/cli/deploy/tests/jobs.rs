@@ -62,6 +62,7 @@ fn check(seed: u64) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_job_runs_once_after_its_database_and_before_any_replica() {
     (0..2 * percent()).for_each(check);
 }

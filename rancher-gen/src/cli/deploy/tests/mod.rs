@@ -226,6 +226,7 @@ fn check_edit(seed: u64) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn every_interruption_and_every_stranded_folder_is_announced_and_a_second_run_converges() {
     (0..4 * percent()).for_each(check_edit);
 }
