@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{file, rendered, without_docs};
+use crate::support::examples::{file, rendered};
 use crate::support::fixtures::deploy::SITE;
 
 #[test]
@@ -15,7 +15,7 @@ fn systems_manager_is_refused_outside_aws() {
 
 #[test]
 fn nodes_that_cannot_install_themselves_are_named() {
-    let notes = |from, to| without_docs(&SITE.replace(from, to)).notes.join("\n");
+    let notes = |from, to| rendered(&SITE.replace(from, to)).notes.join("\n");
     assert!(!notes("", "").contains("themselves"));
     assert!(notes("interfaces: eth0", "public-address: false").contains("the nodes of `n` need HTTPS"));
     assert!(notes("docker-20.10.24", "docker-1.12.6").contains("cannot install Docker 1.12.6"));

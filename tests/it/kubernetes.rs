@@ -26,7 +26,7 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
     ] {
         let edited = PLAIN.replace(old, new);
         assert_ne!(edited, PLAIN);
-        let after = without_docs(&edited).tree;
+        let after = rendered(&edited).tree;
         assert_eq!(
             [server, agent].map(|own| definition(&after, own) != definition(&before, own)),
             restarts,

@@ -54,7 +54,7 @@ fn the_state_is_audited_and_survives_renames() {
         ("api: {", "api: {renamed-from: back, "),
         ("front:", "edge:\n    renamed-from: front"),
     ]);
-    folder.put(&without_docs(&renamed).tree);
+    folder.put(&rendered(&renamed).tree);
     assert_eq!(of_kind(&folder.changes(), "delete"), [""; 0]);
     assert_eq!(ResourceChanges::between(&topology(SITE), &topology(&renamed)).changes, []);
 

@@ -8,7 +8,7 @@ use rancher_gen::tree::Tree;
 use serde_json::{Value, json};
 
 use crate::support::compose::yaml;
-use crate::support::examples::{AS_WRITTEN, HARDENED, file, without_docs};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, without_docs};
 use crate::support::tools::{program, run};
 
 const ETC: &str = "/var/lib/rancher/etc";
@@ -62,7 +62,7 @@ fn the_cluster_manager_finds_its_settings_in_the_files() {
         "  registration-url: https://rancher.example.com",
         "  database-user: keeper\n  registration-url: https://rancher.example.com:8443",
     );
-    let found = exported(&without_docs(&changed).tree, "mgmt-host-2");
+    let found = exported(&rendered(&changed).tree, "mgmt-host-2");
     assert_eq!(found["CATTLE_HA_PORT_ZK_CLIENT"], "22181");
     assert_eq!(found["CATTLE_HA_CLUSTER_SIZE"], "5");
     assert_eq!(found["CATTLE_AGENT_IP"], "172.22.2.210");
@@ -194,6 +194,6 @@ fn per_node_values_are_omitted_from_the_stack_with_a_note() {
     let expected = json!({"PRICE": "5$$ $${a}", "TOKEN": "${PROXY_TOKEN}"});
     assert_eq!(docker["websocket-proxy-ssl"]["environment"], expected);
     assert_eq!(docker["websocket-proxy-ssl"]["labels"], json!({"price": "5$$"}));
-    let notes = without_docs(&changed).notes;
+    let notes = rendered(&changed).notes;
     assert!(notes.iter().any(|note| note.contains("PLACE of management_websocket-proxy-ssl")), "{notes:?}");
 }

@@ -167,7 +167,7 @@ fn additions_change_no_other_resource(folder: &Folder) {
         (inbound, "    inbound:\n      - {port: 22/tcp, from: 0.0.0.0/0, purpose: rescue}\n", vec![]),
     ] {
         assert!(AS_WRITTEN.contains(from), "{from}");
-        folder.put(&without_docs(&AS_WRITTEN.replacen(from, to, 1)).tree);
+        folder.put(&rendered(&AS_WRITTEN.replacen(from, to, 1)).tree);
         let changes = folder.changes();
         let made: Vec<&str> = of_kind(&changes, "create");
         assert_eq!(made, created);

@@ -30,16 +30,14 @@ fn a_released_state_is_upgraded_in_place_and_has_the_recorded_plans() {
 
     let applied = project.configuration();
     let mut plans = String::new();
-    let scratch = Project::new();
     for edit in edits(&project) {
-        scratch.render(&edit.text, &["--only", "terraform"]);
-        let heading = edit.heading(&applied, &scratch.configuration());
+        project.render(&edit.text, &[]);
+        let heading = edit.heading(&applied, &project.configuration());
         plans.push_str(&heading);
         if let Some(plan) = recorded_plan(&heading) {
             writeln!(plans, "{plan}").unwrap();
             continue;
         }
-        project.render(&edit.text, &[]);
         lift_guards(&project.terraform(), &topology(&edit.text));
         for (action, address) in account.changes(&format!("plan -refresh=false{}", edit.options)) {
             let serves = ["aws_instance.", "aws_elb.", "aws_db_instance."]

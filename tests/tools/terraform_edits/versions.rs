@@ -10,7 +10,7 @@ use super::module::as_module;
 use super::private::PRIVATE;
 use super::project::{CERTIFICATE, RENAMES};
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{top, web_aws, without_docs};
+use crate::support::examples::{rendered, top, web_aws, without_docs};
 use crate::support::fixtures::aws_load_balancers::SITE;
 use crate::support::fixtures::terraform_edits::{PROVIDER, Project, SHOP, edited};
 use crate::support::terraform::Folder;
@@ -52,7 +52,7 @@ fn the_topologies_have_every_type_of_resource() {
     // The password of a cache needs newer programs, so only the test in company.rs applies it.
     let cache = company() + "databases: {sessions: {engine: redis-7.1, password: {secret: PASSWORD}}}\n";
     for text in topologies().iter().map(String::as_str).chain([SITE, cache.as_str()]) {
-        for name in files(&without_docs(text).tree).flat_map(|(_, contents)| types(&contents)) {
+        for name in files(&rendered(text).tree).flat_map(|(_, contents)| types(&contents)) {
             missing.remove(&name);
         }
     }

@@ -1157,7 +1157,7 @@ secrets_are_there() {
     if [ ! -e "$SECRETS_FILE" ]; then
         echo "to create the file: install -D -m 600 $HERE/secrets.env.example $SECRETS_FILE" >&2
     fi
-    die "nothing was changed. Write each there as NAME=VALUE, or pass it in a file to deploy (--secrets FILE) or to the playbook (-e @FILE), then run this again"
+    die "nothing was changed. Write each there as NAME=VALUE, or pass a file with the values: rancher-gen deploy --secrets FILE, or ansible-playbook -e @FILE. Then run this again"
 }
 
 # The file also changes if systemd and shells would read one of its lines differently.
