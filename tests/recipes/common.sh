@@ -33,7 +33,7 @@ unpack_conda() { # FOLDER PACKAGE...
         CONDA_PKGS_DIRS=$PWD/packages timeout 600 micromamba create -q -y --no-deps -p "$PWD/$1" -c conda-forge "${@:2}"
 }
 
-# Runs the pip that comes with python3-venv, which saves its installation in each environment.
+# Runs pip from the wheel of python3-venv, so that no environment needs its own copy.
 pip() { "$1" "$(echo /usr/share/python-wheels/pip-*.whl)/pip" --quiet --disable-pip-version-check "${@:2}"; } # PYTHON ARGUMENT...
 
 # Creates a Python environment in $OUT. Debian's Python is optimised, and another one on PATH may not be.

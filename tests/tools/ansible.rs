@@ -102,16 +102,31 @@ fn a_node_that_cannot_store_the_files_says_why() {
 }
 
 #[test]
-fn ssh_notices_a_lost_node_and_the_playbook_prints_its_message() {
+fn ssh_notices_a_lost_node_and_the_playbook_prints_the_message_of_ssh_or_sudo() {
     let folder = tempfile::tempdir().unwrap();
     let (out, ssh) = (folder.path().join("rendered"), folder.path().join("ssh"));
     onto(&rendered(include_str!("../data/cluster/pair.yaml")).tree, &out);
-    fs::write(&ssh, "#!/bin/sh\necho \"$*\" >\"$0.log\"\necho 'No route to host' >&2\nexit 255\n").unwrap();
-    fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).unwrap();
-    for version in VERSIONS {
+    let failures = [
+        ("echo 'No route to host' >&2; exit 255", "No route to host"),
+        ("echo 'sudo: a password is required' >&2; exit 1", "Missing sudo password"),
+    ];
+    for (version, (failure, message)) in
+        VERSIONS.into_iter().flat_map(|version| failures.map(|row| (version, row)))
+    {
+        fs::write(&ssh, format!("#!/bin/sh\necho \"$*\" >\"$0.log\"\n{failure}\n")).unwrap();
+        fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).unwrap();
         let output = Command::new(installed(&format!("{version}/bin/ansible-playbook")))
             .current_dir(out.join("ansible"))
-            .args(["site.yaml", "--limit", "n-1"])
+            .args([
+                "site.yaml",
+                "--limit",
+                "n-1",
+                "-b",
+                "-e",
+                "ansible_user=admin",
+                "-e",
+                "ansible_python_interpreter=python3",
+            ])
             .env("HOME", folder.path())
             .env("LC_ALL", "C.UTF-8")
             .env("ANSIBLE_SSH_EXECUTABLE", &ssh)
@@ -120,7 +135,7 @@ fn ssh_notices_a_lost_node_and_the_playbook_prints_its_message() {
         let printed =
             String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
         let (_, advice) = printed.split_once("could not be copied").unwrap_or_else(|| panic!("{output:?}"));
-        assert!(!output.status.success() && advice.contains("No route to host"), "{version}: {printed}");
+        assert!(!output.status.success() && advice.contains(message), "{version}: {printed}");
         let options = fs::read_to_string(ssh.with_extension("log")).unwrap();
         assert!(options.contains("ServerAliveInterval=") && options.contains("ControlPersist="), "{options}");
     }

@@ -50,16 +50,17 @@
       changed_when: false
       failed_when: false
       ignore_unreachable: true
+      ignore_errors: true
       any_errors_fatal: false
 
     # `no_log` hides the reason too. Newer versions of Ansible even remove the message of ssh from the result.
-    - name: Find out why the node is unreachable
+    - name: Find out why ssh or sudo failed
       ansible.builtin.ping:
       register: pinged
       ignore_unreachable: true
       ignore_errors: true
       any_errors_fatal: false
-      when: copied is unreachable
+      when: copied is unreachable or copied is failed
 
     - name: Check that the files arrived
       ansible.builtin.fail:
@@ -69,5 +70,5 @@
           - "{{ 'Add -b, so that Ansible uses sudo.' if copied.rc | default(0) == not_root else repair }}"
       vars:
         repair: "Repair the node, or leave it out with: --limit '!{{ inventory_hostname }}'"
-        failure: "{{ pinged if pinged is unreachable else copied }}"
+        failure: "{{ pinged if pinged is unreachable or pinged is failed else copied }}"
       when: not copied.stdout | default('') | result_of
