@@ -4,16 +4,14 @@ use std::path::Path;
 
 use rancher_topology::topology::Origin;
 
-use crate::support::examples::{
-    AS_WRITTEN, HARDENED, file, rendered, terraform_tree, topology, without_docs,
-};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, terraform_tree, topology};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform_state::files;
 
 #[test]
 fn an_independent_hcl_parser_reads_the_output() {
     for text in [AS_WRITTEN, HARDENED, ODD, BARE] {
-        for (path, contents) in files(&without_docs(text).tree) {
+        for (path, contents) in files(&terraform_tree(text)) {
             if Path::new(&path).extension().is_some_and(|ending| ending == "tf") {
                 let body = hcl::parse(&contents).unwrap_or_else(|error| panic!("{path}: {error}"));
                 assert!(body.blocks().count() > 0 || path.ends_with("outputs.tf"), "{path} is empty");
@@ -24,7 +22,7 @@ fn an_independent_hcl_parser_reads_the_output() {
 
 #[test]
 fn the_observed_database_address_is_only_a_comment() {
-    let tree = without_docs(AS_WRITTEN).tree;
+    let tree = terraform_tree(AS_WRITTEN);
     let seen = "172.22.1.26";
     assert!(file(&tree, "terraform/databases.tf").contains(&format!("# Observed at {seen}")));
     for (path, contents) in files(&tree) {
@@ -53,7 +51,7 @@ fn defaults_are_listed_with_their_reasons() {
         ]
     };
     for text in [AS_WRITTEN, HARDENED] {
-        let tree = without_docs(text).tree;
+        let tree = terraform_tree(text);
         let mut reasons = 0;
         for (path, origin) in assumed(text) {
             if let Origin::Assumed(because) = origin {
@@ -64,16 +62,16 @@ fn defaults_are_listed_with_their_reasons() {
         }
         assert!(reasons > 0);
     }
-    let hardened = without_docs(HARDENED).tree;
+    let hardened = terraform_tree(HARDENED);
     assert!(!file(&hardened, "terraform/load-balancers.tf").contains("#   idle_timeout"));
     assert!(!file(&hardened, "terraform/databases.tf").contains("#   engine_version"));
-    let as_written = without_docs(AS_WRITTEN).tree;
+    let as_written = terraform_tree(AS_WRITTEN);
     assert!(file(&as_written, "terraform/databases.tf").contains("#   engine_version: RDS no longer offers"));
 }
 
 #[test]
 fn the_script_runs_the_wiki_commands() {
-    let script = file(&without_docs(AS_WRITTEN).tree, "terraform/proxy-protocol.sh").to_owned();
+    let script = file(&terraform_tree(AS_WRITTEN), "terraform/proxy-protocol.sh").to_owned();
     let joined = script.replace("\\\n", " ");
     let words: Vec<String> =
         joined.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();

@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::recordings::assert_recorded_state;
-use crate::support::examples::{file, rendered, without_docs};
+use crate::support::examples::{file, rendered, terraform_tree, without_docs};
 use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
 use crate::support::terraform::Folder;
@@ -12,7 +12,7 @@ use crate::support::tools::{feed, program, run};
 
 #[test]
 fn shellcheck_accepts_the_script_that_creates_users() {
-    assert_eq!(feed(program("shellcheck").arg("-"), file(&without_docs(SHOP).tree, "terraform/node.sh")), "");
+    assert_eq!(feed(program("shellcheck").arg("-"), file(&terraform_tree(SHOP), "terraform/node.sh")), "");
 }
 
 #[test]

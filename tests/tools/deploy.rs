@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::support::examples::{file, rendered, without_docs};
+use crate::support::examples::{file, rendered, terraform_tree, without_docs};
 use crate::support::fixtures::deploy::SITE;
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
@@ -54,7 +54,7 @@ fn the_policy_stays_within_the_limit_of_iam() {
 
 #[test]
 fn shellcheck_accepts_the_scripts() {
-    let tree = without_docs(SITE).tree;
+    let tree = terraform_tree(SITE);
     for script in ["terraform/setup.sh", "terraform/node.sh"] {
         assert_eq!(feed(program("shellcheck").arg("-"), file(&tree, script)), "");
     }

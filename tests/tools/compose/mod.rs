@@ -14,7 +14,7 @@ use rancher_topology::topology::{
 use serde_json::Value;
 
 use crate::support::compose::{Generation, Service, Services, config, config_with, yaml};
-use crate::support::examples::{AS_WRITTEN, HARDENED, file, onto, rendered, topology, without_docs};
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, onto, rendered, topology};
 
 /// A topology with the program and the schema that its compose files are for.
 struct Case {
@@ -313,7 +313,7 @@ fn no_key_conflicts_with_the_network_mode() {
 fn the_containers_of_each_node_are_counted_by_starter() {
     // rancher-ha is one container and starts 4 + 4·N more. Cattle starts the rest.
     for (count, of_cattle) in [(1, vec![11]), (3, vec![6, 6, 5]), (5, vec![6, 6, 5, 3, 3])] {
-        let tree = without_docs(&AS_WRITTEN.replace("count: 3 ", &format!("count: {count} "))).tree;
+        let tree = rendered(&AS_WRITTEN.replace("count: 3 ", &format!("count: {count} "))).tree;
         let mut all = 0;
         for (position, of_cattle) in of_cattle.into_iter().enumerate() {
             let node = format!("nodes/mgmt-host-{}", position + 1);

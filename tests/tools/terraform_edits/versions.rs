@@ -10,7 +10,7 @@ use super::module::as_module;
 use super::private::PRIVATE;
 use super::project::{CERTIFICATE, RENAMES};
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{rendered, top, web_aws, without_docs};
+use crate::support::examples::{rendered, top, web_aws};
 use crate::support::fixtures::aws_load_balancers::SITE;
 use crate::support::fixtures::terraform_edits::{PROVIDER, Project, SHOP, edited};
 use crate::support::terraform::Folder;
@@ -64,7 +64,7 @@ fn program_accepts_the_output(name: &str) {
     let folder = Folder::with_program(installed(&format!("conda/{name}")), &Tree::default());
     let [renamed, private, web] = topologies();
     for text in [&renamed, &private, SITE, &as_module()] {
-        folder.put(&without_docs(text).tree);
+        folder.put(&rendered(text).tree);
         run(&mut folder.terraform(&CERTIFICATES, "plan"));
     }
     let project = Project::new();
