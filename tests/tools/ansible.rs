@@ -107,10 +107,10 @@ fn ssh_notices_a_lost_node_and_the_playbook_prints_the_message_of_ssh_or_sudo() 
     let (out, ssh) = (folder.path().join("rendered"), folder.path().join("ssh"));
     onto(&rendered(include_str!("../data/cluster/pair.yaml")).tree, &out);
     let failures = [
-        ("echo 'No route to host' >&2; exit 255", "No route to host"),
-        ("echo 'sudo: a password is required' >&2; exit 1", "Missing sudo password"),
+        ("echo 'No route to host' >&2; exit 255", ["No route to host", "Repair the node"]),
+        ("echo 'sudo: a password is required' >&2; exit 1", ["Missing sudo password", "Add -K"]),
     ];
-    for (version, (failure, message)) in
+    for (version, (failure, messages)) in
         VERSIONS.into_iter().flat_map(|version| failures.map(|row| (version, row)))
     {
         fs::write(&ssh, format!("#!/bin/sh\necho \"$*\" >\"$0.log\"\n{failure}\n")).unwrap();
@@ -135,7 +135,8 @@ fn ssh_notices_a_lost_node_and_the_playbook_prints_the_message_of_ssh_or_sudo() 
         let printed =
             String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
         let (_, advice) = printed.split_once("could not be copied").unwrap_or_else(|| panic!("{output:?}"));
-        assert!(!output.status.success() && advice.contains(message), "{version}: {printed}");
+        assert!(!output.status.success(), "{version}: {printed}");
+        assert!(messages.iter().all(|message| advice.contains(message)), "{version}: {printed}");
         let options = fs::read_to_string(ssh.with_extension("log")).unwrap();
         assert!(options.contains("ServerAliveInterval=") && options.contains("ControlPersist="), "{options}");
     }

@@ -66,9 +66,12 @@
       ansible.builtin.fail:
         msg:
           - "The files could not be copied to {{ inventory_hostname }}, and nothing was changed."
-          - "{{ (failure.stderr | default(failure.module_stderr) | default(failure.msg, true)).splitlines()[-4:] | join(' ') }}"
-          - "{{ 'Add -b, so that Ansible uses sudo.' if copied.rc | default(0) == not_root else repair }}"
+          - "{{ reason }}"
+          - "{{ use_sudo if copied.rc | default(0) == not_root else ask_password if 'sudo password' in reason else repair }}"
       vars:
+        reason: "{{ (failure.stderr | default(failure.module_stderr) | default(failure.msg, true)).splitlines()[-4:] | join(' ') }}"
+        use_sudo: Add -b, so that Ansible uses sudo.
+        ask_password: Add -K, and enter the password for sudo.
         repair: "Repair the node, or leave it out with: --limit '!{{ inventory_hostname }}'"
         failure: "{{ pinged if pinged is unreachable or pinged is failed else copied }}"
       when: not copied.stdout | default('') | result_of
