@@ -107,7 +107,7 @@ fn ssh_notices_a_lost_node_and_the_playbook_prints_the_message_of_ssh_or_sudo() 
     let (out, ssh) = (folder.path().join("rendered"), folder.path().join("ssh"));
     onto(&rendered(include_str!("../data/cluster/pair.yaml")).tree, &out);
     let failures = [
-        ("echo 'No route to host' >&2; exit 255", ["No route to host", "Repair the node"]),
+        ("echo 'No route to host {{ 1 + 1 }}' >&2; exit 255", ["No route to host", "Repair the node"]),
         ("echo 'sudo: a password is required' >&2; exit 1", ["Missing sudo password", "Add -K"]),
     ];
     for (version, (failure, messages)) in
@@ -137,6 +137,8 @@ fn ssh_notices_a_lost_node_and_the_playbook_prints_the_message_of_ssh_or_sudo() 
         let (_, advice) = printed.split_once("could not be copied").unwrap_or_else(|| panic!("{output:?}"));
         assert!(!output.status.success(), "{version}: {printed}");
         assert!(messages.iter().all(|message| advice.contains(message)), "{version}: {printed}");
+        // docs/ansible.md warns that the oldest version evaluates the message.
+        assert_eq!(advice.contains("to host 2"), version == "ansible-oldest" && failure.contains("{{"));
         let options = fs::read_to_string(ssh.with_extension("log")).unwrap();
         assert!(options.contains("ServerAliveInterval=") && options.contains("ControlPersist="), "{options}");
     }
