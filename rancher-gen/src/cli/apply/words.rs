@@ -184,7 +184,7 @@ pub(super) fn remedy(change: &ResourceChange) -> Option<&'static str> {
         (Resource::Setup(_), _, Cause::Changed(Setting::TopologyName, ..)) => {
             "set the variable secrets_path to the present path, which `terraform output secrets` shows"
         }
-        (Resource::Setup(_), ..) => "after the apply, join each existing node as docs/aws-nodes.md describes",
+        (Resource::Setup(_), ..) => "after the apply, join each existing node as docs/aws.md describes",
         (_, Effect::Endangered, Cause::Changed(Setting::BackupDays, ..)) => {
             "to keep a backup, first copy it to a manual snapshot"
         }

@@ -26,7 +26,7 @@ For topologies, lists the changes to traffic between machines (with example
 packets), listeners, load balancers, placement, quorums, addresses, versions,
 containers and rendered files. `matrix` shows unchanged traffic too. On AWS, the
 resources that `terraform apply` deletes, replaces or interrupts come first: see
-docs/aws.md. `rancher-gen schema diff` prints the JSON Schema.
+docs/aws-changes.md. `rancher-gen schema diff` prints the JSON Schema.
 
 With --rules, compares which packets are allowed and where the nat table sends
 them (DNAT, REDIRECT). Two rule sets are equal if each built-in chain behaves

@@ -87,7 +87,7 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
         ));
     }
     if has_bucket {
-        let reminder = |name| format!("# put the secret {name} into Parameter Store: see docs/aws-nodes.md");
+        let reminder = |name| format!("# put the secret {name} into Parameter Store: see docs/secrets.md");
         all.extend(planned.secrets.keys().filter(|name| !planned.nodes_supply(name)).map(reminder));
     }
     if applies {
