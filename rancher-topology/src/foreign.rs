@@ -58,3 +58,4 @@ pub fn client_port(image: &str) -> Option<Ports> {
 }
 
 pub use crate::topology::external::is_private;
+pub use crate::topology::nodes::is_ssh_destination;

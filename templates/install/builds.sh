@@ -8,25 +8,7 @@
 # By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
 declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
 
-# Prints the format for ID|NAMES|CONTENTS. Any change of CONTENTS changes all builds, and so voids the history of each cluster.
-# Versions of Docker differ in the order of keys, and in whether they print empty values. Docker 1.10 lists no layers.
-# shellcheck disable=SC2016 # Docker expands it
-image_format() {
-    local key
-    printf %s '{{$id := index . "Id"}}{{$id}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|' \
-        '{{with index . "RootFS"}}{{or (index . "Layers") $id}}{{else}}{{$id}}{{end}}{{with index . "Config"}}'
-    for key in User Env Entrypoint Cmd WorkingDir StopSignal Shell; do
-        printf '{{with index . "%s"}} %s={{printf "%%+q" .}}{{end}}' "$key" "$key"
-    done
-    for key in ExposedPorts Volumes; do
-        printf '{{range $key, $_ := index . "%s"}} %s={{printf "%%+q" $key}}{{end}}' "$key" "$key"
-    done
-    # Docker before 25 drops StartInterval. The labels that are left out say when and with which program the image was built.
-    printf %s '{{range $key, $value := index . "Healthcheck"}}{{if eq $key "Test" "Interval" "Timeout" "Retries"}}' \
-        ' {{$key}}={{printf "%+q" $value}}{{end}}{{end}}{{range $key, $value := index . "Labels"}}' \
-        '{{if not (eq $key "org.opencontainers.image.created" "org.label-schema.build-date" "com.docker.compose.version")}}' \
-        ' {{printf "%+q=%+q" $key $value}}{{end}}{{end}}{{end}}'
-}
+. install/build-format.sh
 
 repository_of() { # IMAGE
     local name=${1%@*}
@@ -79,6 +61,7 @@ folder_images() {
 
 read_images() { # NAMES or IDS
     local id names contents name build
+    local format='{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'
     if [ "$#" = 0 ]; then return; fi
     while IFS='|' read -r id names contents; do
         if [ -z "$contents" ]; then continue; fi
@@ -90,7 +73,7 @@ read_images() { # NAMES or IDS
             # Of several repositories, other nodes can read the one that the topology names.
             if [[ $name == *@* && (-z ${SOURCE_OF[$build]-} || "${CONTAINERS[*]-} " == *" ${name%@*}"[:@\ ]*) ]]; then SOURCE_OF[$build]=$name; fi
         done
-    done < <(docker inspect --type=image -f "$(image_format)" "$@" 2>/dev/null)
+    done < <(docker inspect --type=image -f "$format$BUILD_FORMAT" "$@" 2>/dev/null)
 }
 
 # Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.

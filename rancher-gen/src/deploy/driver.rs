@@ -361,8 +361,7 @@ impl<'a> Driver<'a> {
         by_server(Work::Drain)?;
         let mut reply = match &change.kubernetes.start {
             Some(start) => self.call(host, Action::Start(&start.options(), succeeded, &change.held)),
-            None if succeeded.is_none() && change.held.is_empty() => self.call(host, Action::Install),
-            None => self.call(host, Action::InstallAfter(succeeded, &change.held)),
+            None => self.call(host, Action::Install(succeeded, &change.held)),
         }?;
         if reply.next == Some(Next::Confirm) {
             reply = self.confirm(host)?;

@@ -36,11 +36,10 @@ pub enum Action<'a> {
     Open,
     /// Starts the new version of a container beside it, and gives it the clients until an installation or a restart has ended.
     StandIn(&'a str),
-    Install,
     /// With a list of the jobs that have succeeded, it runs none, and services that wait for another one stay as they are.
     /// So do the services in the second list, even if the new files lack them.
-    InstallAfter(Option<&'a [String]>, &'a [String]),
-    /// Installs a server of Kubernetes with these options. The lists are those of `InstallAfter`, if there are jobs.
+    Install(Option<&'a [String]>, &'a [String]),
+    /// Installs a server of Kubernetes with these options. The lists are those of `Install`, if there are jobs.
     Start(&'a [&'a str], Option<&'a [String]>, &'a [String]),
     /// Runs an action of `--kubernetes`.
     Kubernetes(&'a str),
@@ -193,8 +192,7 @@ impl<'c> Installer<'c> {
                 call(&["--load", image, build])
             }
             Action::Open => call(&["--open"]),
-            Action::Install => call(&[]),
-            Action::InstallAfter(jobs, kept) => hold(&[], jobs, kept),
+            Action::Install(jobs, kept) => hold(&[], jobs, kept),
             Action::Start(options, jobs, kept) => hold(options, jobs, kept),
             Action::StandIn(name) => call(&["--stand-in", name]),
             Action::Kubernetes(action) => call(&["--kubernetes", action]),

@@ -20,6 +20,7 @@ use crate::exit::Exit;
 use crate::output;
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider};
+use rancher_topology::foreign::is_ssh_destination;
 use rancher_topology::topology::NodeId;
 
 pub use announced::{Announced, SILENCE, WAITING};
@@ -107,10 +108,7 @@ impl Host {
     /// Returns a machine that the topology no longer has. It is reached like the nodes behind the bastion.
     pub fn former(topology: &Topology, name: &str, address: Ipv4Addr, destination: Option<&String>) -> Self {
         // The destination comes from a node, so it must not become an option of ssh or a command.
-        let is_plain = |own: &&String| {
-            own.chars().all(|sign| sign.is_ascii_alphanumeric() || "-._@:/[]+".contains(sign))
-                && own.split(['@', '/']).all(|part| !part.starts_with('-'))
-        };
+        let is_plain = |own: &&String| is_ssh_destination(own);
         // A new machine can have its name.
         let name =
             if topology.node_named(name).is_some() { format!("{name}@{address}") } else { name.to_owned() };

@@ -26,7 +26,7 @@ mod kubernetes;
 mod membership;
 mod mounted;
 mod network;
-mod nodes;
+pub(crate) mod nodes;
 mod options;
 mod process;
 mod programs;

@@ -89,23 +89,10 @@ impl Image {
     }
 }
 
-/// Returns the part of `image_format` in `templates/install/builds.sh` that defines a build. The node compares the results.
+/// Returns the installer's format that defines a build. The node compares the results.
 fn contents_format() -> String {
-    let values = ["User", "Env", "Entrypoint", "Cmd", "WorkingDir", "StopSignal", "Shell"]
-        .map(|key| r#"{{with index . "KEY"}} KEY={{printf "%+q" .}}{{end}}"#.replace("KEY", key));
-    let sets = ["ExposedPorts", "Volumes"].map(|key| {
-        r#"{{range $key, $_ := index . "KEY"}} KEY={{printf "%+q" $key}}{{end}}"#.replace("KEY", key)
-    });
-    [
-        r#"{{.RootFS.Layers}}{{with index . "Config"}}"#,
-        &values.concat(),
-        &sets.concat(),
-        r#"{{range $key, $value := index . "Healthcheck"}}{{if eq $key "Test" "Interval" "Timeout" "Retries"}}"#,
-        r#" {{$key}}={{printf "%+q" $value}}{{end}}{{end}}{{range $key, $value := index . "Labels"}}"#,
-        r#"{{if not (eq $key "org.opencontainers.image.created" "org.label-schema.build-date" "com.docker.compose.version")}}"#,
-        r#" {{printf "%+q=%+q" $key $value}}{{end}}{{end}}{{end}}"#,
-    ]
-    .concat()
+    let lines = include_str!("../../../templates/install/build-format.sh").lines();
+    lines.filter(|line| !line.starts_with('#')).filter_map(|line| line.split('\'').nth(1)).collect()
 }
 
 fn docker(arguments: &[&str]) -> Command {

@@ -103,11 +103,11 @@ impl Complete {
 
 impl Nodes for Complete {
     fn watch(&self, host: &Host, action: Action<'_>, _: &dyn Fn(&str)) -> Result<Reply, Problem> {
-        let action = if matches!(action, Action::Start(..)) { Action::Install } else { action };
+        let action = if matches!(action, Action::Start(..)) { Action::Install(None, &[]) } else { action };
         let mut reply = self.nodes.call(host, action)?;
         let new = locked(&self.nodes.0).nodes[&host.address].new.clone();
         match action {
-            Action::Install | Action::InstallAfter(..) => {
+            Action::Install(..) => {
                 drop(locked(&self.installed).insert(host.address, (host.name.clone(), new)));
             }
             Action::Claim(_) => self.add_state(host, &mut reply),

@@ -32,7 +32,7 @@ struct Watched {
 impl Nodes for Watched {
     fn watch(&self, host: &Host, action: Action<'_>, on_line: &dyn Fn(&str)) -> Result<Reply, Problem> {
         locked(&self.calls).extend(match (action, host.name.as_str()) {
-            (Action::Install, name) => Some(name.to_owned()),
+            (Action::Install(..), name) => Some(name.to_owned()),
             (Action::Uninstall, name) => Some(format!("remove {name}")),
             (Action::Drain(target, seconds), "lb-1") => {
                 Some(format!("out {} {seconds}s", target.octets()[3]))

@@ -73,7 +73,7 @@ impl Nodes for Canned<'_> {
                     json!({"installed": true, "kubernetes": {"has-joined": self.is(position, "joins")}}),
                 );
             }
-            Action::Install => "install".to_owned(),
+            Action::Install(..) => "install".to_owned(),
             Action::Uninstall => "uninstall".to_owned(),
             Action::Start(options, ..) => options.join(" "),
             Action::Kubernetes(operand) => operand.to_owned(),

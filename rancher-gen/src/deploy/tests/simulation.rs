@@ -278,7 +278,7 @@ impl Cluster {
         self.step()?;
         let node = self.node(host);
         assert!(node.is_locked, "{action:?} on {} without the lock", host.name);
-        if let Action::InstallAfter(jobs, kept) = action {
+        if let Action::Install(jobs, kept) = action {
             (node.after, node.kept) = (jobs.unwrap_or_default().to_vec(), kept.to_vec());
         }
         match action {
@@ -292,14 +292,14 @@ impl Cluster {
                 node.succeeded.extend(rows.map(|row| row[1].clone()));
                 self.events.push(job.to_owned());
             }
-            Action::Install | Action::InstallAfter(..) if node.has_new_rules() => {
+            Action::Install(..) if node.has_new_rules() => {
                 node.installed.retain(|path, _| !path.starts_with("iptables/"));
                 node.installed.extend(below(&node.new, "iptables/"));
                 node.is_unconfirmed = true;
                 node.records.remove("record");
                 return Ok(Reply { next: Some(Next::Confirm), ..Reply::default() });
             }
-            Action::Install | Action::InstallAfter(..) | Action::Confirm => {
+            Action::Install(..) | Action::Confirm => {
                 node.is_unconfirmed = false;
                 return self.install(host);
             }

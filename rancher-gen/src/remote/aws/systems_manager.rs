@@ -226,7 +226,7 @@ impl Connection for SystemsManager {
             }
             // A first boot that still tries again would bring its own version back.
             Action::Pull => "rm -f /var/lib/rancher-gen/first-boot.sh; ".to_owned(),
-            Action::Install | Action::InstallAfter(..) | Action::Job(..) => format!("{node} users || exit; "),
+            Action::Install(..) | Action::Job(..) => format!("{node} users || exit; "),
             Action::Start(..) => format!("{node} founded && {node} users || exit; "),
             _ => String::new(),
         }

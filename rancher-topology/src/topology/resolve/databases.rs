@@ -1,12 +1,11 @@
 //! Databases and caches.
 
 use super::Resolver;
-use super::nodes::word;
 use super::renamed::former_names;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Provider};
 use crate::provider::aws::memory;
-use crate::scalar::{DatabaseEngine, OnRds};
+use crate::scalar::{DatabaseEngine, Name, OnRds};
 use crate::topology::{Database, EnvironmentValue, Known, Subnet, Topology};
 
 impl Resolver<'_> {
@@ -60,7 +59,7 @@ impl Resolver<'_> {
                     .unwrap_or_default(),
                 instance_type: Known::or(
                     spec.instance_type.as_ref().map(|kind| kind.value.clone()),
-                    || word(if is_cache { "cache.t4g.small" } else { "db.t3.medium" }),
+                    || Name::literal(if is_cache { "cache.t4g.small" } else { "db.t3.medium" }),
                     if is_cache { "1.37 GiB of memory" } else { "4 GiB of memory" },
                 ),
                 storage: Known::or(
@@ -77,11 +76,11 @@ impl Resolver<'_> {
                         .is_some_and(|own| own.database.value == name.value) =>
                     {
                         Known::assumed(
-                            word("utf8"),
+                            Name::literal("utf8"),
                             "keeps indexes within 767 bytes, the limit of older servers",
                         )
                     }
-                    None => Known::assumed(word("utf8mb4"), "all of Unicode; `utf8` has no emoji"),
+                    None => Known::assumed(Name::literal("utf8mb4"), "all of Unicode; `utf8` has no emoji"),
                 },
                 standby: Known::or(
                     spec.standby.as_ref().map(|standby| standby.value),

@@ -1,6 +1,5 @@
 //! The host processes of load balancers of the kind `haproxy`.
 
-use super::nodes::word;
 use crate::document::{Naming, OnChange, Quorum, Restart, Stated};
 use crate::scalar::{FileMode, FileOwner, Name};
 use crate::topology::{
@@ -101,10 +100,10 @@ fn free_name(topology: &Topology, program: &'static str) -> Name {
             .chain(topology.load_balancers.iter().map(|own| &own.name));
         all.any(|other| other.eq_ignore_ascii_case(name))
     };
-    let (mut name, mut number) = (word(program), 1);
+    let (mut name, mut number) = (Name::literal(program), 1);
     while is_taken(&name) {
         number += 1;
-        name = word(program).numbered('_', number);
+        name = Name::literal(program).numbered('_', number);
     }
     name
 }

@@ -11,6 +11,7 @@ use crate::document::{self, Spanned};
 use crate::product::stored_data;
 use crate::scalar::{Name, PortNumber, Text};
 use crate::topology::external::is_private;
+use crate::topology::nodes::is_ssh_destination;
 use crate::topology::{Known, Node, SubnetId, Topology};
 
 impl Resolver<'_> {
@@ -145,13 +146,9 @@ impl Resolver<'_> {
         found.or(place.subnets.first().map(|_| 0)).map(SubnetId)
     }
 
-    /// A destination is never an option of ssh, and needs no quoting in the commands that we print.
     fn destination(&mut self, written: &Spanned<Text>) -> String {
         let text = written.as_str().trim();
-        let is_plain = text.chars().all(|own| own.is_ascii_alphanumeric() || "-._@:/[]+".contains(own));
-        let has_bare_port = !text.starts_with("ssh://") && text.matches(':').count() == 1;
-        if !is_plain || has_bare_port || text.split('@').any(|part| part.is_empty() || part.starts_with('-'))
-        {
+        if !is_ssh_destination(text) {
             self.contradiction(
                 written.span,
                 format!("`{text}` is not a destination of ssh"),

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::Resolver;
 use super::domains::is_issued;
 use super::entry::default_health;
-use super::nodes::word;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, OneOrMany, Spanned};
 use crate::scalar::{HealthTarget, ListenerPort, ListenerProtocol, Name, Protocol};
@@ -65,7 +64,7 @@ impl Resolver<'_> {
             tls_policy: (kind.is_v2() && spec.listen.protocol.needs_certificate()).then(|| {
                 Known::or(
                     spec.tls_policy.as_deref().cloned(),
-                    || word(TLS_POLICY),
+                    || Name::literal(TLS_POLICY),
                     "TLS 1.2 and 1.3 with current ciphers",
                 )
             }),

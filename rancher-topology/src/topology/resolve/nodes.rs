@@ -264,7 +264,7 @@ impl Resolver<'_> {
             interfaces: if let Some(first) = os.platform().interface_on_aws.filter(|_| self.is_on_aws()) {
                 Known::or(
                     interfaces,
-                    || vec![word(first)],
+                    || vec![Name::literal(first)],
                     "this operating system's first interface on AWS; the firewall does not load if the name differs",
                 )
             } else if !interface_prefixes.is_empty() {
@@ -298,7 +298,7 @@ impl Resolver<'_> {
             sysctls: self.node_sysctls(spec),
             instance_type: Known::or(
                 spec.instance_type.as_ref().map(|kind| kind.value.clone()),
-                || word("m5.large"),
+                || Name::literal("m5.large"),
                 "8 GiB of memory, enough for a Java server with a 4 GiB heap",
             ),
             root_volume: Known::or(
@@ -316,8 +316,4 @@ impl Resolver<'_> {
             span: name.span,
         }
     }
-}
-
-pub(super) fn word(name: &'static str) -> Name {
-    Name::literal(name)
 }

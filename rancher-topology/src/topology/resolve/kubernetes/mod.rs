@@ -129,7 +129,7 @@ impl Resolver<'_> {
         if spec.has_private_ca() {
             topology.services[server_service.0]
                 .secrets_in_manifests
-                .extend(Rancher::TLS_SECRETS.map(super::nodes::word));
+                .extend(Rancher::TLS_SECRETS.map(Name::literal));
         }
         let fixed = &topology[address];
         let host = fixed
