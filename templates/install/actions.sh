@@ -72,8 +72,11 @@ install_all() {
     if [ -z "$DRY" ]; then
         keep_record
         names=$(started_containers)
+        # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
         # shellcheck disable=SC2086
-        { look_at $names; before=$(snapshot $names); }
+        if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
+        # shellcheck disable=SC2086
+        before=$(snapshot $names)
         expect_replacements
     fi
     remember_addresses
@@ -265,7 +268,7 @@ inspect_all() {
     # shellcheck disable=SC2046,SC2086
     report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
     if [ -z "$STILL" ]; then report_details; fi
-    if has_engine && ! docker_is_stopped; then
+    if [ -d "$ETC/files" ] && has_engine && ! docker_is_stopped; then
         for name in $(waiting_for_restart); do report_text outdated "$name"; done
     fi
 }

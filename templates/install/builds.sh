@@ -80,7 +80,7 @@ read_images() { # NAMES or IDS
 look_at_builds() {
     local name names unknown='' ids=''
     BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
-    if ! has_engine || ! command -v docker >/dev/null || docker_is_stopped; then return 1; fi
+    if ! has_engine || ! command -v docker >/dev/null || { [[ ${FACTS[*]-} != *'|'* && -z ${OWN[*]-} ]] && docker_is_stopped; }; then return 1; fi
     names=$(present_containers)
     for name in $names; do [ -n "${FACTS[$name]+set}" ] || unknown+=" $name"; done
     # shellcheck disable=SC2086

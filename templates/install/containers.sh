@@ -103,7 +103,7 @@ change_stack() { # STACK
 control() { # ACTION UNIT: ends when systemd has done it
     # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
     case $1 in
-    start) if ! systemctl -q is-active "$2"; then say "  systemctl $1 $2"; fi ;;
+    start) if [ "$ACTION" != inspect ] && ! systemctl -q is-active "$2"; then say "  systemctl $1 $2"; fi ;;
     *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
     esac
     waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
@@ -154,6 +154,7 @@ change_containers() {
 # Containers that started before their configuration files changed.
 waiting_for_restart() {
     local stack name started
+    if [ ! -d "$ETC/files" ]; then return; fi
     for stack in $(started_stacks); do
         for name in $(containers_of "$stack"); do
             if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
@@ -173,8 +174,10 @@ restart_broken() {
 }
 
 record_restarts() {
-    # shellcheck disable=SC2046
-    write_file "$STATE/restart" $(waiting_for_restart)
+    local names
+    names=$(waiting_for_restart)
+    # shellcheck disable=SC2086
+    if [[ -n $names || -s $STATE/restart || ! -e $STATE/restart ]]; then write_file "$STATE/restart" $names; fi
     if [ -s "$STATE/restart" ]; then
         report next '"restart"'
         say "$NODE: configuration files of running containers have changed: $(paste -sd' ' "$STATE/restart")"

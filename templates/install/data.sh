@@ -25,11 +25,11 @@ service_of() { # CONTAINER: its service in this folder, or else its name without
 used_folders() {
     local name folder
     if [ -e "$STATE/node" ] || [ -e "$STATE/data" ]; then
-        cat "$STATE/data" 2>/dev/null
+        if [ -e "$STATE/data" ]; then cat "$STATE/data"; fi
         return
     fi
     # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
-    for name in $(installed_containers | cut -d' ' -f2); do
+    for name in $(installed_containers names); do
         docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" 2>/dev/null |
             while IFS= read -r folder; do
                 if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
@@ -54,7 +54,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
     set -- "${1-$(unfinished_moves)}"
     if ! live; then die "--data is for the running host, without --root"; fi
     # shellcheck disable=SC2046
-    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers | cut -d' ' -f2); } | sed "s/^/used$TAB/"
+    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | sed "s/^/used$TAB/"
     if [ -e "$STATE/left" ]; then sed "s/^/left$TAB/" "$STATE/left"; fi
 }
 
@@ -62,7 +62,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 leaving_data() {
     local name
     used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
-    for name in $(installed_containers | cut -d' ' -f2); do
+    for name in $(installed_containers names); do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
 }

@@ -91,7 +91,7 @@ has_mode() { # TARGET "MODE UID:GID" of the file
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
 ours() { # TARGET
     if is_original "$1"; then return; fi
-    [ -e "$LIST" ] && grep -qxF "$(digest "$ROOT$1")  $1" "$LIST"
+    [ -e "$LIST" ] && file_has_line "$LIST" "$(digest "$ROOT$1")  $1"
 }
 
 listed() { # all targets of earlier runs
@@ -223,6 +223,7 @@ stage() { # SOURCE TARGET
 
 write_list() { # LINES
     local lines
+    if [ -n "$DRY" ]; then return; fi
     lines=$(printf '%s\n' "$@" | grep . | sort -u)
     [ -n "$lines" ] || cannot_write "$LIST"
     # With the digest of a file, other users could test guesses of its secret.
@@ -276,7 +277,7 @@ install_files() { # [firewall]: only the files that the firewall needs
         return
     fi
     for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
-    take_away_folders ${folders[@]+"${folders[@]}"}
+    if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
     write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     forget_originals
 }
@@ -285,7 +286,7 @@ install_files() { # [firewall]: only the files that the firewall needs
 
 # The next version and programs on other hosts read this.
 record() {
-    if live && [ "$(cat "$STATE/node" 2>/dev/null)" != "$NODE" ]; then write_file "$STATE/node" "$NODE"; fi
+    if live && ! file_has_line "$STATE/node" "$NODE"; then write_file "$STATE/node" "$NODE"; fi
 }
 
 copy_this_folder() { # TO healthy|first

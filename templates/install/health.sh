@@ -117,7 +117,7 @@ report_health() {
     local name names failed='' stopped='' pauses=2
     if [ -z "$WITH_RESULT" ] || [ "$ACTION" = status ]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers | cut -d' ' -f2) $(kept_containers)"
+    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
     # shellcheck disable=SC2086
     if [ -z "$stopped" ] && [ "$ACTION" = health ]; then look_at $names; fi
     # shellcheck disable=SC2086

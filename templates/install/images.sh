@@ -18,6 +18,7 @@ images_are_there() {
     if ! engine_answers; then return; fi
     stacks=$(needed_stacks)
     for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+        if find_image "${row##* }"; then continue; fi
         if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
     done
     if [ -n "${images[*]-}" ] && ! docker inspect --type=image "${images[@]}" >/dev/null 2>&1; then # never empty
@@ -50,14 +51,22 @@ pull_like() { # IMAGE REFERENCE
 keep_build() { # IMAGE ID
     local tag IMAGE_ID
     tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
-    grep -qsxF -- "$tag" "$KEPT_TAGS" || append_lines "$KEPT_TAGS" "$tag"
+    file_has_line "$KEPT_TAGS" "$tag" || append_lines "$KEPT_TAGS" "$tag"
     if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
+}
+
+# Succeeds if this run has read the images of all containers and jobs.
+knows_running_builds() {
+    local name
+    [ -n "${BUILD_OF[*]-}" ] || return
+    for name in $(installed_jobs); do find_image "$(image_of_job "$name")" || return; done
+    for name in $(present_containers); do find_image_of "$name" || return; done
 }
 
 # A job has no container between its runs, so its tag counts.
 keep_running_builds() {
     local name
-    if [ -n "$DRY" ] || ! look_at_builds; then return 0; fi
+    if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
     for name in $(installed_jobs); do
         name=$(image_of_job "$name")
         if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
@@ -98,7 +107,7 @@ fetch_image() { # IMAGE
 # Docker removes an image with its last tag. The builds of containers always stay.
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
-    if [ ! -e "$KEPT_TAGS" ] || ! look_at_builds || ! engine_answers; then return 0; fi
+    if [ ! -e "$KEPT_TAGS" ] || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
     for name in $(present_containers); do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done

@@ -4,13 +4,16 @@
 # The link answers much faster than systemctl.
 unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
 
+find_installed_mode() { # sets `mode` of the caller
+    for mode in managed static; do
+        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
+    done
+    return 1
+}
+
 installed_mode() {
     local mode
-    for mode in managed static; do
-        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then
-            echo "$mode" && return
-        fi
-    done
+    if find_installed_mode; then echo "$mode"; fi
 }
 
 compose_file_of() { # UNIT
@@ -22,18 +25,21 @@ compose_file_of() { # UNIT
 }
 
 # A line for each container of the enabled mode: its unit and its name.
-installed_containers() {
-    local target line unit file
-    target=$UNITS/rancher-gen-$(installed_mode).target
-    [ -e "$target" ] || return 0
+installed_containers() { # [names]: only the names
+    local mode target line unit file
+    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
     while IFS= read -r line; do
         [[ $line == Wants=* ]] || continue
         for unit in ${line#Wants=}; do
             if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
             file=$(compose_file_of "$unit")
-            if [ -n "$file" ]; then sed -n "/^    container_name: / { s//$unit /; s/\"//g; p }" "$file"; fi
+            [ -n "$file" ] || continue
+            if [ -n "${1-}" ]; then unit=''; fi
+            while IFS= read -r line; do
+                if [[ $line == '    container_name: '* ]]; then line=${line#*: } && echo "${unit:+$unit }${line//\"/}"; fi
+            done <"$file"
         done
     done <"$target"
 }
 
-present_containers() { installed_containers | cut -d' ' -f2 && kept_containers; }
+present_containers() { installed_containers names && kept_containers; }

@@ -93,7 +93,7 @@ kept_containers() {
     if [ ! -e "$HOLD" ]; then return; fi
     for name in $(on_hold); do
         if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
-        installed_containers | cut -d' ' -f2 | grep -qxF -- "$name" || echo "$name"
+        installed_containers names | grep -qxF -- "$name" || echo "$name"
     done
 }
 

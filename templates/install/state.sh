@@ -7,7 +7,10 @@
 RECORD=$STATE/record
 
 keep_record() {
-    if [ -e "$HERE/record.json" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(cat "$HERE/record.json")"; fi
+    local text
+    if [ ! -e "$HERE/record.json" ]; then return; fi
+    text=$(digest "$LIST")$'\n'$(<"$HERE/record.json")
+    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
 }
 
 is_installed() { [ -e "$STATE/node" ] || [ -n "$(installed_mode)" ]; }
@@ -20,7 +23,7 @@ report_file() { # KEY FILE
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
     # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers | cut -d' ' -f2)
+    docker_is_stopped || look_at $(installed_containers names)
     if [ -s "$STATE/cluster.json" ]; then report cluster "$(tr -d '\n' <"$STATE/cluster.json")"; fi
     report_machine
     report_data
@@ -75,7 +78,7 @@ write_records() {
     local key value
     while read -r key value; do
         case $key in
-        cluster) write_private "$STATE/cluster.json" "$value" ;;
+        cluster) [[ -e $STATE/cluster.json && $(<"$STATE/cluster.json") == "$value" ]] || write_private "$STATE/cluster.json" "$value" ;;
         history) write_private "$STATE/history" "$value" ;;
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;

@@ -19,7 +19,7 @@ here() { # the names of the units of this folder that are installed
 }
 
 can_be_enabled() { # UNIT
-    grep -qsx '\[Install\]' "$ROOT$UNITS/$1" "$HERE/systemd/$1"
+    file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
 }
 
 choose_mode() {
@@ -47,6 +47,13 @@ started_stacks() {
 }
 
 has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    has_line "$text" "$2"
+}
 
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
