@@ -39,6 +39,7 @@ report_acme() {
     if account=$(bash "$script" account); then report acme-account "$(json "$account")"; fi
     while IFS=$TAB read -r name state expiry problem; do
         report_row domains "$name" "$state" "${expiry#-}" "$problem"
+        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
     done < <(bash "$script" status)
 }
 

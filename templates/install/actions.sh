@@ -84,6 +84,7 @@ install_all() {
     create_folders
     install_certificates
     prepare_acme
+    start_alerts
     use_pinned_builds
     if [ -z "$STILL" ]; then say "$NODE: $KIND"; fi
     change_containers

@@ -63,6 +63,7 @@ needed() {
         return
     fi
     secrets_are_there
+    alert_urls_are_valid
     certificates_are_valid
     lego_is_usable
     files_are_there

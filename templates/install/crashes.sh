@@ -7,6 +7,8 @@ SETTLED=120
 CRASH_MEMORY=300
 # `rancher-gen status` shows a restart for so many seconds.
 RECENT=86400
+# A restart is a problem for so many seconds, so that at least one round of the watcher sees it.
+JUST_NOW=75
 
 # Prints for how many seconds a service has to run: twice as long as its previous run.
 settling_time() { # RESTARTS PREVIOUS_SECONDS|''
@@ -80,5 +82,6 @@ report_crashes() {
         if [ "$count" = 0 ]; then continue; fi
         if [ -n "$unit" ]; then started=$(property "$unit" InactiveExitTimestamp); fi
         is_older "$started" "$RECENT" || report_item crashes "[\"$name\",$count]"
+        is_older "$started" "$JUST_NOW" || service_problem "$name" 'it was restarted after a crash'
     done
 }

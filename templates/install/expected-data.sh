@@ -51,6 +51,7 @@ report_held_back() {
     while IFS=$TAB read -r name service; do
         say "not healthy: $name: $(why_held_back "$service")"
         report_row health "$name" "$(why_held_back "$service")"
+        service_problem "$name" "$(why_held_back "$service")"
     done < <(sort -u -k1,1 "$HELD_BACK")
     return 1
 }

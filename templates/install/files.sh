@@ -33,6 +33,7 @@ files() {
         while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
     fi
     process_files
+    alert_files
     # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
     goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
     # It tells people at their login that the firewall waits for them.

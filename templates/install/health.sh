@@ -137,6 +137,7 @@ report_health() {
         fi
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
+        service_problem "$name" "$WHY"
         failed=yes
     done
     report_held_back && [ -z "$failed" ]

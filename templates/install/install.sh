@@ -9,6 +9,8 @@
 #   install.sh --open            let the installed firewall also allow what the rules of this folder allow
 #   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy,
 #                                1 if one is not, 3 if nothing is installed
+#   install.sh --problems        list the problems that `rancher-gen status` and the alerts report, with tabs between the fields
+#   install.sh --test-alert      on a reporter of alerts, send a test message
 #   install.sh --data            list the stored data: `used` or `left`, the service and the folder, with tabs between
 #   install.sh --job JOB         only run a job of this folder, unless its version has succeeded; install.sh does that first anyway
 #   install.sh --run JOB         run an installed job now, and wait for its end
@@ -174,6 +176,10 @@ set -u
 . install/stand-ins.sh
 
 . install/acme.sh
+
+. install/problems.sh
+
+. install/alerts.sh
 
 . install/machine.sh
 

@@ -383,7 +383,11 @@ jobs_to_do() {
 report_jobs() {
     local name began code version fields
     # A service that waits for data has its reason in the report of health.
-    for name in $(on_hold); do is_held_back "$name" || report_text held "$name"; done
+    for name in $(on_hold); do
+        if is_held_back "$name"; then continue; fi
+        report_text held "$name"
+        service_problem "$name" 'it waits for an unfinished deployment'
+    done
     for name in $(installed_jobs); do
         fields="\"name\":\"$name\",\"image\":$(json "$(image_of_job "$name")")"
         if grep -qsxF -- "$name" "$PAUSED"; then fields+=',"paused":true'; fi
@@ -394,6 +398,7 @@ report_jobs() {
             read -r version _ <"$JOBS/$name/last"
             grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
         fi
+        check_job "$name" "$fields" "${code-}"
         report_item jobs "{$fields}"
     done
 }

@@ -307,4 +307,5 @@ report_kubernetes_details() {
     if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
     expiry=$(x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
     report_row certificates "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)"
+    check_expiry "$KUBERNETES" "${expiry#*=}"
 }

@@ -46,6 +46,8 @@ run_action() { # OPERANDS
     stand-in) start_stand_in "$1" ;;
     data) list_data ;;
     health) health_all ;;
+    problems) list_problems ;;
+    test-alert) test_alert ;;
     uninstall) uninstall_all ;;
     hand-back) hand_back ;;
     job) job_all "$1" ;;
@@ -58,6 +60,7 @@ run_action() { # OPERANDS
         report_details
         report_installed_secrets
         report_acme
+        run_checks
         report_kubernetes
         ;;
     inspect) inspect_all ;;

@@ -20,6 +20,7 @@ read_options() { # ARGUMENTS
         --send | --receive | --job | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
         --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --layers) ACTION=layers ;;
+        --problems | --test-alert) ACTION=${1#--} DRY=yes ;;
         --save) ACTION=save OPERANDS=("${2-}") DRY=yes && shift ;;
         --load) ACTION=load OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --hold | --skip-jobs) JOB_OPTION=${1#--} ;;

@@ -23,7 +23,7 @@ missing_packages() {
     fi
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
     if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
-    if wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
+    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
     if lacks_nvme_tool; then echo nvme-cli; fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then

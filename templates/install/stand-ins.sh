@@ -16,7 +16,10 @@ stand_ins() {
 
 report_stand_ins() {
     local name
-    for name in $(stand_ins); do report_text stand-ins "$name"; done
+    for name in $(stand_ins); do
+        report_text stand-ins "$name"
+        service_problem "$name" 'it has the stand-in of an unfinished update'
+    done
     for name in "${!FACTS[@]}"; do
         if [ -e "$HERE/stand-ins/$name" ] && [ -n "$(anonymous_volumes "$name")" ]; then report_text with-anonymous-volumes "$name"; fi
     done

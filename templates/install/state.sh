@@ -35,6 +35,10 @@ report_state() {
     if [ -e "$STATE/folder/healthy" ] || [ ! -e "$STATE/node" ]; then report was-healthy true; fi
     report_file history "$STATE/history"
     if [ -s "$RECORD" ] && [ "$(head -n1 "$RECORD")" = "$(digest "$LIST")" ]; then report_file record "$RECORD"; fi
+    report_services
+}
+
+report_services() {
     report_jobs
     report_stand_ins
     report_health >/dev/null
@@ -55,6 +59,7 @@ report_details() {
         started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
         path=${path%/*}
         report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
+        check_expiry "${path##*/}" "${started#*=}"
     done
 }
 

@@ -69,6 +69,7 @@ uninstall_all() {
         run systemctl daemon-reload
         forget_addresses
         remove_account_key
+        forget_alerts
         drop_builds ''
         change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS"
         change rm -f "$STATE/node" "$STATE/environment" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"

@@ -18,6 +18,7 @@ mod support {
 }
 
 mod acme;
+mod alerts;
 mod arbitrary;
 mod audit;
 mod audit_terraform;

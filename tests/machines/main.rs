@@ -21,9 +21,12 @@ mod support {
     pub mod tree;
     pub mod visitor;
     pub mod wait;
+    pub mod watchers;
+    pub mod webhook;
 }
 
 mod accidents;
+mod alerts;
 mod builds;
 mod certificates;
 mod changes;

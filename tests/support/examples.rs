@@ -44,7 +44,7 @@ pub fn terraform_tree(text: &str) -> Tree {
 }
 
 #[track_caller]
-fn rendered_part(text: &str, selection: &Selection) -> Rendered {
+pub fn rendered_part(text: &str, selection: &Selection) -> Rendered {
     let rendered = render_report(&validate(text), &Templates::embedded(), selection).unwrap();
     rendered.unwrap_or_else(|| panic!("{:?}", topology(text)))
 }

@@ -18,8 +18,10 @@ mod support {
     pub mod tools;
     pub mod tree;
     pub mod tunnels;
+    pub mod webhook;
 }
 
+mod alerts;
 mod ansible;
 mod arbitrary;
 mod audit;

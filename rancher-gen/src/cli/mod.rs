@@ -34,6 +34,7 @@ mod serve;
 mod show;
 mod simulate;
 mod status;
+mod test_alert;
 mod tighten;
 mod validate;
 mod versions;
@@ -78,6 +79,8 @@ enum Command {
     History(history::Args),
     /// Show the version and the health of each service on each node
     Status(status::Args),
+    /// Send a test message to the webhook of the alerts
+    TestAlert(test_alert::Args),
     /// Print the logs of a service from all its nodes
     Logs(logs::Args),
     /// Run a command in a container of a service
@@ -149,6 +152,7 @@ pub(crate) fn run() -> Exit {
         Command::Rollback(args) => rollback::run(&args),
         Command::History(args) => history::run(&args),
         Command::Status(args) => status::run(&args),
+        Command::TestAlert(args) => test_alert::run(&args),
         Command::Logs(args) => logs::run(&args),
         Command::Exec(args) => exec::run(&args),
         Command::Run(args) => run::run(&args),

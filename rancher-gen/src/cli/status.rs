@@ -32,7 +32,7 @@ status` prints the JSON Schema.
 Exit codes:
   0  all nodes answer, and all services are healthy
   1  a node does not answer, a service is not healthy, a domain lacks a valid
-     certificate, or the audit found drift
+     certificate, the alerts do not work, or the audit found drift
   5  the result of the audit is unknown")]
 pub(super) struct Args {
     #[command(flatten)]
@@ -54,8 +54,10 @@ struct Status<'a> {
     services: Vec<Row>,
     /// The certificates that the proxies order.
     certificates: Vec<Certificate>,
-    /// The nodes that do not answer or have nothing installed, with the reasons.
+    /// The nodes that do not answer or have nothing installed, and other problems that belong to no row.
     problems: Vec<String>,
+    /// Disks that fill, certificates that expire, and nodes that a reporter of alerts cannot reach.
+    warnings: Vec<String>,
     /// The holders of the locks of running deployments.
     deployments: BTreeSet<String>,
     /// The newest entry of the history.
@@ -137,6 +139,7 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
             }
             Ok(reply) => {
                 status.services.extend(rows(topology, node, &reply));
+                status.add_problems(&host.name, &reply);
                 status.certificates.extend(Certificate::all_on(topology, node, &reply));
                 status
                     .deployments
@@ -151,10 +154,10 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
 
 /// Asks all nodes, for the map.
 pub(super) fn live(connection: &dyn Connection, topology: &Topology) -> Live {
-    let (Status { services, problems, deployments, .. }, _) =
+    let (Status { services, problems, warnings, deployments, .. }, _) =
         ask(&Installer::new(connection, None, Vec::new()), topology);
     let mut live = Live::default();
-    live.problems = problems;
+    live.problems = [problems, warnings].concat();
     live.problems.extend(deployments.iter().map(|holder| format!("a deployment is running: {holder}")));
     for row in services {
         let mut health = Health::default();
@@ -200,21 +203,8 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
     };
     let mut all: Vec<Row> = reply.health.iter().map(|(name, problem)| row(name, problem.clone())).collect();
     for job in &reply.jobs {
-        // A deployment can have gone back to a version whose job had succeeded before.
-        let is_past =
-            job.other_version && instances().any(|own| own.runs_once() && own.name.as_str() == job.name);
-        let problem = match (last_run(job), job.exit_code) {
-            _ if job.paused => {
-                Some("its timer is stopped for a copy of data, until `deploy` has finished".to_owned())
-            }
-            ("failed" | "interrupted", _) if job.timed_out => {
-                Some("its last run was stopped at its `time-limit`".to_owned())
-            }
-            ("failed", Some(code)) => Some(format!("its last run ended with exit code {code}")),
-            ("interrupted", _) => Some("its last run was interrupted, or could not start".to_owned()),
-            _ => None,
-        };
-        all.push(row(&job.name, problem.filter(|_| !is_past)));
+        let found = reply.problems.iter().find(|[kind, name, _]| kind == "job" && *name == job.name);
+        all.push(row(&job.name, found.and_then(|[.., text]| Some(text.split_once(": ")?.1.to_owned()))));
     }
     for name in &reply.held {
         all.retain(|one| one.name != *name);
@@ -282,6 +272,17 @@ impl Row {
 }
 
 impl Status<'_> {
+    fn add_problems(&mut self, node: &str, reply: &Reply) {
+        for [kind, _, text] in &reply.problems {
+            match kind.as_str() {
+                // The tables have these.
+                "service" | "job" | "domain" => {}
+                "disk" | "certificate" | "neighbour" => self.warnings.push(format!("{node}: {text}")),
+                _ => self.problems.push(format!("{node}: {text}")),
+            }
+        }
+    }
+
     fn is_healthy(&self) -> bool {
         self.problems.is_empty()
             && self.certificates.iter().all(Certificate::is_valid)
@@ -304,7 +305,7 @@ impl Status<'_> {
         text.extend(
             self.last_deployment.iter().map(|last| paragraph("last deployment: ", &last.to_string())),
         );
-        text.extend(self.differences.iter().map(|difference| paragraph("warning: ", difference)));
+        text.extend(self.differences.iter().chain(&self.warnings).map(|own| paragraph("warning: ", own)));
         text.extend(self.problems.iter().map(|problem| format!("{problem}\n")));
         let unhealthy = self.services.iter().filter(|row| row.problem.is_some()).count();
         text + &match (unhealthy, self.problems.is_empty()) {

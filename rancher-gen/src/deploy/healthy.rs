@@ -210,5 +210,6 @@ fn downloads(topology: &Topology, node: NodeId) -> BTreeSet<String> {
         None => Vec::from_iter(own.is_container().then(|| own.image.clone())),
     };
     let services = topology.instances_on(node).iter().flat_map(|one| of(&topology[topology[*one].service]));
-    services.chain(topology.kubernetes_on(node).and_then(|_| release(topology))).collect()
+    let curl = topology.alert_secrets(node).map(|_| "curl".to_owned());
+    services.chain(curl).chain(topology.kubernetes_on(node).and_then(|_| release(topology))).collect()
 }

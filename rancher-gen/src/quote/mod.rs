@@ -89,7 +89,7 @@ impl Format {
             "conf" if file.starts_with("keepalived/") => Self::Keepalived,
             "tf" => Self::Hcl,
             "sh" | "conf" | "example" => Self::Shell,
-            "service" | "target" | "timer" => Self::Systemd,
+            "service" | "socket" | "target" | "timer" => Self::Systemd,
             "v4" | "v6" | "ipset" => Self::Iptables,
             "md" => Self::Markdown,
             "mmd" => Self::Mermaid,

@@ -49,6 +49,8 @@ pub enum Action<'a> {
     Job(&'a str, &'a [String]),
     /// Runs an installed job. It takes no lock, and leaves no files.
     Run(&'a Bundle, &'a str),
+    /// Sends a test message from an installed reporter. It takes no lock, and leaves no files.
+    TestAlert(&'a Bundle),
     /// Keeps the new firewall, through a new connection, and installs the rest.
     Confirm,
     /// Brings the earlier firewall back.
@@ -199,6 +201,7 @@ impl<'c> Installer<'c> {
             Action::Ask(_, action) => unpacked(None, with(None, &["--kubernetes", action])),
             Action::Job(job, jobs) => after(&["--job", job], jobs),
             Action::Run(_, job) => unpacked(None, with(None, &["--run", job])),
+            Action::TestAlert(_) => unpack(None, "--test-alert"),
             Action::Confirm => call(&["--confirm"]),
             Action::Revert => call(&["--revert"]),
             Action::Restart => call(&["--restart"]),
@@ -228,6 +231,7 @@ impl Nodes for Installer<'_> {
             Action::Status(bundle)
             | Action::Inspect(bundle)
             | Action::Claim(bundle)
+            | Action::TestAlert(bundle)
             | Action::Ask(bundle, _)
             | Action::Run(bundle, _) => bundle
                 .archive(host, &self.salt)

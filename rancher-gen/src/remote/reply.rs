@@ -26,6 +26,8 @@ pub struct Reply {
     pub was_healthy: bool,
     /// Each installed container or process, with the reason why it is not healthy.
     pub health: Vec<(String, Option<String>)>,
+    /// The kind, the name and the text of each problem. The alerts come from the same list.
+    pub problems: Vec<[String; 3]>,
     /// `used` or `left`, the service and the folder.
     pub data: Vec<[String; 3]>,
     /// The folders that have taken part in a move, and that no service of the node uses since, each with the id of its copy.

@@ -7,9 +7,9 @@ use rancher_topology::document::Provider;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
 use rancher_topology::topology::{
-    Acme, Build, Certificate, ConfigFile, Database, EnvironmentValue, Health, Known, Kubernetes, Listener,
-    LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe, RancherCertificate, Service,
-    ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic, TrafficTarget,
+    Acme, Alerts, Build, Certificate, ConfigFile, Database, EnvironmentValue, Health, Known, Kubernetes,
+    Listener, LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe, RancherCertificate,
+    Service, ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic, TrafficTarget,
 };
 use serde::Serialize;
 
@@ -69,6 +69,7 @@ pub fn resolved(topology: &Topology) -> Shown {
         topology.load_balancers.iter().map(|own| (own.name.to_string(), load_balancer(topology, own))),
     );
     all.maybe("acme", topology.acme.as_ref().map(acme));
+    all.maybe("alerts", topology.alerts.as_ref().map(|own| alerts(topology, own)));
     all.maybe("kubernetes", topology.kubernetes.as_ref().map(|own| kubernetes(topology, own)));
     all.maybe(
         "rancher-1",
@@ -106,6 +107,23 @@ fn acme(acme: &Acme) -> Shown {
     let mut own = Fields::default();
     own.add("directory", known(&acme.directory, text));
     own.add("email", known(&acme.email, text));
+    own.done()
+}
+
+fn alerts(topology: &Topology, alerts: &Alerts) -> Shown {
+    let secret = |name| Shown::Map(vec![("secret".to_owned(), text(name))]);
+    let mut own = Fields::default();
+    own.add("webhook", secret(&alerts.webhook));
+    own.maybe("heartbeat", alerts.heartbeat.as_ref().map(secret));
+    own.add(
+        "reporters",
+        known(&alerts.reporters, |all| Shown::List(all.iter().map(|id| text(&topology[*id].name)).collect())),
+    );
+    own.add(
+        "traffic-to",
+        known(&alerts.traffic_to, |all| Shown::List(all.iter().map(|to| traffic(topology, to)).collect())),
+    );
+    own.maybe("port", alerts.port.as_ref().map(|port| known(port, number)));
     own.done()
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::topology::{NodeId, Process, Service, Topology};
+use crate::topology::{Alerts, NodeId, Process, Service, Topology};
 
 /// A live systemd unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl UnitDifference {
 pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(String, UnitDifference)> {
     let mut live: BTreeMap<&str, &LiveUnit> =
         live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect();
-    let mut found = Vec::new();
+    let mut found = watcher(topology, &live);
     for (instance, process) in topology.processes_on(node) {
         let service = &topology[topology[instance].service];
         let own = match live.remove(process.unit.as_str()) {
@@ -91,6 +91,40 @@ pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(Strin
     }
     let unknown = live.values().filter(|unit| unit.is_rendered());
     found.extend(unknown.map(|unit| (unit.name.clone(), UnitDifference::Unknown)));
+    found
+}
+
+/// Compares the timer and the socket of the alerts.
+fn watcher(topology: &Topology, live: &BTreeMap<&str, &LiveUnit>) -> Vec<(String, UnitDifference)> {
+    let (alerts, mut found) = (topology.alerts.as_ref(), Vec::new());
+    let has_only_services = live.contains_key(format!("{}.service", Alerts::UNIT).as_str())
+        && live.keys().all(|name| name.rsplit('.').next() == Some("service"));
+    for (ending, is_wanted) in
+        [("timer", alerts.is_some()), ("socket", alerts.is_some_and(|own| own.port.is_some()))]
+    {
+        let name = format!("{}.{ending}", Alerts::UNIT);
+        let own = match (live.get(name.as_str()), is_wanted) {
+            (None, false) => Vec::new(),
+            (Some(_), false) => vec![UnitDifference::Unknown],
+            (None, true) if has_only_services => vec![UnitDifference::NotShown(vec!["ActiveState"])],
+            (None, true) => vec![UnitDifference::Missing],
+            (Some(unit), true) => {
+                let differs = |(name, expected): (&'static str, &str)| match unit.properties.get(name) {
+                    None => Some(UnitDifference::NotShown(vec![name])),
+                    Some(live) => (live != expected).then(|| UnitDifference::Property {
+                        name,
+                        live: live.clone(),
+                        expected: expected.to_owned(),
+                    }),
+                };
+                [("ActiveState", "active"), ("UnitFileState", "enabled")]
+                    .into_iter()
+                    .filter_map(differs)
+                    .collect()
+            }
+        };
+        found.extend(own.into_iter().map(|one| (name.clone(), one)));
+    }
     found
 }
 

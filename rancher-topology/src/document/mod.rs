@@ -6,6 +6,7 @@
 //! [`read`] makes a [`Document`] from text. [`Document::new`] starts one in Rust, and [`Document::to_yaml`] writes it.
 
 mod acme;
+mod alerts;
 mod allow;
 mod build;
 mod certificate;
@@ -44,6 +45,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use acme::Acme;
+pub use alerts::Alerts;
 pub use allow::{Allow, Allowance};
 pub use certificate::Certificate;
 pub use containers::{Build, Registry, SecretFile};
@@ -141,6 +143,9 @@ pub struct Document {
     /// `{}`, the engine's settings apply.
     #[serde(default)]
     pub logging: Option<Spanned<Logging>>,
+    /// Messages about failures of the running cluster: `{webhook: {secret: HOOK}, heartbeat: {secret: BEAT}}`.
+    #[serde(default)]
+    pub alerts: Option<Spanned<Alerts>>,
     /// The tool that deploys the rendered files to the nodes. Default: `systems-manager` on AWS, `ansible` elsewhere.
     #[serde(default)]
     pub deploy: Option<Spanned<Deploy>>,

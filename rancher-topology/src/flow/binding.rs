@@ -69,7 +69,8 @@ pub(crate) fn declared_of_nodes(topology: &Topology) -> impl Iterator<Item = (Po
     let by_services = topology.services.iter().flat_map(|service| &service.traffic_to);
     let by_nodes = topology.pools.iter().flat_map(|pool| pool.traffic_to.iter());
     let by_others = topology.externals.iter().flat_map(|external| &external.traffic_to);
-    by_services.chain(by_nodes).chain(by_others).filter_map(|traffic| match traffic.to {
+    let by_reporters = topology.alert_connections().iter().map(|(_, traffic)| traffic);
+    by_services.chain(by_nodes).chain(by_others).chain(by_reporters).filter_map(|traffic| match traffic.to {
         TrafficTarget::Pool(pool) => traffic.ports.map(|ports| (pool, ports)),
         _ => None,
     })

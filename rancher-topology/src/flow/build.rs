@@ -41,6 +41,9 @@ impl FlowGraph {
             }
         }
         graph.logins(topology);
+        for (pool, traffic) in topology.alert_connections() {
+            graph.connection(topology, FlowEndpoint::Pool(*pool), traffic);
+        }
         graph
     }
 

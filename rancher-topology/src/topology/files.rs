@@ -118,6 +118,7 @@ impl Topology {
         {
             names.remove(name);
         }
+        names.retain(|name| self.alerts.iter().flat_map(super::Alerts::secrets).all(|own| own != *name));
         names
     }
 

@@ -4,6 +4,7 @@
 
 mod access;
 mod acme;
+mod alerts;
 mod assertion;
 mod bridges;
 mod build;
@@ -42,6 +43,7 @@ use std::ops::Index;
 
 pub use access::{Access, Permission};
 pub use acme::Acme;
+pub use alerts::Alerts;
 pub use assertion::Assertion;
 pub use bridges::Bridge;
 pub use build::Build;
@@ -188,6 +190,8 @@ pub struct Topology {
     pub instances: Vec<Instance>,
     /// The certificate authority, if nodes order certificates.
     pub acme: Option<Acme>,
+    /// The messages about failures of the running cluster.
+    pub alerts: Option<Alerts>,
     /// The cluster of RKE2 or K3s.
     pub kubernetes: Option<Kubernetes>,
     /// The settings of a Rancher 1.0 or 1.1 cluster.

@@ -7,6 +7,7 @@ mod health;
 mod identities;
 mod kubernetes;
 mod moves;
+mod problems;
 mod structure;
 
 use std::fs;

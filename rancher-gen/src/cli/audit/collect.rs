@@ -23,7 +23,7 @@ pub(in crate::cli) fn collect(
     node: NodeId,
 ) -> Result<Vec<Answer>, Failure> {
     let own = Host::of(topology, node);
-    let has_processes = topology.processes_on(node).next().is_some();
+    let has_units = topology.alerts.is_some() || topology.processes_on(node).next().is_some();
     let has_engine = topology.pool_of(node).has_docker();
     let inspect = format!(
         "{NEEDS_DOCKER}\nids=$(docker ps -aq); if [ -n \"$ids\" ]; then docker inspect $ids; else echo []; fi"
@@ -34,7 +34,7 @@ pub(in crate::cli) fn collect(
         Some(("ipset save", "! command -v ipset >/dev/null || ipset save")),
         Some(("ip address", "ip address")),
         has_engine.then_some(("docker inspect", &inspect)),
-        has_processes.then_some(("systemctl show", "systemctl show --all '*.service'")),
+        has_units.then_some(("systemctl show", "systemctl show --all '*.service' 'rancher-gen-alerts.*'")),
     ];
     let lines = programs.iter().flatten().map(|(name, command)| format!("echo '{MARK}{name}'\n{command}\n"));
     let script = lines.fold("set -e; PATH=$PATH:/usr/sbin:/sbin\n".to_owned(), |script, line| script + &line);

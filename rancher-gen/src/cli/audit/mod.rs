@@ -38,7 +38,7 @@ pub(super) use collect::collect;
   rancher-gen audit cluster.yaml state.json
   docker inspect $(docker ps --all --quiet) > containers.json
   rancher-gen audit cluster.yaml containers.json --node mgmt-host-1
-  systemctl show --all '*.service' > units.txt
+  systemctl show --all '*.service' 'rancher-gen-alerts.*' > units.txt
   rancher-gen audit cluster.yaml units.txt --node mgmt-host-1
 
 For a rule set, the audit compares which new connections from the network are

@@ -26,6 +26,7 @@ pub(super) fn add(context: Context<'_>, record: &Record, plan: &mut Plan) {
     }
     plan.notes.extend(acme::note(context.topology, context.survey));
     stand_ins(context, plan);
+    plan.notes.extend(alerts(context));
     unused_options(context, plan);
     of_nodes(context, plan);
 }
@@ -45,6 +46,21 @@ fn stand_ins(Context { topology, survey, .. }: Context<'_>, plan: &mut Plan) {
         }
     }
     plan.notes.extend(notes);
+}
+
+/// Describes alerts that begin, end or get other reporters.
+fn alerts(Context { topology, survey, .. }: Context<'_>) -> Option<String> {
+    let reporters = |own: &rancher_topology::Topology| {
+        let nodes = own.alerts.as_ref()?.reporters.iter();
+        Some(listed(&nodes.map(|node| own[*node].name.as_str()).collect::<Vec<_>>()))
+    };
+    match (survey.earlier.iter().find_map(reporters), reporters(topology)) {
+        (old, new) if old == new => None,
+        (_, Some(names)) => Some(format!(
+            "alerts will come from {names}. To try them afterwards: rancher-gen test-alert FILE"
+        )),
+        (_, None) => Some("the alerts and their heartbeat end".to_owned()),
+    }
 }
 
 fn sources(Context { topology, survey, .. }: Context<'_>, plan: &mut Plan) {

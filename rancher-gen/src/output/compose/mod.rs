@@ -199,12 +199,13 @@ fn is_startable(topology: &Topology, started_by: StartedBy) -> bool {
     }
 }
 
-/// Returns the secrets that a node's containers use, sorted and without duplicates.
+/// Returns the secrets that a node needs, sorted and without duplicates.
 #[must_use]
 pub fn secrets(topology: &Topology, node: NodeId) -> Vec<Name> {
     let instances = topology.instances_on(node);
     let mut names = secrets_of(topology, instances);
     names.extend(instances.iter().filter_map(|one| topology.certificate_secret(*one)));
+    names.extend(topology.alert_secrets(node).cloned());
     names.sort_unstable();
     names.dedup();
     names

@@ -495,6 +495,9 @@ fn secrets(topology: &Topology) -> Vec<Secret> {
             secrets.push(Secret { name: name.to_string(), service: service.name.to_string(), supplied });
         }
     }
+    for name in topology.alerts.iter().flat_map(rancher_topology::topology::Alerts::secrets) {
+        secrets.push(Secret { name: name.to_string(), service: "the alerts".to_owned(), supplied: false });
+    }
     secrets
 }
 

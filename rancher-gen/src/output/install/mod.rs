@@ -2,6 +2,7 @@
 //!
 //! All nodes share the script. It reads the node's settings from `node.conf` in the same folder.
 
+mod alerts;
 mod certificates;
 mod claims;
 mod disk;
@@ -174,7 +175,8 @@ impl Output for Install {
             processes.push(instance);
         }
         let secrets = secrets
-            .chain(compose::secrets_of(topology, &processes).into_iter().map(|name| format!("- {name}")));
+            .chain(compose::secrets_of(topology, &processes).into_iter().map(|name| format!("- {name}")))
+            .chain(topology.alert_secrets(node).map(|name| format!("- {name}")));
         let conf = Conf {
             node: topology[node].name.to_string(),
             environment: topology.environment.as_ref().map(ToString::to_string),
@@ -216,6 +218,7 @@ impl Output for Install {
             let text: String = std::iter::once(SYSCTL_HEADING.to_owned()).chain(lines).collect();
             out.file(&format!("{folder}/sysctl.conf"), text, Mode::Plain)?;
         }
+        alerts::render(cx, node, out)?;
         disk::render(cx, node, out)?;
         super::haproxy::acme::render_timer(cx, node, out)?;
         certificates::render_list(topology, node, out)?;

@@ -12,7 +12,7 @@ impl Comparison<'_> {
         if self.add(&setup, effect, changed(Setting::Deploy, &*old.deploy, &*new.deploy)) || !is_on {
             return;
         }
-        if new.services.iter().any(|service| service.secrets().next().is_some()) {
+        if new.alerts.is_some() || new.services.iter().any(|service| service.secrets().next().is_some()) {
             let [before, after] = [old, new].map(|own| own.name_prefix() + own.name.as_str());
             self.add(&setup, Effect::Endangered, changed(Setting::TopologyName, &before, &after));
         }

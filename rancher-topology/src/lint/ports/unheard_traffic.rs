@@ -49,6 +49,9 @@ fn check(cx: &Context, findings: &mut Findings) {
         connections(cx, &namespaces, FlowEndpoint::client(topology, id), &topology[id].traffic_to, findings);
     }
     from_public_addresses(cx, findings);
+    if let (Some(alerts), [(pool, _), ..]) = (&topology.alerts, topology.alert_connections()) {
+        connections(cx, &namespaces, FlowEndpoint::Pool(*pool), &alerts.traffic_to, findings);
+    }
     for id in topology.pool_ids() {
         connections(cx, &namespaces, FlowEndpoint::Pool(id), &topology[id].traffic_to, findings);
     }

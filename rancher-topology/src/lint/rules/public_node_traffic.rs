@@ -60,8 +60,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for flow in
         cx.flows.flows().filter(|flow| flow.scope != Scope::OwnNode && flow.reason != Reason::HealthCheck)
     {
-        let is_encrypted = match flow.server {
-            FlowEndpoint::Pool(id) => flow.ports == topology[id].ssh(),
+        let is_safe = match flow.server {
+            // The notes for alerts have only names and states.
+            FlowEndpoint::Pool(id) => {
+                flow.ports == topology[id].ssh()
+                    || cx.document.alerts.as_ref().is_some_and(|own| own.span == flow.span)
+            }
             FlowEndpoint::LoadBalancer(id) => {
                 let mut listeners =
                     topology[id].listeners.iter().filter(|own| own.listen.is_among(flow.ports));
@@ -69,7 +73,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             }
             _ => false,
         };
-        if is_encrypted || !matches!(flow.route, Route::Direct | Route::Published(_) | Route::Nowhere) {
+        if is_safe || !matches!(flow.route, Route::Direct | Route::Published(_) | Route::Nowhere) {
             continue;
         }
         let pair = topology.public_pair(nodes(topology, flow.client), nodes(topology, flow.server));

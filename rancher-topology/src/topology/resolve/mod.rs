@@ -4,6 +4,7 @@
 
 mod access;
 mod acme;
+mod alerts;
 mod assertions;
 mod aws;
 mod bridges;
@@ -165,6 +166,7 @@ impl<'d> Resolver<'d> {
             meshes,
             instances: Vec::new(),
             acme: None,
+            alerts: None,
             kubernetes: None,
             rancher_1: None,
             assertions: Vec::new(),
@@ -188,6 +190,7 @@ impl<'d> Resolver<'d> {
             products::needs::apply(document, &mut topology);
         }
         self.updates(&mut topology);
+        topology.alerts = self.alerts(&topology);
         self.vpc(&topology);
         self.distinct_domains(&topology);
         self.placement_of_data(&topology);

@@ -91,7 +91,11 @@ impl Resolver<'_> {
         Some(Requirement { word: name.value.clone(), what, span: name.span })
     }
 
-    fn connections(&mut self, topology: &Topology, spec: &[Spanned<document::TrafficTo>]) -> Vec<Traffic> {
+    pub(super) fn connections(
+        &mut self,
+        topology: &Topology,
+        spec: &[Spanned<document::TrafficTo>],
+    ) -> Vec<Traffic> {
         spec.iter().filter_map(|traffic| self.connection(topology, traffic)).collect()
     }
 

@@ -11,7 +11,7 @@ use crate::topology::{Known, Registry, SecretFile};
 
 impl Resolver<'_> {
     /// Checks the name of a secret that `prepare.sh` reads from its environment.
-    fn check_script_secret(&mut self, name: &Spanned<Name>) {
+    pub(in crate::topology::resolve) fn check_script_secret(&mut self, name: &Spanned<Name>) {
         self.check_secret(name);
         if is_reserved(name) {
             let message = format!("`{}` cannot be the name of a secret", name.value);

@@ -1,0 +1,141 @@
+//! The consequences of each single failure, as the sentences of an alert.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use indexmap::IndexSet;
+use rancher_topology::document::Quorum;
+use rancher_topology::failure::{Failure, Outcome, Simulation, Thing};
+use rancher_topology::topology::{NodeId, ServiceId, ServiceKind};
+use serde::Serialize;
+
+use crate::answers::failure::words::listed;
+
+/// The number of weakened services that the sentences about a node describe.
+const MOST_SERVICES: usize = 3;
+
+#[derive(Serialize)]
+pub(super) struct OfNode {
+    name: String,
+    address: String,
+    meaning: String,
+    /// The services that stop with it.
+    stops: String,
+}
+
+#[derive(Serialize)]
+pub(super) struct OfService {
+    name: String,
+    instances: BTreeSet<String>,
+    meaning: String,
+}
+
+struct Meanings<'s> {
+    simulation: &'s Simulation<'s>,
+    /// For each service apart from jobs and tunnels, the other things that stop with it.
+    dependents: BTreeMap<ServiceId, Vec<String>>,
+}
+
+pub(super) fn all(simulation: &Simulation<'_>) -> (Vec<OfNode>, Vec<OfService>) {
+    let topology = simulation.topology();
+    let ids =
+        || topology.service_ids().filter(|id| !matches!(topology[*id].kind, ServiceKind::Tunnel { .. }));
+    let dependents = ids().filter(|id| !topology[*id].is_job()).map(|id| {
+        let mut names = lost(simulation, &simulation.outcome(&[Failure::Service(id)]));
+        names.retain(|name| name != topology[id].name.as_str());
+        (id, names)
+    });
+    let meanings = Meanings { simulation, dependents: dependents.collect() };
+    // Nodes with the same roles fail alike, so a large pool needs one simulation.
+    let mut alike = BTreeMap::new();
+    let nodes = topology.node_ids().map(|node| {
+        let services: Vec<_> = topology.instances_on(node).iter().map(|one| topology[*one].service).collect();
+        let entries: Vec<_> =
+            simulation.entry_ids().filter(|id| simulation.entry(*id).targets.contains(&node)).collect();
+        let (meaning, stops) = alike
+            .entry((topology[node].pool, services, entries))
+            .or_insert_with(|| meanings.of_node(node))
+            .clone();
+        OfNode {
+            name: topology[node].name.to_string(),
+            address: topology[node].address.to_string(),
+            meaning,
+            stops,
+        }
+    });
+    let services = ids().map(|id| OfService {
+        name: topology[id].name.to_string(),
+        instances: topology.instances_of(id).map(|one| topology.container_name(one).to_string()).collect(),
+        meaning: meanings.of_service(id, topology[id].placement.len().saturating_sub(1)).unwrap_or_default(),
+    });
+    (nodes.collect(), services.collect())
+}
+
+/// Names the things that stop. The condition of a listener's rule is free text, and stays out of messages.
+fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
+    let topology = simulation.topology();
+    let names = outcome.lost().filter_map(|(thing, _)| match thing {
+        Thing::Service(id) if topology[id].is_job() => None,
+        Thing::Entry(id) => {
+            let entry = simulation.entry(id);
+            let part = if entry.rule.is_some() { "a route of " } else { "" };
+            Some(format!("{part}{}:{}", topology[entry.balancer].name, entry.listen))
+        }
+        _ => Some(simulation.thing_name(thing)),
+    });
+    Vec::from_iter(names.collect::<IndexSet<_>>())
+}
+
+fn joined(names: &[String]) -> String {
+    match names {
+        [first @ .., last] if (1..8).contains(&first.len()) => format!("{} and {last}", first.join(", ")),
+        _ => listed(names),
+    }
+}
+
+impl Meanings<'_> {
+    /// Describes a service that has `left` instances.
+    fn of_service(&self, id: ServiceId, left: usize) -> Option<String> {
+        let (service, dependents) = (&self.simulation.topology()[id], self.dependents.get(&id)?);
+        if left < service.needed() {
+            return Some(format!(
+                "This stops {}.",
+                joined(&[&[service.name.to_string()], &dependents[..]].concat())
+            ));
+        }
+        let unit = if *service.quorum == Quorum::Majority { "members" } else { "instances" };
+        let state = format!("{} has {left} of {} {unit}", service.name, service.placement.len());
+        Some(match (left > service.needed(), dependents.is_empty()) {
+            (true, _) => format!("{state}."),
+            (false, true) => format!("{state}; one more failure stops it."),
+            (false, false) => format!("{state}; one more failure stops {}.", joined(dependents)),
+        })
+    }
+
+    /// Returns the sentences, and the names of the services that stop.
+    fn of_node(&self, node: NodeId) -> (String, String) {
+        let (topology, outcome) =
+            (self.simulation.topology(), self.simulation.outcome(&[Failure::Node(node)]));
+        let names = lost(self.simulation, &outcome);
+        let mut sentences =
+            Vec::from_iter((!names.is_empty()).then(|| format!("This stops {}.", joined(&names))));
+        let mut weakened: Vec<_> =
+            outcome.services.iter().filter(|own| own.works && own.left < own.of).collect();
+        // Services with reserves would distract from those without.
+        if !names.is_empty() || weakened.iter().any(|own| own.left == own.needed) {
+            weakened.retain(|own| own.left == own.needed);
+        }
+        sentences.extend(
+            weakened.iter().filter_map(|own| self.of_service(own.service, own.left)).take(MOST_SERVICES),
+        );
+        let down = outcome.services.iter().filter(|own| !own.works).map(|own| &topology[own.service]);
+        let jobs = down.clone().filter(|own| own.is_job() && !own.runs_once());
+        let jobs: Vec<String> = jobs.map(|own| own.name.to_string()).collect();
+        if !jobs.is_empty() {
+            sentences.push(format!("{} cannot run.", joined(&jobs)));
+        }
+        if sentences.is_empty() {
+            sentences.push("No service stops.".to_owned());
+        }
+        (sentences.join(" "), down.map(|own| own.name.as_str()).collect::<Vec<_>>().join(" "))
+    }
+}

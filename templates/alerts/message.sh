@@ -1,0 +1,83 @@
+# --- the message ------------------------------------------------------------------------------------------------------
+# Owns its words. All changes of a round share one message.
+
+# Discord accepts 2,000 characters.
+LONGEST_TEXT=1400
+
+# The text for people, its last line, and the JSON objects for programs.
+MESSAGE='' NEXT='' OBJECTS='' LEFT_OUT=0
+
+next_command() { # NODE KIND NAME
+    local service=${SERVICE_OF[-$3]-} file="FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"
+    case $2/$service in
+    service/?* | job/?*) NEXT="rancher-gen logs $file $service --node $1" ;;
+    *) NEXT="rancher-gen status $file" ;;
+    esac
+}
+
+# The meanings are rendered for one failure at a time.
+count_failures() {
+    local key
+    FAILURES=0
+    for key in "${!SEEN[@]}"; do
+        case ${key#* } in 'node '* | 'service '*) if is_observed "$key"; then FAILURES=$((FAILURES + 1)); fi ;; esac
+    done
+}
+
+describe_problem() { # KEY NODE KIND NAME: sets LINE
+    local meaning=''
+    case $3 in
+    node) meaning=${NODE_MEANS[$2]-} ;;
+    service) meaning=${SERVICE_MEANS[${SERVICE_OF[-$4]-/}]-} ;;
+    esac
+    if [ -n "$meaning" ] && [ "$FAILURES" -gt 1 ]; then meaning="If nothing else had failed: $meaning"; fi
+    case $3 in
+    watcher) meaning="Problems of $2 go unnoticed." ;;
+    disk) meaning='Services cannot write there once it is full.' ;;
+    certificate | domain) meaning='Clients refuse a certificate that is not valid.' ;;
+    esac
+    LINE="PROBLEM: ${TEXT[$1]}.${meaning:+ $meaning}"
+    if [ "${WAITED[$1]}" -gt 1 ]; then LINE+=" (Delayed since ${SINCE[$1]} UTC.)"; fi
+}
+
+describe_end() { # KEY NODE KIND: sets LINE
+    case ${ADDRESS_OF[$2]:+present}/$3 in
+    /*) LINE="RESOLVED: $2 has left the topology." ;;
+    */node) LINE="RESOLVED: $2 answers again." ;;
+    *) LINE="RESOLVED. The problem was: ${TEXT[$1]}." ;;
+    esac
+}
+
+# Nodes come first, because they explain the most.
+add_lines() { # problem|resolved KEYS
+    local key node kind name LINE
+    while IFS= read -r key; do
+        read -r node kind name <<<"$key"
+        if [ "$1" = problem ]; then describe_problem "$key" "$node" "$kind" "$name"; else describe_end "$key" "$node" "$kind"; fi
+        if [ "$1/$NEXT" = problem/ ]; then next_command "$node" "$kind" "$name"; fi
+        if ((${#MESSAGE} + ${#LINE} < LONGEST_TEXT)) || [ -z "$MESSAGE" ]; then
+            MESSAGE+=${LINE:0:LONGEST_TEXT}$'\n'
+        else
+            LEFT_OUT=$((LEFT_OUT + 1))
+        fi
+        OBJECTS+=",{\"state\":\"$1\",\"node\":\"$node\",\"kind\":\"$kind\",\"name\":\"$name\",\"text\":\"$LINE\"}"
+    done < <(grep ' node -$' <<<"$2" | sort -V && grep -v -e ' node -$' -e '^$' <<<"$2" | sort -V)
+}
+
+frame_message() {
+    if [ -z "$NEXT" ]; then next_command - - -; fi
+    MESSAGE="$CLUSTER${ENVIRONMENT:+ ($ENVIRONMENT)}, reported by $NODE"$'\n'"${MESSAGE}Next: $NEXT"
+}
+
+compose_message() {
+    count_failures
+    add_lines problem "$OPENING"
+    add_lines resolved "$CLOSING"
+    if [ "$LEFT_OUT" != 0 ]; then MESSAGE+="And $LEFT_OUT more."$'\n' NEXT=''; fi
+    frame_message
+}
+
+compose_test() {
+    MESSAGE=$'TEST: alerts arrive here.\n'
+    frame_message
+}

@@ -1,0 +1,91 @@
+//! The messages as curl brings them to a receiver.
+
+use std::net::TcpListener;
+
+use serde_json::{Value, json};
+
+use super::Watchers;
+use crate::support::cli::assert_says;
+use crate::support::webhook::{TOKEN, Webhook};
+
+fn cluster(count: usize) -> (Watchers, Webhook) {
+    let hook = Webhook::new(TcpListener::bind("127.0.0.1:0").unwrap());
+    (Watchers::new(count, &hook.secrets()), hook)
+}
+
+#[test]
+fn a_message_has_the_meaning_and_ends_with_a_command() {
+    let (watchers, hook) = cluster(2);
+    assert_eq!(watchers.run("fails 2 web; pass 3; fails 1 web; pass 3; begin off-2; pass 3"), "");
+    let weak = "web has 1 of 2 instances; one more failure stops it.\nNext: rancher-gen logs FILE web --node";
+    assert_eq!(hook.texts(), [
+        format!("shop, reported by n-1\nPROBLEM: n-2: web is ill. {weak} n-2"),
+        format!("shop, reported by n-1\nPROBLEM: n-1: web is ill. If nothing else had failed: {weak} n-1"),
+        "shop, reported by n-1\nPROBLEM: n-2 does not answer. This stops web and db.\nNext: rancher-gen status FILE".to_owned(),
+    ]);
+    let alert = &hook.messages()[0]["alerts"][0];
+    assert_eq!(
+        ["state", "node", "kind", "name"].map(|key| &alert[key]),
+        ["problem", "n-2", "service", "web"]
+    );
+}
+
+#[test]
+fn a_failed_delivery_is_repeated_and_withholds_the_heartbeat() {
+    let (watchers, hook) = cluster(1);
+    watchers.run("fails 1 web; pass 2");
+    for status in [500, 429, 302] {
+        hook.answer_with(status);
+        assert_says(&watchers.run("pass 1; cat run-1/findings"), &format!("answers with status {status}"));
+    }
+    assert_eq!((hook.texts().len(), hook.beats()), (0, 2));
+    hook.answer_with(200);
+    let noted = r#"curl() { echo "$*" >>calls; env >>calls; command curl "$@"; }"#;
+    assert_eq!(
+        watchers.run(&format!("{noted}; pass 2; cat run-1/findings; grep -r {TOKEN} calls run-1 disk-1")),
+        ""
+    );
+    assert_eq!((hook.texts().len(), hook.beats()), (1, 4));
+    assert_says(&hook.texts()[0], "(Delayed since 2");
+}
+
+#[test]
+fn names_stay_text_and_many_problems_fit_into_one_message() {
+    let (watchers, hook) = cluster(1);
+    let odd = r#"name='/a_b_ "\ ``` <!here> @all $(x)]ä'; fails 1 "$name" disk"#;
+    let many = r"for n in {1..60}; do printf 'problem\tjob\tj%s\tits last run was interrupted\n' $n; done >>world/lines-1";
+    assert_eq!(watchers.run(&format!("{odd}; {many}; pass 3")), "");
+    let (message, text) = (&hook.messages()[0], &hook.texts()[0]);
+    assert_says(text, "n-1: /a_b_ here all (x) is ill.");
+    assert_says(text, "more. Next: rancher-gen status FILE");
+    assert!(text.len() < 1900 && message["text"] == format!("```\n{text}\n```"), "{message}");
+    assert_eq!(message["alerts"].as_array().unwrap().len(), 61);
+}
+
+#[test]
+fn each_chat_gets_its_own_form() {
+    let (watchers, text) = (Watchers::new(1, ""), "```\nhi\n```");
+    let payload =
+        |url| serde_json::from_str::<Value>(&watchers.run(&format!("MESSAGE=hi; payload {url}"))).unwrap();
+    assert_eq!(payload("https://hooks.slack.com/services/a"), json!({"text": text}));
+    assert_eq!(payload("https://discord.com/api/webhooks/1/a/slack"), json!({"text": text}));
+    assert_eq!(
+        payload("https://discord.com/api/webhooks/1/a"),
+        json!({"content": text, "allowed_mentions": {"parse": []}})
+    );
+    assert_eq!(payload("https://chat.example.com/hooks/a")["text"], text);
+}
+
+#[test]
+fn a_test_names_each_part_that_fails() {
+    let (watchers, hook) = cluster(2);
+    assert_eq!(
+        watchers.run("on 1 test; echo $?"),
+        "the webhook has accepted a test message the heartbeat was accepted 0"
+    );
+    hook.answer_with(404);
+    assert_eq!(
+        watchers.run("begin off-2; on 1 test; echo $?"),
+        "the webhook answers with status 404. Check the secret HOOK the heartbeat was accepted it cannot reach n-2 on port 9909 1"
+    );
+}
