@@ -16,7 +16,7 @@ fn cluster(count: usize) -> (Watchers, Webhook) {
 #[test]
 fn a_message_has_the_meaning_and_ends_with_a_command() {
     let (watchers, hook) = cluster(2);
-    assert_eq!(watchers.run("fails 2 web; pass 3; fails 1 web; pass 3; begin off-2; pass 3"), "");
+    assert_eq!(watchers.run("fails 2 web; pass 4; fails 1 web; pass 3; begin off-2; pass 3"), "");
     let weak = "web has 1 of 2 instances; one more failure stops it.\nNext: rancher-gen logs FILE web --node";
     assert_eq!(hook.texts(), [
         format!("shop, reported by n-1\nPROBLEM: n-2: web is ill. {weak} n-2"),
