@@ -43,6 +43,9 @@ store_records() {
     put "$MEMORY/records" "$text"
 }
 
+# A former reporter must not end old problems when it gets the role again.
+drop_records() { [ ! -e "$STATE/records" ] || rm -f "$STATE/records" "$MEMORY/records"; }
+
 print_claims() {
     local key
     for key in "${!TEXT[@]}"; do

@@ -59,7 +59,7 @@ round() {
     { mkdir -p "$MEMORY" && exec 9>"$MEMORY/lock" && flock 9; } || exit 1
     export TMPDIR=$MEMORY
     check_this_node 9>&-
-    if [ -n "$WEBHOOK" ]; then report_round; fi
+    if [ -n "$WEBHOOK" ]; then report_round; else drop_records; fi
     put "$MEMORY/note" "$(own_note)"$'\n' || exit 1
     if [[ -n $HEARTBEAT && -z $FAILURE ]] && may_beat && ! request "$HEARTBEAT"; then finding alerts heartbeat "the heartbeat $FAILURE"; fi
     put "$MEMORY/findings" "$FINDINGS"

@@ -79,7 +79,7 @@ list_problems() {
     if ! live; then die "--problems is for the running host, without --root"; fi
     ACTION=status
     # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers | cut -d' ' -f2)
+    docker_is_stopped || look_at $(installed_containers names)
     report_services
     report_details
     report_acme

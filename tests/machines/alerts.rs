@@ -68,6 +68,7 @@ fn a_destroyed_node_gives_one_message_and_one_at_its_return() {
     cluster.watch(&all, 1);
     assert!(!cluster.run("n-2", "journalctl").contains(TOKEN));
     assert_eq!(cluster.run("n-2", "journalctl -q -t bash -u rancher-gen-alerts"), "");
+    cluster.run("n-1", "test ! -e /var/lib/rancher-gen/alerts/records");
 
     let traces = "find /etc /run /var/lib/rancher-gen -maxdepth 4 -name '*alerts*' ! -path '/run/systemd/*'; ss -Htln sport 9910";
     cluster.run("n-2", "/var/lib/rancher-gen/folder/install.sh --uninstall");

@@ -290,6 +290,7 @@ fn a_public_service_cannot_read_other_secrets_without_a_finding() {
     assert_one(&on_host, id, "replace `network: host`");
     let neighbour = "  job: {image: 'job:1.0.0', placement: front, environment: {K: {secret: K}}}\n";
     assert_one(&(with(AWS, open, "") + neighbour), id, "move `job` to another pool");
+    assert_one(&(with(AWS, open, "") + "alerts: {webhook: {secret: H}}\n"), id, "in `reporters`");
     let behind_proxy = users(with(AWS, "", "traffic-to: api")).replace(
         "databases:",
         &format!("  back: {{count: 2, first-address: {{in-a: 10.8.3.20, in-b: 10.8.4.20}}, os: debian-13, engine: docker-29, {open}}}\ndatabases:"),

@@ -6,7 +6,7 @@ const SHOW: &str = r#"show() { printf %s "$PROBLEM_LINES" | tr '\t' '|'; }"#;
 
 #[test]
 fn services_are_judged_without_quoting_their_output() {
-    let setup = r#"installed_containers() { echo unit web; }
+    let setup = r#"installed_containers() { [ "$#" = 1 ] || printf 'unit '; echo web; }
         judge() { ACTION=status FACTS[web]="id|image|1|$2|||$1|false|0|always|$(date -ud "-$3 sec" +%FT%TZ)|false|"; report_services; report_crashes; show; }"#;
     Node::new().check(
         &format!("{SHOW}\n{setup}"),

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::Resolver;
-use super::nodes::word;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Environment, FromModel, Provider, Scope, Spanned};
 use crate::scalar::{Name, PortNumber, Protocol};
@@ -23,7 +22,7 @@ impl Resolver<'_> {
         let port = self.alert_port(topology, spec);
         let traffic_to = Known::or(
             spec.traffic_to.as_ref().map(|list| self.connections(topology, list)),
-            || vec![traffic(word("internet"), TrafficTarget::Internet, 443, spec.webhook.span)],
+            || vec![traffic(Name::literal("internet"), TrafficTarget::Internet, 443, spec.webhook.span)],
             "most webhooks are public, and use HTTPS",
         );
         let mut connections = Vec::new();

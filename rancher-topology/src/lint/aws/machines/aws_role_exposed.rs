@@ -98,13 +98,22 @@ pub(super) fn at_stake(cx: &Context<'_>, id: ServiceId, pool: PoolId) -> Option<
     let own: BTreeSet<_> = topology[id].secrets().collect();
     let mut neighbours =
         nodes().flat_map(|node| topology.instances_on(*node)).map(|one| &topology[topology[*one].service]);
-    neighbours.find_map(|other| {
+    let of_neighbour = neighbours.find_map(|other| {
         // The host name of a database travels as a secret, and is none.
         let secret = other.secrets().find(|name| !own.contains(name) && !name.starts_with("HOST_OF_"))?;
         Some(Stake {
             what: format!("the secret {secret} of `{}`", other.name),
             remedy: format!("move `{}` to another pool", other.name),
             span: other.span,
+        })
+    });
+    of_neighbour.or_else(|| {
+        let secret =
+            nodes().flat_map(|node| topology.alert_secrets(*node)).find(|name| !own.contains(name))?;
+        Some(Stake {
+            what: format!("the secret {secret} of the alerts"),
+            remedy: "name another pool in `reporters` of `alerts`".to_owned(),
+            span: cx.document.alerts.as_ref()?.span,
         })
     })
 }
