@@ -74,6 +74,16 @@ fn only_the_reporters_get_the_secret_and_the_meanings() {
 }
 
 #[test]
+fn a_load_balancer_is_named_once() {
+    let front = "\nload-balancers: {front: {kind: haproxy, placement: [app-1, app-2], address: 10.0.1.99, targets: app,
+      listeners: [{listen: 80/tcp, forward: 8080/tcp}]}}";
+    assert_says(
+        file(&without_docs(&(with("") + front)).tree, "nodes/db-1/alerts/node.conf"),
+        "NODE_MEANS[app-1]='haproxy has 1 of 2 instances; one more failure stops front.'",
+    );
+}
+
+#[test]
 fn the_rules_allow_the_connections_of_the_reporters_and_no_others() {
     let text = with("reporters: db, traffic-to: chat");
     for (from, to, port, code) in [

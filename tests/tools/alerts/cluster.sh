@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034,SC2317
+# shellcheck shell=bash disable=SC2030,SC2031,SC2034,SC2317
 # The real watchers of the rendered nodes n-1 to n-COUNT, with files in place of the checks, the clock and the network.
 # shellcheck source=/dev/null
 . nodes/n-1/alerts/watch.sh

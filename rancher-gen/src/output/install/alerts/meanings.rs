@@ -78,7 +78,8 @@ fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
         Thing::Entry(id) => {
             let entry = simulation.entry(id);
             let part = if entry.rule.is_some() { "a route of " } else { "" };
-            Some(format!("{part}{}:{}", topology[entry.balancer].name, entry.listen))
+            let is_named = outcome.losses.contains_key(&Thing::LoadBalancer(entry.balancer));
+            (!is_named).then(|| format!("{part}{}:{}", topology[entry.balancer].name, entry.listen))
         }
         _ => Some(simulation.thing_name(thing)),
     });
@@ -120,6 +121,11 @@ impl Meanings<'_> {
             Vec::from_iter((!names.is_empty()).then(|| format!("This stops {}.", joined(&names))));
         let mut weakened: Vec<_> =
             outcome.services.iter().filter(|own| own.works && own.left < own.of).collect();
+        // The sentence about keepalived would repeat the one about HAProxy.
+        weakened.dedup_by(|one, other| {
+            topology[one.service].kind == ServiceKind::Balancer
+                && self.dependents.get(&one.service) == self.dependents.get(&other.service)
+        });
         // Services with reserves would distract from those without.
         if !names.is_empty() || weakened.iter().any(|own| own.left == own.needed) {
             weakened.retain(|own| own.left == own.needed);
