@@ -20,6 +20,8 @@ load-balancers:
     health-check: HTTP:3000/up
     listeners: [{listen: 80/http, forward: 3000/http}]
 
+backups: {to: "s3:https://s3.example.com/shop-backups"}
+
 x-app: &app
   image: registry.example.com/shop/app:1.0.0
   traffic-to: [db, redis]
@@ -38,6 +40,7 @@ services:
     <<: *app
     placement: app
     command: /app/web
+    requires: [db, redis]
     after: migrate
     publish: ["3000:3000"]
     health: {probe: {http: {port: 3000, path: /up}}, interval: 5s}
@@ -45,6 +48,7 @@ services:
     <<: *app
     placement: app-2
     command: /app/worker
+    requires: [db, redis]
     after: migrate
   nightly:
     <<: *app
@@ -58,6 +62,7 @@ services:
     environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: {secret: DB_PASSWORD}}
     publish: ["5432:5432"]
     volumes: ["pgdata:/var/lib/postgresql/data"]
+    backup: "0 * * * *"
     health: {probe: {command: [pg_isready, -h, 127.0.0.1, -U, shop]}, interval: 5s}
   redis:
     image: redis:8.2.1
@@ -65,4 +70,5 @@ services:
     command: redis-server --appendonly yes
     publish: ["6379:6379"]
     volumes: ["redisdata:/data"]
+    backup: "0 3 * * *"
     health: {probe: {tcp: 6379}, interval: 5s}

@@ -26,6 +26,7 @@ install_all() {
     hold_waiting
     refuse_old_data
     refuse_lost_data
+    refuse_unfinished_restores
     if live && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then

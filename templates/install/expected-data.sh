@@ -23,7 +23,9 @@ waits_for_data() {
 }
 
 why_held_back() { # SERVICE
-    echo "it is held back, because this machine lacks the data of $1. Restore the data and deploy, or start without it: rancher-gen deploy --leave $1"
+    local remedy='Restore the data and deploy'
+    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
+    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
 }
 
 # Prints a service whose missing data keeps a job or one of its servers from starting.

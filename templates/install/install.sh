@@ -40,7 +40,9 @@
 #       stopped-server           start a server of Kubernetes that was stopped for a restore
 #       leased-address           install Kubernetes with flannel and a virtual address beside an address from DHCP
 #       missing-mount            let Docker create an empty folder for a read-only mount
-#   --force                      accept all of the above except the last two
+#       backup-differs           restore a backup whose restored data differs from its dump
+#       backup-password          replace the password of the backups
+#   --force                      accept all of the above up to stopped-server
 #   --any-host                   do not check that this is the right host
 #   --root DIR                   install the files below DIR, enable the units there and start nothing: for images
 #
@@ -65,6 +67,7 @@
 #  --drain ADDRESS SECONDS       send no new clients from this node's HAProxy to a target, and wait for its sessions
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
 #  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
+#  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, begin or end SERVICE; stage, replace or load SERVICE ID; stop NAMES
 #  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #  --layers                      install Docker if it is missing, and report the layers of all images
@@ -186,6 +189,8 @@ set -u
 . install/state.sh
 
 . install/jobs.sh
+
+. install/restore.sh
 
 . install/actions.sh
 

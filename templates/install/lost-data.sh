@@ -87,7 +87,7 @@ refuse_lost_data() { # [SERVICE]: only this one
         problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"
     done < <(starting_data)
     [ -z "$problems" ] || die "no service was changed, because $NODE has lost data:$problems
-Mount its disk, or restore a backup there, then run this again"
+Mount its disk, or restore a backup there, then run this again. For a service with \`backup\`, use \`rancher-gen restore\`"
 }
 
 report_lost_data() {

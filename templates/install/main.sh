@@ -44,6 +44,7 @@ run_action() { # OPERANDS
     load) load_build "$1" "$2" ;;
     acme) acme_action "$1" ;;
     stand-in) start_stand_in "$1" ;;
+    backup) backup_action "$@" ;;
     data) list_data ;;
     health) health_all ;;
     problems) list_problems ;;

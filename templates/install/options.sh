@@ -19,6 +19,7 @@ read_options() { # ARGUMENTS
         --checksum) ACTION=checksum OPERANDS=("${2-}") DRY=yes && shift ;;
         --send | --receive | --job | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
         --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
+        --backup) ACTION=backup && read -ra OPERANDS <<<"${2-}" && shift ;;
         --layers) ACTION=layers ;;
         --problems | --test-alert) ACTION=${1#--} DRY=yes ;;
         --save) ACTION=save OPERANDS=("${2-}") DRY=yes && shift ;;

@@ -7,8 +7,8 @@ NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
 ENABLED_BEFORE=$STATE/enabled-before-packages
 
 has_package() { # NAME, which another package can provide; DEBIAN_PACKAGES
-    # Not every system has a package of lego.
-    if [ "$1" = lego ] && command -v lego >/dev/null 2>&1; then return; fi
+    # Not every system has a package of these.
+    if [[ $1 == lego || $1 == restic ]] && command -v "$1" >/dev/null 2>&1; then return; fi
     if [ -n "$2" ]; then [[ $2 == *" $1 "* ]]; else rpm -q --whatprovides "$1" >/dev/null 2>&1; fi
 }
 

@@ -28,6 +28,7 @@ report_state() {
     report_machine
     report_data
     report_lost_data
+    report_restores
     report_builds
     if ! is_installed; then return; fi
     report installed true
@@ -92,6 +93,7 @@ write_records() {
         installed)
             keep_record
             record_identities
+            forget_restores
             keep_running_builds
             ;;
         keep-builds) drop_builds "$value" ;;

@@ -11,12 +11,12 @@ use crate::support::cluster::{Cluster, People};
 use crate::support::visitor::{Visitor, get};
 use crate::support::wait::eventually;
 
-const MACHINES: [(&str, &str); 3] =
+pub(super) const MACHINES: [(&str, &str); 3] =
     [("app-1", "10.70.1.11/16"), ("app-2", "10.70.1.12/16"), ("data", "10.70.1.21/16")];
 
-const PROXY: &str = "10.70.1.100:80";
+pub(super) const PROXY: &str = "10.70.1.100:80";
 
-const APP: &str = "registry.example.com/shop/app";
+pub(super) const APP: &str = "registry.example.com/shop/app";
 
 /// A stand-in for the application. Its answers take a while, and it dies at once when it has to stop.
 const PROGRAM: &str = r#"#!/usr/bin/python3
@@ -51,11 +51,12 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
     }
     cluster.build("data", "postgres:17.6", POSTGRES);
     cluster.run("data", "docker tag lab/servers:1 redis:8.2.1");
+    cluster.offer("data", "restic");
     let topology = include_str!("../../examples/shop/topology.yaml")
         .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24");
     fs::write(
         cluster.desk().join("secrets.env"),
-        "DB_PASSWORD=a-long-password\nSECRET_KEY_BASE=a-long-key\n",
+        "DB_PASSWORD=a-long-password\nSECRET_KEY_BASE=a-long-key\nBACKUP_PASSWORD=a\nBACKUP_ACCESS_KEY_ID=b\nBACKUP_SECRET_ACCESS_KEY=c\n",
     )
     .unwrap();
     cluster.deploy(&topology, "--secrets secrets.env");

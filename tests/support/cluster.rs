@@ -218,6 +218,14 @@ impl Cluster {
         feed(&mut self.machines[machine].command(&command), script);
     }
 
+    /// Lets a machine install the packages of a recipe.
+    pub fn offer(&self, machine: &str, recipe: &str) {
+        self.run(
+            machine,
+            &format!("echo 'deb [trusted=yes] file:{} ./' >>/etc/apt/sources.list", on_machines(recipe)),
+        );
+    }
+
     /// Gives a machine the client of Docker 29, and Compose 5.
     pub fn use_newest_client(&self, machine: &str) {
         for (tool, path) in [
@@ -370,6 +378,11 @@ impl Cluster {
         assert!(output.status.success(), "{printed}\n{}", String::from_utf8_lossy(&output.stderr));
         printed
     }
+}
+
+/// Returns the path at which the machines find the folder of a recipe.
+pub fn on_machines(recipe: &str) -> String {
+    format!("/tools/{}", installed(recipe).canonicalize().unwrap().file_name().unwrap().display())
 }
 
 impl Machine {

@@ -89,12 +89,14 @@ pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
             Ok(Exit::Done)
         }
         Command::Restore { common, snapshot, secrets } => {
-            deploy::operate(common, secrets, Operation::Restore(snapshot))
+            deploy::operate(common, secrets, |options| options.operation = Some(Operation::Restore(snapshot)))
         }
-        Command::RotateCertificates { common } => {
-            deploy::operate(common, Vec::new(), Operation::RotateCertificates)
+        Command::RotateCertificates { common } => deploy::operate(common, Vec::new(), |options| {
+            options.operation = Some(Operation::RotateCertificates)
+        }),
+        Command::Remove { common, node } => {
+            deploy::operate(common, Vec::new(), |options| options.operation = Some(Operation::Remove(node)))
         }
-        Command::Remove { common, node } => deploy::operate(common, Vec::new(), Operation::Remove(node)),
     }
 }
 

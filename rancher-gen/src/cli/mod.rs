@@ -26,6 +26,7 @@ mod products;
 mod project;
 mod reach;
 mod render;
+mod restore;
 mod rollback;
 mod rules;
 mod run;
@@ -75,6 +76,8 @@ enum Command {
     Deploy(deploy::Args),
     /// Go back to an earlier version that was healthy on the whole cluster
     Rollback(rollback::Args),
+    /// Replace the data of services with a backup, also on an empty machine
+    Restore(restore::Args),
     /// List the deployments that the nodes have recorded
     History(history::Args),
     /// Show the version and the health of each service on each node
@@ -150,6 +153,7 @@ pub(crate) fn run() -> Exit {
         Command::Serve(args) => serve::run(&args),
         Command::Deploy(args) => deploy::run(&args),
         Command::Rollback(args) => rollback::run(&args),
+        Command::Restore(args) => restore::run(args),
         Command::History(args) => history::run(&args),
         Command::Status(args) => status::run(&args),
         Command::TestAlert(args) => test_alert::run(&args),

@@ -65,6 +65,8 @@ struct Entry<'p> {
     active: Option<&'p ProductActive>,
     restart_warning: Option<&'p str>,
     cold_start: &'p [Text],
+    /// True if `backup` can dump it.
+    has_dump: bool,
     notes: Vec<&'p str>,
     unchecked: Vec<&'p str>,
     sources: Vec<&'p str>,
@@ -168,6 +170,7 @@ fn entry(product: &Product) -> Entry<'_> {
         active: product.active.as_ref(),
         restart_warning: product.restart_warning.as_ref().map(Text::as_str),
         cold_start: &product.cold_start,
+        has_dump: product.backup.is_some(),
         notes: product.notes.iter().map(Text::as_str).collect(),
         unchecked: product.unchecked.iter().map(Text::as_str).collect(),
         sources: product.sources.iter().map(Text::as_str).collect(),
@@ -215,6 +218,7 @@ fn described(name: &str, entry: &Entry<'_>) -> String {
     lines.extend(needs(entry));
     lines.extend(entry.restart_warning.map(|warning| ("restart", warning.to_owned())));
     lines.extend(entry.cold_start.iter().map(|step| ("cold start", step.to_string())));
+    lines.extend(entry.has_dump.then(|| ("backup", "a dump of the running server".to_owned())));
     lines.extend(entry.notes.iter().map(|note| ("note", (*note).to_owned())));
     lines.push(("unchecked", entry.unchecked.join(", ")));
     lines.extend(entry.sources.iter().map(|source| ("source", (*source).to_owned())));

@@ -7,6 +7,7 @@ use rancher_topology::Topology;
 use rancher_topology::rollout::{peers, servers_of_job};
 use rancher_topology::topology::{NodeId, Service};
 
+use super::backups::{self, Phase};
 use super::balancers::Balancer;
 use super::copies::Copies;
 use super::kubernetes::{self, Errand, Work};
@@ -216,7 +217,42 @@ impl<'a> Driver<'a> {
                 self.leave(host)?;
                 self.call(host, Action::Uninstall).map(drop)
             }),
+            Step::Restore(phase, errands) => self.restore(position, phase, errands),
             Step::Kubernetes(errand) => self.progress.task(position, &errand.node, &|| self.errand(errand)),
+        }
+    }
+
+    fn restore(&self, position: usize, phase: &Phase, errands: &[backups::Errand]) -> Result<(), Stop> {
+        let call = |one: &backups::Errand, words: &str| self.call(self.host(one.node), Action::Backup(words));
+        let replaced = OnceLock::new();
+        self.await_quorums(|_| true)?;
+        let result = all(errands, |one| {
+            let name = &self.host(one.node).name;
+            self.progress.task(position, name, &|| {
+                let reply = call(one, &one.words)?;
+                reply.notes.iter().for_each(|note| self.progress.note(format!("{name}: {note}")));
+                if reply.changed {
+                    replaced.get_or_init(|| ());
+                }
+                Ok(())
+            })
+        });
+        let mark = |words: String| all(errands, |one| call(one, &words).map(drop));
+        let way_back = |mut reasons: Stop| {
+            reasons.push(
+                "Clients and jobs can be stopped. To start them without a restore: rancher-gen deploy FILE"
+                    .to_owned(),
+            );
+            reasons
+        };
+        match (phase, result) {
+            (Phase::Stage(Some(service)), Ok(())) => mark(format!("begin {service}")),
+            (Phase::Stage(_), result) => result,
+            (Phase::Replace(service), Ok(())) if replaced.get().is_some() => mark(format!("end {service}")),
+            (Phase::Replace(service), Ok(())) => {
+                Err(way_back(vec![format!("no member of {service} was active")]))
+            }
+            (_, result) => result.map_err(way_back),
         }
     }
 

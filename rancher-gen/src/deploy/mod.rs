@@ -19,6 +19,7 @@
 
 mod acme;
 mod aws;
+mod backups;
 mod balancers;
 mod build_context;
 mod builds;
@@ -66,6 +67,7 @@ use rancher_topology::Topology;
 
 #[doc(inline)]
 pub use crate::remote::{Access, CertificateState};
+pub use backups::Backup;
 pub use certificate::Certificate;
 pub use cluster::Cluster;
 pub use event::Event;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use rancher_topology::Topology;
+use rancher_topology::topology::Backup;
 
 use crate::error::Error;
 use crate::exit::Exit;
@@ -17,6 +18,10 @@ pub struct Options {
     pub moves: Vec<String>,
     /// The services that may start without their data.
     pub leave: Vec<String>,
+    /// The services whose data is replaced with a backup.
+    pub restore: Vec<String>,
+    /// The ids of those backups. Default: the newest ones.
+    pub backups: Vec<String>,
     /// The services that may lose their last instance or their quorum.
     pub interrupt: Vec<String>,
     /// The nodes that stay as they are.
@@ -121,6 +126,16 @@ impl Options {
         for name in self.moves.iter().chain(&self.leave).chain(&self.pull) {
             service(topology, name)?;
         }
+        for name in &self.restore {
+            let id = service(topology, name)?;
+            if topology.backup_of(id).is_none() {
+                return Err(Error::said(Exit::Usage, format!("{name} has no `backup` in this file")));
+            }
+            if topology[id].placement.iter().all(|node| self.skip.contains(&topology[*node].name.to_string()))
+            {
+                return Err(Error::said(Exit::Usage, format!("--skip leaves no node of {name}")));
+            }
+        }
         for name in self.skip.iter().chain(&self.adopt) {
             node(name, topology)?;
         }
@@ -146,10 +161,17 @@ impl Options {
         services.map(|id| topology[id].name.to_string()).chain(self.interrupt.iter().cloned()).collect()
     }
 
+    pub(super) fn restored<'t>(&self, topology: &'t Topology) -> impl Iterator<Item = &'t Backup> {
+        topology
+            .all_backups()
+            .iter()
+            .filter(|own| self.restore.contains(&topology[own.service].name.to_string()))
+    }
+
     /// Returns the options of `install.sh`.
     pub(super) fn for_installer(&self) -> Vec<String> {
         let mode = self.mode.iter().flat_map(|mode| ["--mode", mode]);
-        mode.chain(self.leave.iter().flat_map(|name| ["--leave", name]))
+        mode.chain(self.leave.iter().chain(&self.restore).flat_map(|name| ["--leave", name]))
             .chain(self.accept.iter().filter(|id| *id != OTHER_BUILD).flat_map(|id| ["--accept", id]))
             .chain(self.force.then_some("--force"))
             .chain(self.rolls_back().then_some("--skip-jobs"))

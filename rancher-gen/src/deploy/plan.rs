@@ -8,6 +8,7 @@ use rancher_topology::topology::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::backups::{self, Backup};
 use super::builds::Builds;
 use super::history::Deployment;
 use super::obstacle::Obstacle;
@@ -33,6 +34,9 @@ pub struct Plan {
     pub warnings: Vec<String>,
     /// The reasons why the deployment must not start.
     pub obstacles: Vec<Obstacle>,
+    /// For a restore, the backups of its services, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backups: Vec<Backup>,
     /// The deployment before this one.
     pub last_deployment: Option<Deployment>,
     #[serde(skip)]
@@ -131,6 +135,7 @@ impl Plan {
 
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&backups::table(&self.backups))?;
         if self.stays_available() && !self.tasks.is_empty() {
             f.write_str("all services stay available\n\n")?;
         }

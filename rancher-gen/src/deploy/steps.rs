@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use rancher_topology::rollout::{Folder, planning};
 use rancher_topology::topology::{NodeId, ServiceId};
 
+use super::backups;
 use super::kubernetes::{Errand, Part};
 use crate::remote::Host;
 
@@ -27,6 +28,7 @@ pub(super) enum Step {
     /// Removes the services and the files from a machine that has left the topology.
     Uninstall(Host, Vec<ServiceChange>),
     Kubernetes(Errand),
+    Restore(backups::Phase, Vec<backups::Errand>),
 }
 
 impl Step {

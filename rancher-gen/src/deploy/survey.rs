@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
 use rancher_topology::rollout::{Folder, stored_data};
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::earlier::earlier_topologies;
 use super::history::{History, Place};
@@ -18,7 +18,7 @@ use super::risk::{Down, down_on};
 use super::secrets::Secrets;
 use super::version::{Build, Version};
 use super::{identity, origin};
-use crate::remote::{Action, Bundle, ClusterRecord, CopyState, Host, Nodes, Reply, on_all};
+use crate::remote::{Action, Bundle, ClusterRecord, CopyState, Host, Nodes, Reply, Snapshot, on_all};
 
 type Ask<'a> = dyn Fn(&[Machine], &[Host]) -> Vec<Machine> + 'a;
 
@@ -36,6 +36,8 @@ pub(super) struct Survey {
     pub(super) unchecked: Vec<String>,
     /// The builds that the registries have for the images of `--pull`, and those of the sources in `build`.
     pub(super) fetched: Vec<Build>,
+    /// The backups of the services that are restored.
+    pub(super) backups: BTreeMap<ServiceId, Vec<Snapshot>>,
     pub(super) failed_build: Option<Obstacle>,
     /// True if the user's checkout lacks the commit of the last deployment.
     pub(super) is_behind: bool,
@@ -104,7 +106,32 @@ impl Survey {
         if !options.dry_run && identity::obstacles(&survey.machines, options).is_empty() {
             survey.fetch(nodes, topology, &options.pull);
         }
+        if identity::obstacles(&survey.machines, options).is_empty() {
+            survey.list_backups(nodes, version, secrets, options);
+        }
         survey
+    }
+
+    /// Asks a node of each restored service. An empty machine gets restic for that, except in a dry run.
+    fn list_backups(&mut self, nodes: &dyn Nodes, version: &Version, secrets: &Secrets, options: &Options) {
+        for id in options.restored(&version.topology).map(|own| own.service) {
+            let service = &version.topology[id];
+            let able = service
+                .placement
+                .iter()
+                .filter(|node| !self.of(**node).is_skipped && self.of(**node).problem.is_none());
+            let Some(node) = able.min_by_key(|node| !self.of(**node).reply.installed) else { continue };
+            let Machine { host, problem, .. } = &mut self.machines[node.position()];
+            let answer = if options.dry_run {
+                nodes.call(host, Action::Backups(&bundle(version, *node, host, secrets), &service.name))
+            } else {
+                nodes.call(host, Action::Backup(&format!("list {}", service.name)))
+            };
+            match answer {
+                Ok(reply) => self.backups.extend((!reply.pull).then_some((id, reply.snapshots))),
+                Err(failure) => *problem = Some(failure),
+            }
+        }
     }
 
     /// Reads the answers of the topology's nodes. `ask` gets these, and the recorded machines that the topology lacks.

@@ -16,7 +16,7 @@ pub struct Task {
     pub step: usize,
     /// The name of the node.
     pub node: String,
-    /// `pull`, `open-firewall`, `install`, `run-job`, `restart`, `uninstall` or `kubernetes`.
+    /// `pull`, `open-firewall`, `install`, `run-job`, `restore`, `restart`, `uninstall` or `kubernetes`.
     pub action: &'static str,
     /// Its effects, for people.
     pub description: String,
@@ -80,6 +80,11 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
             }
             Step::Restart(node, services) => {
                 add(name(node), "restart", effects(services, " for new files"), services);
+            }
+            Step::Restore(_, errands) => {
+                for one in errands {
+                    add(name(&one.node), "restore", one.description.clone(), &[]);
+                }
             }
             Step::Kubernetes(errand) => {
                 add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[]);

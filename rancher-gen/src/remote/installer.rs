@@ -77,6 +77,10 @@ pub enum Action<'a> {
     Drain(Ipv4Addr, u64),
     /// Returns a target, and waits up to some seconds for its health check.
     Undrain(Ipv4Addr, u64),
+    /// Runs an action of `--backup`, which is one text with its operands.
+    Backup(&'a str),
+    /// Lists the backups of a service. It takes no lock, installs nothing, and leaves no files.
+    Backups(&'a Bundle, &'a str),
     /// Reports the key of the ACME account, and first creates it if the node has none.
     ExportKey,
     ImportKey(&'a str),
@@ -213,6 +217,10 @@ impl<'c> Installer<'c> {
             Action::Checksum(data) => call(&["--checksum", data]),
             Action::Received(service, data, id) => call(&["--received", service, data, "--copy", id]),
             Action::Moved(service, data, id) => call(&["--moved", service, data, "--copy", id]),
+            Action::Backup(words) => call(&["--backup", words]),
+            Action::Backups(_, service) => {
+                unpacked(None, with(None, &["--dry-run", "--backup", &format!("list {service}")]))
+            }
             Action::ExportKey => call(&["--acme", "export-key"]),
             Action::ImportKey(_) => call(&["--acme", "import-key"]),
             Action::Order => call(&["--acme", "order"]),
@@ -233,6 +241,7 @@ impl Nodes for Installer<'_> {
             | Action::Claim(bundle)
             | Action::TestAlert(bundle)
             | Action::Ask(bundle, _)
+            | Action::Backups(bundle, _)
             | Action::Run(bundle, _) => bundle
                 .archive(host, &self.salt)
                 .map_err(|error| Problem::failed(format!("its files cannot be packed: {error}")))?,

@@ -28,7 +28,7 @@ pub use aws::{AwsBalancers, MustPass, SystemsManager};
 pub use bundle::Bundle;
 pub use installer::{Action, Installer, Nodes};
 pub use reply::{
-    CertificateState, ClusterRecord, CopyState, JobState, Member, Next, Problem, Registered, Reply,
+    CertificateState, ClusterRecord, CopyState, JobState, Member, Next, Problem, Registered, Reply, Snapshot,
     service_of, split_cluster,
 };
 

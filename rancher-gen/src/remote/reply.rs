@@ -128,6 +128,11 @@ pub struct Reply {
     /// A digest of the contents of a folder.
     pub checksum: Option<String>,
 
+    /// The backups of one service, the newest first.
+    pub snapshots: Vec<Snapshot>,
+    /// The services whose restore has not finished.
+    pub restoring: Vec<String>,
+
     pub kubernetes: Member,
 
     // Other programs read these: the processes that start, the paths of the files that go, and the message of a failure.
@@ -156,6 +161,18 @@ pub enum CertificateState {
     Overdue,
     /// Its lifetime has ended.
     Expired,
+}
+
+/// A complete backup in a repository.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Snapshot {
+    /// Its start, in seconds since 1970.
+    pub time: u32,
+    pub id: String,
+    /// The identity of the data. A replacement has another one.
+    pub data: String,
+    pub bytes: u64,
 }
 
 /// The state of a folder in a move.

@@ -7,9 +7,10 @@ use rancher_topology::document::Provider;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
 use rancher_topology::topology::{
-    Acme, Alerts, Build, Certificate, ConfigFile, Database, EnvironmentValue, Health, Known, Kubernetes,
-    Listener, LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe, RancherCertificate,
-    Service, ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic, TrafficTarget,
+    Acme, Alerts, Backup, BackupMethod, Backups, Build, Certificate, ConfigFile, Database, EnvironmentValue, Health,
+    Known, Kubernetes, Listener, LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe,
+    RancherCertificate, Service, ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic,
+    TrafficTarget,
 };
 use serde::Serialize;
 
@@ -70,6 +71,7 @@ pub fn resolved(topology: &Topology) -> Shown {
     );
     all.maybe("acme", topology.acme.as_ref().map(acme));
     all.maybe("alerts", topology.alerts.as_ref().map(|own| alerts(topology, own)));
+    all.maybe("backups", topology.backups.as_ref().map(|own| backups(topology, own)));
     all.maybe("kubernetes", topology.kubernetes.as_ref().map(|own| kubernetes(topology, own)));
     all.maybe(
         "rancher-1",
@@ -125,6 +127,24 @@ fn alerts(topology: &Topology, alerts: &Alerts) -> Shown {
     );
     own.maybe("port", alerts.port.as_ref().map(|port| known(port, number)));
     own.done()
+}
+
+fn backups(topology: &Topology, backups: &Backups) -> Shown {
+    let mut all = Fields::default();
+    all.add("to", text(&backups.to));
+    all.add("keep", known(&backups.keep, text));
+    let service = |backup: &Backup| {
+        let mut own = Fields::default();
+        own.add("schedule", text(&backup.schedule));
+        if let BackupMethod::Copy(state) = &backup.method {
+            own.add("copy", word(state));
+        }
+        own.list("data", backup.folders.iter().map(text));
+        own.add("repository", text(&backup.repository));
+        (topology[backup.service].name.to_string(), own.done())
+    };
+    all.named("services", backups.services.iter().map(service));
+    all.done()
 }
 
 /// A mapping under construction.

@@ -8,6 +8,7 @@
 mod acme;
 mod alerts;
 mod allow;
+mod backups;
 mod build;
 mod certificate;
 pub mod compose;
@@ -47,6 +48,7 @@ use serde::{Deserialize, Serialize};
 pub use acme::Acme;
 pub use alerts::Alerts;
 pub use allow::{Allow, Allowance};
+pub use backups::{Backup, Backups, FolderCopy, ProductBackup};
 pub use certificate::Certificate;
 pub use containers::{Build, Registry, SecretFile};
 pub use database::{DatabasePassword, DatabaseUser};
@@ -136,6 +138,9 @@ pub struct Document {
     /// The services that run on the nodes: `site: {image: nginx:1.27.2, placement: web, publish: ['8080:80']}`.
     #[serde(default)]
     pub services: Named<Service>,
+    /// The place for the backups of services with `backup`: `{to: s3://shop-backups, keep: 30d}`.
+    #[serde(default)]
+    pub backups: Option<Spanned<Backups>>,
     /// Logins for private registries, by host: `ghcr.io: {user: deploy, password: {secret: REGISTRY_TOKEN}}`.
     #[serde(default)]
     pub registries: IndexMap<Spanned<Key>, Spanned<Registry>>,

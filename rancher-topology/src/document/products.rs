@@ -75,6 +75,9 @@ pub struct Product {
     /// The check by which a load balancer tells the active member from a standby.
     #[serde(default)]
     pub active: Option<ProductActive>,
+    /// The scripts for `backup` of a service.
+    #[serde(default)]
+    pub backup: Option<super::ProductBackup>,
     /// A warning that `plan` prints when members restart: `restart-warning: it starts with an empty cache`.
     #[serde(default)]
     pub restart_warning: Option<Text>,

@@ -158,6 +158,13 @@ pub(super) fn build(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [generator.subschema_for::<super::Build>(), { "type": "string" }] })
 }
 
+/// A backup, also as its schedule.
+pub(super) fn backup(generator: &mut SchemaGenerator) -> Schema {
+    let forms =
+        [generator.subschema_for::<super::Backup>(), generator.subschema_for::<crate::scalar::Schedule>()];
+    json_schema!({ "anyOf": forms })
+}
+
 /// A value that has to be a secret.
 pub(super) fn secret(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({

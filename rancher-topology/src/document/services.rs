@@ -184,6 +184,11 @@ pub struct Service {
     /// the node: `disposable: [thumbnails, /srv/cache]`. An update neither copies them nor stops for them.
     #[serde(default)]
     pub disposable: OneOrMany<Spanned<String>>,
+    /// The times at which a database is dumped to `backups`: `"30 2 * * *"`. For other data, write
+    /// `{schedule: "30 2 * * *", copy: stopped}`.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::backup")]
+    pub backup: Option<Spanned<super::Backup>>,
     /// Configuration files that are rendered and mounted into the containers. Write a list, or a mapping from paths:
     /// `files: {/etc/app.conf: {source: app.conf}}`. A container sees a changed file after a restart.
     #[serde(default)]

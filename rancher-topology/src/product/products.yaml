@@ -570,6 +570,64 @@ postgresql:
     when: [primary_conninfo, pg_basebackup, REPLICATION_MODE, REPMGR_]
     command: 'set -- -d postgres -wXAtc "select not pg_is_in_recovery()"; { psql -U "${POSTGRES_USER:-postgres}" "$@" || runuser -u postgres -- psql "$@"; } | grep -qx t'
   unchecked: [initial-secrets]
+  # The dump is a script for psql. It loads each database under another name, and exchanges all names in its last transaction.
+  # Roles that exist keep their passwords. The facts are the rows of each table.
+  backup: &postgresql-backup
+    setup: |
+      export PGUSER="${POSTGRES_USER:-postgres}" PGDATABASE=postgres
+      [ ! -r "${POSTGRES_USER_FILE-}" ] || PGUSER=$(cat "$POSTGRES_USER_FILE")
+      [ ! -r "${POSTGRES_PASSWORD_FILE-}" ] || POSTGRES_PASSWORD=$(cat "$POSTGRES_PASSWORD_FILE")
+      export PGPASSWORD="${POSTGRESQL_POSTGRES_PASSWORD:-${POSTGRES_PASSWORD:-${POSTGRESQL_PASSWORD-}}}"
+      sql() { psql -wXAtq -v ON_ERROR_STOP=1 "$@"; }
+    # While the image initialises a server, that server has no TCP port.
+    ready: pg_isready ${SCRATCH:+-h 127.0.0.1}
+    identity: sql -c 'select system_identifier from pg_control_system()'
+    active: sql -c "select 'active' where not pg_is_in_recovery()"
+    dump: |
+      roles=$(pg_dumpall -w --roles-only)
+      chosen="from pg_database where datallowconn and datname !~ '^(template[01]$|restoring-|before-restore-)'"
+      names=$(sql -c "select datname $chosen order by 1")
+      printf '%s\n' '\connect template1' '\set ON_ERROR_STOP off' "$roles" '\set ON_ERROR_STOP on' | sed '/^CREATE ROLE /s/;$/\\;/'
+      printf '%s\n' "select format('drop database %I', datname) from pg_database where datname ~ '^restoring-[0-9]+$' \\gexec"
+      printf '%s\n' "$names" | {
+        number=0 settings='' list=''
+        while IFS= read -r PGDATABASE; do
+          number=$((number + 1))
+          list=${list:+$list, }$(sql -c 'select quote_literal(current_database())')
+          head=$(pg_dump -w --create --schema-only --no-tablespaces -N '*')
+          settings="$settings $(printf '%s\n' "$head" | sed -nE '/^(ALTER|ALTER ROLE .* IN|(GRANT|REVOKE) .* ON) DATABASE .*;$/p')"
+          printf '%s\n' "$head" | sed -n "s/^CREATE DATABASE .* WITH TEMPLATE/CREATE DATABASE \"restoring-$number\" WITH TEMPLATE/p"
+          printf '%s\n' "\\connect restoring-$number" "-- The database $PGDATABASE"
+          pg_dump -w --no-tablespaces
+          printf '%s\n' 'set client_min_messages = error; analyze;' '\connect template1'
+        done
+        printf '%s\n' "begin;
+        do \$\$ declare names text[] := array[$list]; aside name; begin
+          for number in 1..$number loop
+            aside := 'before-restore-' || to_char(now(), 'YYYY-MM-DD-HH24MISS-') || names[number];
+            for attempt in 1..10 loop begin
+              perform pg_stat_clear_snapshot();
+              perform pg_terminate_backend(pid) from pg_stat_activity where datname in (names[number], 'restoring-' || number);
+              if exists (select from pg_database where datname = names[number]) then
+                execute format('alter database %I rename to %I', names[number], aside);
+              end if;
+              execute format('alter database %I rename to %I', 'restoring-' || number, names[number]);
+              exit;
+            exception when object_in_use then
+              if attempt = 10 then raise; end if;
+            end; end loop;
+          end loop;
+        end \$\$;" "$settings" 'commit;' '-- The dump is complete'
+      }
+    facts: |
+      awk 'table && $0 == "\\." { print database ": " table " has " rows " rows"; table = "" }
+        table { rows++; next }
+        /^-- The database / { database = substr($0, 17); print database " exists" }
+        /^COPY .* FROM stdin;$/ { table = $2; rows = 0 }
+        { last = $0 } END { exit last != "-- The dump is complete" }' "$1"
+    restore: |
+      sql >/dev/null
+      [ -z "$SCRATCH" ] || printf '%s\n' "select format('drop database %I', datname) from pg_database where datname ~ '^before-restore-' \\gexec" | sql
   sources:
     - docker-library/postgres Dockerfile-debian.template and docker-entrypoint.sh
     - docker-library/docs postgres/content.md, "PGDATA"
@@ -637,6 +695,7 @@ patroni:
     - "Health: /readiness also tests replication, but only from Patroni 4.1."
     - "Sizes: plus three members of the store."
     - "Data: /var/lib/postgresql/VERSION/CLUSTER; Debian's layout; Patroni itself requires postgresql.data_dir."
+  backup: *postgresql-backup
   sources:
     - zalando/patroni README.rst
     - zalando/patroni docs/faq.rst
@@ -707,6 +766,46 @@ mysql:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
     - "Quorum: managed services (RDS Multi-AZ) fail over by themselves."
   unchecked: [initial-secrets, "the user id of MariaDB's Ubuntu images, whose Dockerfile leaves it to useradd"]
+  # The dump leaves out the schema `mysql`, so the accounts that the image creates keep their passwords. The facts count the
+  # separators of rows, which a value can contain too.
+  backup:
+    setup: |
+      client=$(command -v mariadb || echo mysql) dumper=$(command -v mariadb-dump || echo mysqldump)
+      setting() { printenv "MARIADB_$1" || printenv "MYSQL_$1" || cat "$(printenv "MARIADB_$1_FILE" || printenv "MYSQL_$1_FILE" || echo /dev/null)"; }
+      user=root MYSQL_PWD=$(setting ROOT_PASSWORD)
+      [ -z "$(setting RANDOM_ROOT_PASSWORD)" ] || user=$(setting USER) MYSQL_PWD=$(setting PASSWORD)
+      export MYSQL_PWD MYSQL_HOST=localhost
+      sql() { "$client" -u "$user" -NBr --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"; }
+    # While the image initialises a server, that server has no TCP port.
+    ready: sql -e 'select @@skip_networking' | grep -qx 0
+    dump: |
+      names=$(sql -e 'show databases') accounts=''
+      [ "$user" != root ] || accounts=$(sql -e "select concat(quote(user), if(host = '', '', concat('@', quote(host)))) from mysql.user
+        where user not rlike '^(root|healthcheck|mysql|mysql[.].*|mariadb[.]sys|PUBLIC)$'")
+      set -f; IFS='
+      '
+      for account in $accounts; do
+        case $account in
+        *"'@'"*) line=$(sql -e "/*!80017 set print_identified_with_as_hex = on */; show create user $account") ;;
+        *) line="CREATE ROLE $account" ;;
+        esac
+        printf '%s;\n' "$line" | sed -E 's/^CREATE (USER|ROLE)/& IF NOT EXISTS/'
+      done | awk '/ DEFAULT ROLE / { later = later $0 "\n"; next } { print } END { printf "%s", later }'
+      set -- $(printf '%s\n' "$names" | grep -vxE 'mysql|sys|(information|performance)_schema|#mysql50#.*|lost.found')
+      [ "$#" = 0 ] || "$dumper" -u "$user" --single-transaction --routines --events --hex-blob --no-tablespaces --add-drop-database \
+        --max-allowed-packet=1G --loose-set-gtid-purged=OFF --databases -- "$@"
+      for account in $accounts; do
+        grants=$(sql -e "show grants for $account")
+        printf '%s\n' "$grants" | sed "s/ IDENTIFIED BY PASSWORD '[^']*'//; s/$/;/"
+      done
+      echo '-- The dump is complete'
+    facts: |
+      awk -F'`' '/^USE `/ { database = $2 }
+        /^LOCK TABLES `/ { table = $2; rows = 0 }
+        table && /^(INSERT INTO .* VALUES )?\(/ { rows += 1 + gsub(/\),\(/, "") }
+        table && /^UNLOCK TABLES/ { print database "." table " has about " rows " rows"; table = "" }
+        { last = $0 } END { exit last != "-- The dump is complete" }' "$1"
+    restore: sql --binary-mode --comments
   sources:
     - docker-library/mysql Dockerfile.oracle
     - MariaDB/mariadb-docker Dockerfile.template
@@ -911,6 +1010,35 @@ redis:
     command: '[ -z "$REDIS_PASSWORD" ] || export REDISCLI_AUTH="$REDIS_PASSWORD"; { redis-cli role || valkey-cli role; } | grep -qx master'
   notes:
     - "Quorum: none without cluster-enabled. The product `redis-sentinel` has one."
+  # With `appendonly yes`, Redis ignores dump.rdb. It reads the same format as the start of an append-only file.
+  backup:
+    setup: |
+      name=$(if command -v redis-cli >/dev/null; then echo redis; else echo valkey; fi)
+      settings=$(printf '%s\n' "$ARGUMENTS" | sed -n '/^\/.*\.conf$/p' | xargs -r cat; printf '%s\n' "$ARGUMENTS" | sed '/^--[a-z-]*$/ { N; s/\n/ /; }; s/^--//')
+      setting() { printf '%s\n' "$settings" | sed -n "s/^$1  *//p" | sed -n '$ { s/^"\(.*\)"$/\1/; p; }'; }
+      port=$(setting port) password=$(setting requirepass)
+      cli() { "$name-cli" -p "${port:-6379}" "$@"; }
+      if cli ping 2>&1 | grep -q NOAUTH; then export REDISCLI_AUTH="${password:-${REDIS_PASSWORD-}}"; fi
+      value() { cli config get "$1" | sed -n 2p; }
+    ready: cli dbsize | awk '{ print } /^[0-9]+$/ { found = 1 } END { exit !found }'
+    dump: |
+      file=$(value dir)/rancher-gen-backup.rdb
+      trap 'rm -f "$file"' EXIT
+      cli --rdb "$file" >&2
+      "$name-check-rdb" "$file" >&2
+      echo "[size] $(wc -c <"$file")" >&2
+      cat "$file"
+    facts: |
+      awk -v size="$(wc -c <"$1")" '/^\[info\] [0-9]+ keys read/ { keys += $2 } /^\[info\] [0-9]+ expires/ { keys -= $2 }
+        $1 == "[size]" { whole = $2 == size } END { print keys + 0 " keys do not expire"; exit !whole }' "$2"
+    restore: |
+      folder=$(value dir) file=$(value dbfilename) appends=$(value appendonly) log=$(value appendfilename) logs=$(value appenddirname)
+      cli config set save '' | grep -qx OK
+      cli config set appendonly no | grep -qx OK
+      cd "$folder"
+      [ "$appends" = no ] || { rm -rf "${logs:-appendonlydir}"; file=${log:-appendonly.aof}; }
+      cat >"$file"
+      [ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g .)" "$file"
   sources:
     - docker-library/redis Dockerfile.template
     - docker-library/docs redis/content.md
@@ -994,6 +1122,25 @@ mongodb:
     - "Sizes: at most seven vote."
     - "Data: /data/db; packages use /var/lib/mongodb (Debian, Ubuntu) or /var/lib/mongo (RHEL, SUSE)."
   unchecked: [initial-secrets, the user of the package, "the check in mongosh, and its field for arbiters"]
+  # The facts leave out collections whose documents expire. An archive ends with four bytes 0xff.
+  backup:
+    setup: |
+      setting() { printenv "MONGO_INITDB_ROOT_$1" || cat "$(printenv "MONGO_INITDB_ROOT_$1_FILE" || echo /dev/null)"; }
+      user=$(setting USERNAME)
+      tool() { "$@" ${user:+--username "$user" --authenticationDatabase admin --config /dev/fd/3} 3<<END
+      password: '$(setting PASSWORD | sed "s/'/''/g")'
+      END
+      }
+    # While the image initialises a server, that file exists.
+    ready: |
+      initialises() { [ -e "${TMPDIR:-/tmp}/docker-entrypoint-temp-mongod.pid" ]; }
+      ! initialises && tool mongodump --archive --db admin --collection system.version >/dev/null && ! initialises
+    dump: tool mongodump --archive
+    facts: |
+      [ "$(tail -c 4 "$1" | od -An -tx1)" = ' ff ff ff ff' ]
+      expiring=$(head -c 16M "$1" | tr '\0' '\n' | sed -n '/"expireAfterSeconds"/s/.*"collectionName":"\([^"]*\)".*/.\1 has /p')
+      tr -d '`' <"$2" | sed -nE '/dumping (admin|config)\./d; s/.*done dumping (.*) \((.*)\)$/\1 has \2/p' | { grep -vF "${expiring:-//}" || true; }
+    restore: tool mongorestore --archive --drop --stopOnError
   sources:
     - docker-library/mongo Dockerfile-linux.template
     - docker-library/docs mongo/content.md, "Where to Store Data"

@@ -43,6 +43,28 @@ pub fn local_servers(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeS
     all
 }
 
+/// Returns the services and jobs that connect to a server, wait for it or share a folder with it.
+#[must_use]
+pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
+    let (own, folders) = (&topology[server], super::stored_data(topology, server));
+    let remote = super::dependencies::dependencies(topology);
+    let is_local = |id: ServiceId| {
+        let hosts = named_hosts(&topology[id]);
+        let mut names =
+            [&own.name].into_iter().chain(&own.options.aliases).chain(&own.options.container_name);
+        let mut sources = topology[id].volumes.iter().filter_map(|volume| volume.split(':').next());
+        topology[id].placement.iter().any(|node| own.placement.contains(node))
+            && (names.any(|name| hosts.contains(&name.to_ascii_lowercase()))
+                || topology.namespace_service(id) == server
+                || sources
+                    .any(|source| folders.iter().any(|folder| crate::product::contains(folder, source))))
+    };
+    let is_user = |id: &ServiceId| {
+        remote.contains(&(*id, server)) || declared_servers(&topology[*id]).contains(&server) || is_local(*id)
+    };
+    topology.service_ids().filter(|id| *id != server).filter(is_user).collect()
+}
+
 /// Caddy and Traefik connect with the dialer of Go, which has no cache of names.
 fn resolves_each_time(client: &Service) -> bool {
     let name = client.image.rsplit('/').next().and_then(|last| last.split([':', '@']).next());

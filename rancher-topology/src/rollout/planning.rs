@@ -13,7 +13,7 @@ use super::{NodeUpdate, may_restart, order, turns};
 use crate::scalar::Name;
 use crate::topology::{NodeId, Service, ServiceId, Topology};
 
-pub use super::clients::caching_clients;
+pub use super::clients::{caching_clients, users_of};
 pub use super::outline::Outline;
 pub use super::rounds::has_rounds;
 pub use super::stand_ins::{is_switched, switched_ports};

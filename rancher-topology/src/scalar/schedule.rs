@@ -44,9 +44,16 @@ pub struct Schedule {
     written: String,
     events: Vec<String>,
     time_zone: Option<String>,
+    longest_gap: u32,
 }
 
 impl Schedule {
+    /// Returns the most minutes between two runs, without the effect of daylight saving time.
+    #[must_use]
+    pub const fn longest_gap(&self) -> u32 {
+        self.longest_gap
+    }
+
     /// Returns the time zone that the schedule names. Without one, that of the node applies.
     #[must_use]
     pub fn time_zone(&self) -> Option<&str> {
@@ -149,6 +156,28 @@ fn split_zone(text: &str) -> Result<(Option<&str>, &str), InvalidSchedule> {
     })
 }
 
+/// Returns the most minutes between two runs. `is_chosen` gets a month, a day and a day of the week.
+fn longest_gap(hours: &[u8], minutes: &[u8], is_chosen: &dyn Fn(u8, u8, u8) -> bool) -> u32 {
+    // Dates and days of the week repeat after 28 years.
+    let (mut dates, mut count) = (Vec::new(), 0);
+    for year in 0..28 {
+        for (month, days) in (1..).zip(DAYS_OF_MONTHS) {
+            for day in 1..=days - u8::from(month == 2 && year % 4 != 0) {
+                dates.extend(is_chosen(month, day, (count % 7) as u8).then_some(count));
+                count += 1_u32;
+            }
+        }
+    }
+    dates.extend(dates.first().map(|first| first + count));
+    let widest = |all: &[u32]| all.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0);
+    let of_hour = |hour: &u8| {
+        minutes.iter().map(|minute| u32::from(*hour) * 60 + u32::from(*minute)).collect::<Vec<_>>()
+    };
+    let mut times: Vec<u32> = hours.iter().flat_map(of_hour).collect();
+    times.extend(times.first().map(|first| first + widest(&dates).max(1) * 24 * 60));
+    widest(&times)
+}
+
 impl FromStr for Schedule {
     type Err = InvalidSchedule;
 
@@ -163,11 +192,8 @@ impl FromStr for Schedule {
         let [minute, hour, day, month, weekday] = fields.split(' ').collect::<Vec<_>>()[..] else {
             return Err(refused("does not have five fields"));
         };
-        let time = format!(
-            "{1}:{0}:00",
-            MINUTE.component(&MINUTE.values(minute)?),
-            HOUR.component(&HOUR.values(hour)?)
-        );
+        let (minutes, hours) = (MINUTE.values(minute)?, HOUR.values(hour)?);
+        let time = format!("{}:{}:00", HOUR.component(&hours), MINUTE.component(&minutes));
         let time = std::iter::once(time.as_str()).chain(zone).collect::<Vec<_>>().join(" ");
         let (days, months, weekdays) = (DAY.values(day)?, MONTH.values(month)?, WEEKDAY.values(weekday)?);
         let names: Vec<&str> = (1..=7u8)
@@ -179,7 +205,8 @@ impl FromStr for Schedule {
         let event = |names: &str, days: &str| format!("{names}*-{}-{days} {time}", MONTH.component(&months));
         let on_days = |names: &str| months.iter().any(exists).then(|| event(names, &DAY.component(&days)));
         // If neither day field starts with `*`, it is enough that one of them matches.
-        let events: Vec<String> = if day.starts_with('*') || weekday.starts_with('*') {
+        let needs_both = day.starts_with('*') || weekday.starts_with('*');
+        let events: Vec<String> = if needs_both {
             on_days(&names).into_iter().collect()
         } else {
             on_days("").into_iter().chain([event(&names, "*")]).collect()
@@ -190,7 +217,11 @@ impl FromStr for Schedule {
                 ..refused("never occurs")
             });
         }
-        Ok(Self { time_zone: zone.map(str::to_owned), written, events })
+        let longest_gap = longest_gap(&hours, &minutes, &|month, day, weekday| {
+            let found = [days.contains(&day), weekdays.iter().any(|own| own % 7 == weekday)];
+            months.contains(&month) && if needs_both { found == [true; 2] } else { found.contains(&true) }
+        });
+        Ok(Self { time_zone: zone.map(str::to_owned), written, events, longest_gap })
     }
 }
 

@@ -6,6 +6,7 @@ mod access;
 mod acme;
 mod alerts;
 mod assertion;
+mod backups;
 mod bridges;
 mod build;
 mod certificate;
@@ -45,6 +46,7 @@ pub use access::{Access, Permission};
 pub use acme::Acme;
 pub use alerts::Alerts;
 pub use assertion::Assertion;
+pub use backups::{Backup, BackupMethod, Backups};
 pub use bridges::Bridge;
 pub use build::Build;
 pub use certificate::Certificate;
@@ -186,6 +188,8 @@ pub struct Topology {
     pub services: Vec<Service>,
     /// The tunnel meshes.
     pub meshes: Vec<Mesh>,
+    /// The backups of the services.
+    pub backups: Option<Backups>,
     /// The containers, grouped by service.
     pub instances: Vec<Instance>,
     /// The certificate authority, if nodes order certificates.

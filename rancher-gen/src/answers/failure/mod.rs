@@ -1,5 +1,6 @@
 //! The answers of `simulate`.
 
+mod data;
 pub mod outcome;
 pub mod smallest;
 pub mod words;

@@ -7,6 +7,7 @@ use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::topology::{MeshId, ServiceId, ServiceKind};
 use serde::Serialize;
 
+use super::data::{DataLoss, losses};
 use super::words;
 use crate::answers::flows::{Row, row};
 
@@ -58,6 +59,7 @@ pub fn notes(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
     });
     let remarks = remarks(topology, outcome).into_iter().map(|own| format!("{} ({})", own.text, own.source));
     round_robin
+        .chain(losses(topology, outcome).into_iter().map(|own| own.text))
         .chain(jump_host(topology, outcome))
         .chain(requires_hint(topology, outcome))
         .chain(remarks)
@@ -207,6 +209,8 @@ struct Left<'s> {
     failovers: Vec<Named>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     partly_lost: Vec<Named>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    data: Vec<DataLoss>,
     quorums: Vec<Count>,
     services: Vec<Count>,
     entry_points: Vec<Entry>,
@@ -308,6 +312,7 @@ pub fn json<'t>(simulation: &Simulation<'t>, outcome: &Outcome) -> impl Serializ
         lost: json_lost(simulation, outcome),
         failovers: json_failovers(simulation, outcome),
         partly_lost: json_partly_lost(simulation, outcome),
+        data: losses(topology, outcome),
         quorums: quorums.into_iter().map(count).collect(),
         services: services.into_iter().map(count).collect(),
         entry_points: outcome

@@ -7,7 +7,7 @@ mod terminal;
 
 use std::path::Path;
 
-use rancher_gen::deploy::{Operation, Options, Secrets, Version};
+use rancher_gen::deploy::{Options, Secrets, Version};
 use rancher_gen::exit::Exit;
 use rancher_gen::report::{Source, human_report, human_summary};
 use rancher_topology::Severity;
@@ -20,34 +20,34 @@ pub(super) use options::{Args, CommonArgs};
 pub(super) use printer::Run;
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    run_with(args, None)
+    run_with(args, &args.options())
 }
 
-/// Deploys a file with a further task on its cluster of Kubernetes.
+/// Deploys a file with the further task that `choose` sets.
 pub(super) fn operate(
     common: CommonArgs,
     secrets: Vec<std::path::PathBuf>,
-    operation: Operation,
+    choose: impl FnOnce(&mut Options),
 ) -> Result<Exit, Failure> {
     let (image, moves, leave, pull, mode, open_firewalls, rollback_on_failure) = Default::default();
-    run_with(
-        &Args {
-            secrets,
-            image,
-            moves,
-            leave,
-            pull,
-            rollback_on_failure,
-            at_once: 1,
-            mode,
-            open_firewalls,
-            common,
-        },
-        Some(operation),
-    )
+    let args = Args {
+        secrets,
+        image,
+        moves,
+        leave,
+        pull,
+        rollback_on_failure,
+        at_once: 1,
+        mode,
+        open_firewalls,
+        common,
+    };
+    let mut options = args.options();
+    choose(&mut options);
+    run_with(&args, &options)
 }
 
-fn run_with(args: &Args, operation: Option<Operation>) -> Result<Exit, Failure> {
+fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
     let common = &args.common;
     let file = common.input.file();
     if file.is_none() && (!args.image.is_empty() || args.secrets.iter().any(|path| path.as_os_str() == "-")) {
@@ -86,7 +86,6 @@ fn run_with(args: &Args, operation: Option<Operation>) -> Result<Exit, Failure> 
         .and("leave it out: `deploy` prints the command that creates each missing parameter"));
     }
     common.sources.project(&common.input).check_builds(&topology)?;
-    let options = args.options(operation);
     options.check(&topology)?;
     let secrets = Secrets::read(&args.secrets)?;
     secrets.check_builds(&topology, &options.folder)?;
@@ -105,9 +104,9 @@ fn run_with(args: &Args, operation: Option<Operation>) -> Result<Exit, Failure> 
     };
     let run = Run::new(common, version.topology())?;
     if args.open_firewalls {
-        return open_firewalls(&run, &version, &options);
+        return open_firewalls(&run, &version, options);
     }
-    if let Err(failure) = run.cluster.check_applied(&version, &options) {
+    if let Err(failure) = run.cluster.check_applied(&version, options) {
         // Terraform needs the edit before there can be a plan to confirm.
         if let Some(path) = edited.filter(|_| !common.dry_run) {
             let question =
@@ -123,7 +122,7 @@ fn run_with(args: &Args, operation: Option<Operation>) -> Result<Exit, Failure> 
         let failure = failure.and("run these commands, and then this one again:");
         return Err(commands.into_iter().fold(failure, Failure::and));
     }
-    let report = run.cluster.deploy(&version, &secrets, &options, |plan| {
+    let report = run.cluster.deploy(&version, &secrets, options, |plan| {
         let starts = run.confirm(plan, !options.moves.is_empty())?;
         if starts {
             edit()?;

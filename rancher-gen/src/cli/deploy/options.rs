@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
-use rancher_gen::deploy::{Operation, Options};
+use rancher_gen::deploy::Options;
 use rancher_gen::template::Templates;
 
 use super::image;
@@ -109,7 +109,7 @@ pub(in crate::cli) struct CommonArgs {
 }
 
 /// The ids that `--accept` takes, each with the risk that it accepts.
-const RISKS: [[&str; 2]; 9] = [
+const RISKS: [[&str; 2]; 11] = [
     ["edited-files", "installed files that were edited on a node are replaced"],
     ["firewall-removal", "a node loses its firewall"],
     ["other-authority", "running members do not trust a new certificate"],
@@ -118,6 +118,8 @@ const RISKS: [[&str; 2]; 9] = [
     ["take-over-data", "a take-over leaves data behind, or starts a service without it"],
     ["missing-mount", "a read-only mount is missing, and becomes an empty folder"],
     ["leased-address", "flannel can take the virtual address of Kubernetes"],
+    ["backup-differs", "restored data differs from the facts of its dump"],
+    ["backup-password", "the nodes get a password that does not open the backups"],
     ["other-build", "each node runs the build that its own tag names"],
 ];
 
@@ -126,12 +128,11 @@ fn risks() -> PossibleValuesParser {
 }
 
 impl Args {
-    pub(super) fn options(&self, operation: Option<Operation>) -> Options {
+    pub(super) fn options(&self) -> Options {
         let mut options = self.common.options();
         (options.moves, options.leave, options.pull) =
             (self.moves.clone(), self.leave.clone(), self.pull.clone());
-        (options.mode, options.at_once, options.operation) =
-            (self.mode.clone(), self.at_once.into(), operation);
+        (options.mode, options.at_once) = (self.mode.clone(), self.at_once.into());
         options.rollback_on_failure = self.rollback_on_failure;
         options.repository =
             self.common.input.file().and_then(Path::parent).map(|folder| Path::new(".").join(folder));

@@ -68,6 +68,9 @@ impl<'a> Run<'a> {
     pub(in crate::cli) fn finish(&self, report: &Report) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.file(), printer.start.elapsed().as_secs());
+        // The planner does not know the name of the file.
+        let summary =
+            summary.replace("rancher-gen restore FILE", &format!("rancher-gen restore {}", self.args.file()));
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));

@@ -5,6 +5,7 @@ use rancher_topology::change::{DataRisk, kubernetes};
 use rancher_topology::failure::Simulation;
 use rancher_topology::rollout::planning::Outline;
 use rancher_topology::rollout::{self, Reason};
+use rancher_topology::topology::BackupMethod;
 
 use super::Context;
 use crate::answers::failure::words::listed;
@@ -59,7 +60,7 @@ fn follow(old: &Topology, new: &Topology, steps: &[Step]) -> (rollout::Plan, Vec
             Step::Job(job, node) => outline.run(*job, *node),
             Step::Restart(node, services) => outline.restart(*node, services),
             Step::Uninstall(host, _) => outline.uninstall(host.address),
-            Step::Pull(_) | Step::Open(_) | Step::Kubernetes(_) => {}
+            Step::Pull(_) | Step::Open(_) | Step::Kubernetes(_) | Step::Restore(..) => {}
         }
         numbers.resize(outline.position(), number);
     }
@@ -176,6 +177,10 @@ fn check_databases(
         match change.risk {
             // The folders that the nodes report decide about these.
             DataRisk::OtherNode { .. } | DataRisk::OtherFolder { .. } if change.folder.is_some() => {}
+            DataRisk::OtherVersion { .. }
+                if options.restored(new).any(|own| {
+                    own.service == change.service && matches!(own.method, BackupMethod::Dump(_))
+                }) => {}
             DataRisk::OtherVersion { .. } if options.rolls_back() => {
                 let remedy = "A rollback starts no older database on newer files. Restore a backup, and deploy the earlier file";
                 plan.refuse(Obstacle::new("data-format", format!("{message}\n{remedy}")));

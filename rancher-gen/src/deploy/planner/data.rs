@@ -52,8 +52,10 @@ impl Data {
                 matches!(fate, Fate::Stranded { service: None, .. }).then_some((*id, *to))
             };
             match fate.stops().or_else(successor) {
-                Some(user) => data.follow(context, folder, fate, user),
-                None => data.leave_behind(context, &folder, fate),
+                Some(user) if !is_restored(context, user.1, &folder.path) => {
+                    data.follow(context, folder, fate, user)
+                }
+                _ => data.leave_behind(context, &folder, fate),
             }
         }
         for id in topology.service_ids() {
@@ -62,7 +64,9 @@ impl Data {
                 nodes.into_iter().filter(|node| !survey.of(*node).is_skipped && !survey.of(*node).leaves())
             {
                 for path in stored_data(topology, id) {
-                    if !data.moves.iter().any(|one| one.to == node && one.folder.path == path) {
+                    if !data.moves.iter().any(|one| one.to == node && one.folder.path == path)
+                        && !is_restored(context, node, path)
+                    {
                         data.check_copy(context, id, survey.of(node), path);
                         data.check_presence(context, id, survey.of(node), path);
                     }
@@ -77,6 +81,7 @@ impl Data {
                 data.emptied.insert(id);
             }
         }
+        data.emptied.extend(options.restored(topology).map(|own| own.service));
         // The same command has to finish an interrupted deployment, so this is no obstacle.
         for name in options.moves.iter().filter(|name| !data.moving.contains(*name)) {
             data.notes.push(format!("no data of {name} has to move, or an earlier run has copied it"));
@@ -165,7 +170,8 @@ impl Data {
                 obstacle("").unless("To stop it and copy the data", Consent::Move(service.clone()))
             }
             None if can_copy => obstacle(&format!(
-                "A copy needs both nodes, and this deployment does not reach {node} or {target}."
+                "A copy needs both nodes, and this deployment does not reach {node} or {target}.\n{}",
+                restore_command(context, id).unwrap_or_default()
             )),
             _ => obstacle(BY_HAND),
         };
@@ -201,7 +207,8 @@ impl Data {
         let is_claimed = machine.reply.data.iter().any(|[.., own]| own == path);
         let is_replaced = machine.reply.empty_data.iter().any(|own| own == path)
             && !is_claimed
-            && survey.had_data(machine.host.address, path);
+            // After the loss of all nodes, only the file tells which services had data.
+            && (survey.had_data(machine.host.address, path) || !options.restore.is_empty() && topology.backup_of(id).is_some());
         if !is_lost && !is_replaced {
             return;
         }
@@ -220,7 +227,10 @@ impl Data {
         } else if options.leave.contains(&service) {
             self.accept_loss(context, id, machine, format!("{problem}. It starts without that data"));
         } else {
-            let remedy = if topology.is_of_kubernetes(id) {
+            let command = restore_command(context, id);
+            let remedy = if let Some(command) = &command {
+                command
+            } else if topology.is_of_kubernetes(id) {
                 "To bring the cluster back: rancher-gen kubernetes restore FILE SNAPSHOT"
             } else {
                 "Attach its disk, or restore the data there. If it is only a cache, list it in `disposable` of the service."
@@ -250,6 +260,30 @@ impl Data {
             self.emptied.insert(id);
         }
     }
+}
+
+fn is_restored(Context { topology, options, .. }: Context<'_>, node: NodeId, path: &str) -> bool {
+    let here = options.restored(topology).filter(|own| topology[own.service].placement.contains(&node));
+    here.flat_map(|own| &own.folders).any(|folder| std::path::Path::new(path).starts_with(folder))
+}
+
+/// Returns the advice for a service with backups. The command names all services that lack their data.
+fn restore_command(Context { topology, survey, options }: Context<'_>, id: ServiceId) -> Option<String> {
+    topology.backup_of(id)?;
+    let names = topology.all_backups().iter().filter_map(|own| {
+        let (service, name) = (&topology[own.service], topology[own.service].name.to_string());
+        let lacks = |reply: &Reply| {
+            let is_gone = |path: &String| {
+                reply.lost_data.contains(path)
+                    || reply.empty_data.contains(path) && !reply.claims(&name, path)
+            };
+            own.folders.iter().any(is_gone)
+        };
+        let is_lost = service.placement.iter().all(|node| lacks(&survey.of(*node).reply))
+            && !options.leave.contains(&name);
+        (own.service == id || is_lost || options.restore.contains(&name)).then_some(name)
+    });
+    Some(format!("To restore its backup: rancher-gen restore FILE {}", names.collect::<Vec<_>>().join(" ")))
 }
 
 /// Returns the reason why a service can start on a machine without its data.

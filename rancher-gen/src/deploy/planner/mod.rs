@@ -8,6 +8,7 @@ mod kubernetes;
 mod notes;
 mod order;
 mod problems;
+mod restore;
 mod sequence;
 
 use rancher_topology::Topology;
@@ -21,6 +22,7 @@ use super::tasks::tasks;
 use super::version::Version;
 use data::Data;
 use kubernetes::Cluster;
+use restore::Restore;
 
 /// The input of the phases.
 #[derive(Clone, Copy)]
@@ -55,12 +57,16 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
     plan.obstacles.extend(obstacles.into_iter().chain(data.obstacles.iter().cloned()));
     plan.reruns = jobs::reruns(context, &builds.changed, &data.emptied);
     plan.builds = builds;
+    plan.obstacles.extend(restore::unfinished(context));
+    let restore = Restore::of(context, &mut plan);
+    plan.reruns.extend(restore.jobs());
 
     // 3. The changes on each node.
     let mut changes = change::all(version, survey, &plan.builds);
     if let Some(cluster) = &cluster {
         cluster.complete(&mut changes);
     }
+    restore.complete(&mut changes);
 
     // 4. The order of the nodes.
     let order = order::order(context, changes, &mut plan);
@@ -74,6 +80,7 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
     let due = jobs::due(topology, survey, &plan.reruns);
     plan.steps.extend(sequence::pulls(survey, &installed, &plan.builds));
     plan.steps.extend(sequence::open_firewalls(&installed));
+    plan.steps.extend(restore.steps(&mut installed));
     plan.steps.extend(sequence::installations_and_jobs(
         context,
         cluster.as_ref(),
@@ -89,6 +96,7 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
 
     // 6. The effects of the final steps.
     availability::check(context, &mut plan);
+    restore.describe(&mut plan);
     order.describe(&mut plan);
     data.describe(context, &mut plan);
     if let Some(cluster) = &cluster {

@@ -25,6 +25,7 @@ pub(super) fn add(context: Context<'_>, record: &Record, plan: &mut Plan) {
         plan.warnings.extend(older_file(context, record));
     }
     plan.notes.extend(acme::note(context.topology, context.survey));
+    plan.notes.extend(super::restore::first_backups(context));
     stand_ins(context, plan);
     plan.notes.extend(alerts(context));
     unused_options(context, plan);

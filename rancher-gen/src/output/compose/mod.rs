@@ -11,6 +11,7 @@ mod network;
 mod options;
 mod prepare;
 mod recreated;
+pub(super) mod scratch;
 mod stand_in;
 mod start;
 mod view;

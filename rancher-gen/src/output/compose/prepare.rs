@@ -93,7 +93,7 @@ impl Stack {
 
     /// The folder is on disk, because Docker restarts containers at boot before any unit of ours can fill `/run`.
     fn secrets_folder(&self) -> String {
-        if self.is_stand_in() {
+        if self.is_stand_in() || self.scratch_of().is_some() {
             self.root() + "/secrets"
         } else {
             format!("/var/lib/rancher-gen/secrets/{}", self.name)
@@ -170,7 +170,11 @@ fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
     let encoded = || stack.encoded_references(topology);
     let script = Script {
         file: &stack.file,
-        unit: if stack.is_stand_in() { "install.sh".to_owned() } else { stack.unit() },
+        unit: match stack.scratch_of() {
+            Some(_) => "backup.sh".to_owned(),
+            None if stack.is_stand_in() => "install.sh".to_owned(),
+            None => stack.unit(),
+        },
         waits: stack.instances.iter().any(|one| keeps_old_files(topology, *one)),
         images: stack.instances.iter().filter_map(|instance| pull(topology, *instance)).collect(),
         volumes: stack.named_volumes(topology),

@@ -25,10 +25,16 @@ impl Stack {
 
     /// Returns the folder below which the node has the files of the containers. It is empty for installed files.
     pub(super) fn root(&self) -> String {
+        if let Some(service) = self.scratch_of() {
+            return format!("/var/lib/rancher-gen/backups/{service}/scratch");
+        }
         self.stands_in_for().map(|name| format!("/var/lib/rancher-gen/stand-ins/{name}")).unwrap_or_default()
     }
 
     pub(super) fn container(&self, topology: &Topology, instance: InstanceId) -> String {
+        if let Some(service) = self.scratch_of() {
+            return format!("rancher-gen-scratch.{service}");
+        }
         let prefix = if self.is_stand_in() { "rancher-gen-stand-in." } else { "" };
         format!("{prefix}{}", topology.container_name(instance))
     }

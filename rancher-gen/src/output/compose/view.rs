@@ -23,6 +23,7 @@ pub(super) struct File {
     supervised: bool,
     job: bool,
     stand_in: bool,
+    scratch: bool,
     unit: String,
     file: String,
     program: &'static str,
@@ -145,6 +146,7 @@ pub(super) fn stack(
         supervised: stack.supervised(),
         job: job.is_some(),
         stand_in: stack.is_stand_in(),
+        scratch: stack.scratch_of().is_some(),
         unit: stack.unit(),
         file: stack.file.clone(),
         program: dialect.program().rsplit('/').next().unwrap_or_default(),
@@ -191,6 +193,33 @@ pub(super) fn stand_in(
         service.ports = ports.iter().cloned().collect();
         service.restart = restart(Restart::No, None, false);
         (service.aliases, service.labels) = Default::default();
+    }
+    Ok(file)
+}
+
+/// Returns the file of a scratch copy, in which `volumes` replace those of the service.
+pub(super) fn scratch(
+    topology: &Topology,
+    instance: InstanceId,
+    own: &Stack,
+    dialect: Dialect,
+    volumes: &[String],
+) -> Result<File, Unquotable> {
+    const REPLACED: [&str; 8] =
+        ["dns", "extra_hosts", "healthcheck", "ipc", "mem", "oom_", "pid:", "sysctls"];
+    let mut file = stack(topology, topology[instance].node, own, dialect)?;
+    file.heading = format!("A scratch copy of {}.", topology.container_name(instance));
+    (file.network, file.bridges) = Default::default();
+    let named =
+        volumes.iter().filter_map(|own| Some(own.split_once(':')?.0)).filter(|own| !own.starts_with('/'));
+    file.volumes = named.map(str::to_owned).collect::<indexmap::IndexSet<_>>().into_iter().collect();
+    for service in &mut file.services {
+        service.network_mode = Some("none".to_owned());
+        service.volumes.splice(..volumes.len(), volumes.iter().cloned());
+        service.options.retain(|line| !REPLACED.iter().any(|start| line.as_str().starts_with(start)));
+        service.options.push(Raw::quoted(Format::Compose, &[Piece::Checked("oom_score_adj: 1000")])?);
+        service.restart = restart(Restart::No, None, false);
+        (service.ports, service.expose, service.labels, service.health, service.logging) = Default::default();
     }
     Ok(file)
 }

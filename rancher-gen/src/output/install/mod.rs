@@ -3,6 +3,7 @@
 //! All nodes share the script. It reads the node's settings from `node.conf` in the same folder.
 
 mod alerts;
+mod backups;
 mod certificates;
 mod claims;
 mod disk;
@@ -219,6 +220,7 @@ impl Output for Install {
             out.file(&format!("{folder}/sysctl.conf"), text, Mode::Plain)?;
         }
         alerts::render(cx, node, out)?;
+        backups::render(cx, node, out)?;
         disk::render(cx, node, out)?;
         super::haproxy::acme::render_timer(cx, node, out)?;
         certificates::render_list(topology, node, out)?;

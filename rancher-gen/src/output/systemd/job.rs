@@ -51,6 +51,7 @@ struct Timer<'t> {
     name: &'t str,
     schedule: String,
     has_zone: bool,
+    makes_up: bool,
     events: &'t [String],
 }
 
@@ -91,6 +92,7 @@ pub(super) fn render(
                 name: view.name,
                 schedule: schedule.to_string(),
                 has_zone: schedule.time_zone().is_some(),
+                makes_up: topology.is_backup_job(topology[instance].service),
                 events,
             };
             out.template(cx, &format!("{path}.timer"), "systemd/job.timer.j2", &view)?;

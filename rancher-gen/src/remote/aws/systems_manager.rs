@@ -217,7 +217,7 @@ impl Connection for SystemsManager {
         let node = format!("NEW_SECRETS={folder}/secrets.env bash {folder}/steps/terraform/node.sh");
         match action {
             // A version with other resources brings no `steps`: only the applied bundle knows the present parameters and databases.
-            Action::Inspect(_) => {
+            Action::Inspect(_) | Action::Backups(..) => {
                 let bundle = quoted(&format!("{}/nodes/{}.sh.gz", self.commands.bucket, host.address));
                 format!(
                     "{{ [ -d {folder}/steps ] || (set -o pipefail; aws s3 cp --only-show-errors {bundle} - | gunzip >{folder}/bundle.sh && \

@@ -26,6 +26,10 @@ impl Forms<'_> {
         if let Some((_, build)) = self.find(service, &["build"]) {
             self.each(build, &["args"], |forms, value| forms.pairs(value, true));
         }
+        self.each(service, &["backup"], |forms, value| {
+            forms.text(value)?;
+            Some(Kind::Mapping(vec![(forms.part(value, None, "schedule"), value)]))
+        });
         self.restart_limit(service);
         self.each(service, HEALTH, Self::health_word);
         self.each(service, HEALTH, |forms, value| forms.health_path(service, value));

@@ -22,7 +22,7 @@ impl Resolver<'_> {
             return;
         }
         for (id, spec) in topology.pool_ids().zip(self.document.nodes.values()) {
-            let Some(spec) = &spec.access else { continue };
+            let Some(spec) = &self.access_with_backups(topology, id, spec.access.as_ref()) else { continue };
             topology.pools[id.0].access = Some(self.pool_access(topology, id, spec));
             let arns = topology.permissions(id).into_iter().flat_map(|permission| permission.resources);
             if arns.map(|arn| arn.len() + r#""","#.len()).sum::<usize>() > POLICY_ROOM {

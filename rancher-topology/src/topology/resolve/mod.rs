@@ -7,6 +7,7 @@ mod acme;
 mod alerts;
 mod assertions;
 mod aws;
+mod backups;
 mod bridges;
 mod build;
 mod carried;
@@ -77,7 +78,7 @@ pub struct Resolution {
     pub refused: Vec<Diagnostic>,
     /// The errors that `allow` accepts.
     pub(crate) accepted: Vec<Diagnostic>,
-    /// The document with the entries that follow from `domain` and `kubernetes`. The topology has its items in the same positions.
+    /// The document with the entries that follow from `domain`, `kubernetes` and `backup`. The topology has its items in the same positions.
     pub(crate) expanded: Option<Document>,
 }
 
@@ -88,6 +89,7 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
     let with_sites = sites::expand(document, lost, &mut errors);
     let expanded =
         kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
+    let expanded = backups::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let document = expanded.as_ref().unwrap_or(document);
     let mut resolver = Resolver { diagnostics: errors, ..Resolver::new(document, lost) };
     let topology = resolver.topology();
@@ -164,6 +166,7 @@ impl<'d> Resolver<'d> {
             products,
             services,
             meshes,
+            backups: None,
             instances: Vec::new(),
             acme: None,
             alerts: None,
@@ -180,6 +183,7 @@ impl<'d> Resolver<'d> {
         self.jobs(&mut topology);
         self.database_clients(&mut topology);
         self.member_traffic(&mut topology);
+        self.backups(&mut topology);
         self.haproxies(&mut topology);
         topology.acme = self.acme(&topology);
         self.kubernetes(&mut topology);

@@ -22,7 +22,10 @@ const API_PORT: u16 = topology::Kubernetes::API_PORT;
 const VIRTUAL: [&str; 2] = ["kubernetes-address", "ingress-address"];
 
 /// Parses a text of this module, and gives it a location.
-pub(super) fn at<T: FromStr<Err: std::fmt::Debug>>(text: &str, span: Span) -> Spanned<T> {
+pub(in crate::topology::resolve) fn at<T: FromStr<Err: std::fmt::Debug>>(
+    text: &str,
+    span: Span,
+) -> Spanned<T> {
     #[expect(clippy::expect_used, reason = "literals of this program and checked names")]
     Spanned::new(text.parse().expect("derived values are valid"), span)
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use ipnet::Ipv4Net;
 
-pub(super) use self::expand::{expand, is_virtual_address};
+pub(super) use self::expand::{at, expand, is_virtual_address};
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Cni, IngressController, Product, ProductPort, Quorum, Spanned};

@@ -1,0 +1,71 @@
+//! The data that is lost if the failed nodes never return.
+
+use rancher_topology::Topology;
+use rancher_topology::failure::{Failure, Outcome, Thing};
+use rancher_topology::rollout::planning::is_on_data_disk;
+use rancher_topology::rollout::{DataNeed, data_need, stored_data};
+use rancher_topology::topology::{NodeId, ServiceId};
+use serde::Serialize;
+
+use super::words::listed;
+
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) struct DataLoss {
+    service: String,
+    folders: Vec<String>,
+    /// The most hours of writes that a backup lacks. `None` if all data is lost.
+    hours: Option<u32>,
+    /// The extent, for people.
+    pub(super) text: String,
+}
+
+pub(super) fn losses(topology: &Topology, outcome: &Outcome) -> Vec<DataLoss> {
+    let is_lost = |node: &NodeId| outcome.losses.contains_key(&Thing::Node(*node));
+    let keeps_disks = !outcome.failures.iter().any(|one| matches!(one, Failure::Zone(_)));
+    let mut all = Vec::new();
+    for id in topology.service_ids().filter(|id| !topology.is_of_kubernetes(*id)) {
+        let (service, mut folders) = (&topology[id], stored_data(topology, id));
+        let Some(node) = service.placement.iter().find(|node| !folders.is_empty() && is_lost(node)) else {
+            continue;
+        };
+        let members = service.product.as_ref().map_or(std::slice::from_ref(&id), |own| &own.members);
+        if !members.iter().flat_map(|id| &topology[*id].placement).all(is_lost)
+            && data_need(topology, id) != DataNeed::Own
+        {
+            continue;
+        }
+        folders.retain(|path| !keeps_disks || !is_on_data_disk(topology, *node, path));
+        let fates: Vec<_> =
+            folders.into_iter().map(|path| (path, extent(topology, id, *node, path))).collect();
+        for same in fates.chunk_by(|one, other| one.1 == other.1) {
+            let (folders, (hours, extent)) =
+                (Vec::from_iter(same.iter().map(|one| one.0.to_owned())), &same[0].1);
+            let text =
+                format!("if the disk with {} is gone, {} loses {extent}", listed(&folders), service.name);
+            all.push(DataLoss { service: service.name.to_string(), folders, hours: *hours, text });
+        }
+    }
+    all
+}
+
+fn extent(topology: &Topology, id: ServiceId, node: NodeId, path: &str) -> (Option<u32>, String) {
+    // Services can share a folder.
+    let backup = topology.all_backups().iter().find(|own| {
+        (own.service == id || topology[own.service].placement.contains(&node))
+            && own.folders.iter().any(|folder| std::path::Path::new(path).starts_with(folder))
+    });
+    let has_snapshots =
+        topology.pool_of(node).data_disk.as_ref().is_some_and(|disk| is_on_data_disk(topology, node, path) && *disk.snapshots > 0);
+    match backup {
+        Some(backup) if topology.backups.as_ref().is_some_and(|own| !own.to.is_folder()) => {
+            let hours = backup.schedule.longest_gap().div_ceil(60);
+            (Some(hours), format!("up to {hours} h of writes, those since its last backup"))
+        }
+        _ if has_snapshots => (Some(24), "up to 24 h of writes, those since the last snapshot".to_owned()),
+        Some(_) => {
+            (None, "that data for good, unless the folder of the backups is on another machine".to_owned())
+        }
+        None => (None, "that data for good: it has no `backup`".to_owned()),
+    }
+}

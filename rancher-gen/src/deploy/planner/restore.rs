@@ -1,0 +1,258 @@
+//! The steps that replace the data of services with backups. The ordinary installations and jobs then start everything.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rancher_topology::document::Quorum;
+use rancher_topology::rollout::planning::{installed_on, users_of};
+use rancher_topology::rollout::servers_of_job;
+use rancher_topology::topology::{self, Backups, NodeId, ServiceId, ServiceKind};
+
+use super::Context;
+use crate::answers::failure::words::listed;
+use crate::deploy::backups::{Backup, Errand, Phase, choose, time_of};
+use crate::deploy::obstacle::Obstacle;
+use crate::deploy::options::Consent;
+use crate::deploy::plan::Plan;
+use crate::deploy::steps::{Change, Effect, ServiceChange, Step};
+use crate::remote::{Snapshot, service_of};
+
+pub(super) struct Restore<'a> {
+    context: Context<'a>,
+    /// A dry run has no backup if the node lacks restic.
+    chosen: Vec<(&'a topology::Backup, Option<&'a Snapshot>)>,
+    /// The services and jobs that use the data.
+    users: BTreeSet<ServiceId>,
+}
+
+impl<'a> Restore<'a> {
+    /// Chooses the backups, and lists them in the plan.
+    pub(super) fn of(context: Context<'a>, plan: &mut Plan) -> Self {
+        let Context { topology, survey, options } = context;
+        let (mut chosen, mut users) = (Vec::new(), BTreeSet::new());
+        for backup in options.restored(topology) {
+            let name = topology[backup.service].name.as_str();
+            let all = survey.backups.get(&backup.service);
+            let found =
+                all.and_then(|all| choose(name, all, &options.backups).map_err(|one| plan.refuse(one)).ok());
+            plan.backups.extend(all.into_iter().flatten().rev().map(|one| Backup {
+                service: name.to_owned(),
+                id: one.id.clone(),
+                time: time_of(one),
+                data: one.data.clone(),
+                bytes: one.bytes,
+                is_chosen: found.is_some_and(|own| own.id == one.id),
+            }));
+            chosen.push((backup, found));
+            users.extend(users_of(topology, backup.service));
+        }
+        if survey.backups.len() < chosen.len() {
+            plan.notes.push("a node lacks restic, so a dry run cannot list its backups. A real run lists them before it asks".to_owned());
+        } else if let Some(id) =
+            options.backups.iter().find(|id| plan.backups.iter().all(|one| one.id != **id))
+        {
+            plan.refuse(Obstacle::new("backup-choice", format!("There is no backup {id}")));
+        }
+        // The members of a quorum could not start again one after another.
+        users.retain(|id| {
+            topology[*id].kind == ServiceKind::Declared
+                && *topology[*id].quorum == Quorum::One
+                && !topology.is_of_kubernetes(*id)
+        });
+        users.retain(|id| chosen.iter().all(|(own, _)| own.service != *id));
+        Self { context, chosen, users }
+    }
+
+    /// Returns the jobs that prepare the data, also over a connection that the file only implies.
+    pub(super) fn jobs(&self) -> impl Iterator<Item = String> {
+        let all = self.users.iter().map(|id| &self.context.topology[*id]);
+        all.filter(|own| own.runs_once()).map(|own| own.name.to_string())
+    }
+
+    fn is_user(&self, service: &topology::Service) -> bool {
+        !service.is_job() && self.users.iter().any(|id| self.context.topology[*id].name == service.name)
+    }
+
+    /// Returns the nodes on which a user or the data is.
+    fn nodes(&self) -> BTreeSet<NodeId> {
+        let Context { topology, survey, .. } = self.context;
+        let ids = self.users.iter().copied().chain(self.chosen.iter().map(|(own, _)| own.service));
+        ids.flat_map(|id| topology[id].placement.iter().copied())
+            .filter(|node| !survey.of(*node).is_skipped)
+            .collect()
+    }
+
+    /// Lets the installations start what the restore stops.
+    pub(super) fn complete(&self, changes: &mut BTreeMap<NodeId, Change>) {
+        let topology = self.context.topology;
+        for node in self.nodes() {
+            let change = changes.entry(node).or_insert_with(|| Change::without_effects(node));
+            change.installs = true;
+            for (name, service) in installed_on(topology, node) {
+                let is_replaced = self
+                    .chosen
+                    .iter()
+                    .any(|(own, _)| !own.is_in_place() && topology[own.service].name == service.name);
+                if is_replaced || self.is_user(service) {
+                    let mut start = ServiceChange::new(&name, Effect::Start);
+                    start.new = service.is_container().then(|| service.image.clone());
+                    change.services.retain(|one| one.name != start.name);
+                    change.outdated.retain(|one| one.name != start.name);
+                    change.services.push(start);
+                }
+            }
+            change.services.sort_by_key(|one| one.effect);
+        }
+    }
+
+    /// True if a dump needs a server, and no member runs.
+    fn lacks_server(&self, backup: &topology::Backup) -> bool {
+        let Context { topology, survey, .. } = self.context;
+        let mut health = survey.members().flat_map(|(_, one)| &one.reply.health);
+        backup.is_in_place()
+            && !health.any(|(name, why)| {
+                why.is_none() && service_of(name) == topology[backup.service].name.as_str()
+            })
+    }
+
+    /// Returns the steps before the installations, and takes the start of an empty server out of these.
+    pub(super) fn steps(&self, installations: &mut [Change]) -> Vec<Step> {
+        let Context { topology, survey, .. } = self.context;
+        let (mut steps, mut replacements, mut loads) = (Vec::new(), Vec::new(), Vec::new());
+        for &(backup, snapshot) in &self.chosen {
+            let (service, lacks_server) = (&topology[backup.service], self.lacks_server(backup));
+            let name = service.name.to_string();
+            let (id, what) = snapshot.map_or(("", "a backup".to_owned()), |one| {
+                (&one.id, format!("the backup of {}", time_of(one)))
+            });
+            let takes_part = |node: &&NodeId| {
+                let (machine, is_up) = (survey.of(**node), |own: &(String, Option<_>)| {
+                    own.1.is_none() && service_of(&own.0) == name
+                });
+                !machine.is_skipped
+                    && (!backup.is_in_place() || lacks_server || machine.reply.health.iter().any(is_up))
+            };
+            let step = |phase, action: &str, description: String| {
+                let errand = |node: &NodeId| Errand {
+                    node: *node,
+                    words: format!("{action} {name} {id}"),
+                    description: description.clone(),
+                };
+                Step::Restore(phase, service.placement.iter().filter(takes_part).map(errand).collect())
+            };
+            let (stage, replace) =
+                (Phase::Stage(lacks_server.then(|| name.clone())), Phase::Replace(name.clone()));
+            if backup.is_in_place() {
+                steps.push(step(stage, "stage", format!("fetches {what} for {name}, and checks the room")));
+                loads.extend(lacks_server.then(|| self.start_empty(backup.service, installations)).flatten());
+                loads.push(step(
+                    replace,
+                    "load",
+                    format!("if {name} is active here, loads the backup, and sets its present data aside"),
+                ));
+            } else {
+                steps.push(step(
+                    stage,
+                    "stage",
+                    format!("restores {what} into a scratch copy of {name}, and checks it"),
+                ));
+                replacements.push(step(
+                    replace,
+                    "replace",
+                    format!("stops {name}, sets its present data aside, and gives it the copy"),
+                ));
+            }
+        }
+        let stops: Vec<Errand> = self.nodes().into_iter().filter_map(|node| self.stop(node)).collect();
+        steps.extend((!stops.is_empty()).then_some(Step::Restore(Phase::Stop, stops)));
+        [steps, replacements, loads].concat()
+    }
+
+    fn stop(&self, node: NodeId) -> Option<Errand> {
+        let Context { topology, survey, .. } = self.context;
+        let (reply, all) = (&survey.of(node).reply, installed_on(topology, node));
+        let names: Vec<&str> =
+            all.iter().filter(|(_, own)| self.is_user(own)).map(|(name, _)| name.as_str()).collect();
+        let stops = if names.is_empty() { String::new() } else { format!("; stops {}", names.join(", ")) };
+        reply.installed.then(|| Errand {
+            node,
+            words: format!("stop {}", names.join(" ")),
+            description: format!("pauses its jobs{stops}"),
+        })
+    }
+
+    /// Installs the nodes of a service and of its servers together, because they can be a new quorum.
+    fn start_empty(&self, id: ServiceId, installations: &mut [Change]) -> Option<Step> {
+        let topology = self.context.topology;
+        let servers = servers_of_job(topology, id);
+        let is_needed =
+            |node| servers.iter().chain([&id]).any(|own| topology[*own].placement.contains(&node));
+        let first = installations.iter_mut().filter(|one| is_needed(one.node)).map(|later| {
+            let waiting = installed_on(topology, later.node)
+                .into_iter()
+                .filter(|(_, own)| self.is_user(own) || !own.awaits.is_empty());
+            let held: Vec<String> = waiting.map(|(name, _)| name.to_string()).collect();
+            let services = later.services.extract_if(.., |one| !held.contains(&one.name)).collect();
+            let first = Change { services, held, ..later.clone() };
+            (later.is_new, later.firewall) = (false, false);
+            first
+        });
+        Some(Step::Install(first.collect(), Vec::new())).filter(|step| !step.changes().is_empty())
+    }
+
+    pub(super) fn describe(&self, plan: &mut Plan) {
+        let topology = self.context.topology;
+        for (backup, _) in &self.chosen {
+            let name = &topology[backup.service].name;
+            plan.is_final = true;
+            plan.interrupt(
+                name,
+                None,
+                "its data goes back to the backup; later writes are only in the data that is set aside"
+                    .to_owned(),
+            );
+            if self.lacks_server(backup) {
+                plan.doubt(format!("{name} has to run before it can load the backup, so clients outside this file can find it empty"));
+            }
+        }
+        for user in self.users.iter().map(|id| &topology[*id]).filter(|own| !own.is_job()) {
+            plan.interrupt(&user.name, None, "it is stopped while its data is replaced".to_owned());
+        }
+    }
+}
+
+/// Refuses to start a service whose restore was interrupted.
+pub(super) fn unfinished(Context { topology, survey, options }: Context<'_>) -> Vec<Obstacle> {
+    let names: BTreeSet<&String> = survey.members().flat_map(|(_, one)| &one.reply.restoring).collect();
+    let is_open = |name: &&String| {
+        topology.services.iter().any(|own| own.name.as_str() == *name)
+            && !options.restore.contains(name)
+            && !options.leave.contains(name)
+    };
+    let obstacle = |name: &String| {
+        let reason = format!(
+            "A restore of {name} was interrupted, so its data can be incomplete.\nTo finish it: rancher-gen restore FILE {name}"
+        );
+        Obstacle::new("restore-unfinished", reason)
+            .unless("To start it on the data as it is", Consent::Leave(name.clone()))
+    };
+    names.into_iter().filter(is_open).map(obstacle).collect()
+}
+
+/// Returns the notes for backups that no node has yet.
+pub(super) fn first_backups(Context { topology, survey, options }: Context<'_>) -> Vec<String> {
+    let is_new =
+        |job: &&str| survey.machines.iter().flat_map(|one| &one.reply.jobs).all(|own| own.name != *job);
+    let jobs: Vec<&str> =
+        topology.all_backups().iter().map(|own| topology[own.jobs[0]].name.as_str()).filter(is_new).collect();
+    let Some(first) = jobs.first().filter(|_| options.restore.is_empty()) else { return Vec::new() };
+    vec![
+        format!(
+            "keep {} outside the cluster too. Without it, nobody can restore a backup",
+            Backups::PASSWORD
+        ),
+        format!(
+            "the storage is not tried before the first run of {}. To try it now: rancher-gen run FILE {first}",
+            listed(&jobs)
+        ),
+    ]
+}

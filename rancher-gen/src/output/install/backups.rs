@@ -1,0 +1,91 @@
+//! `backup.sh`, and the folder `backups/SERVICE` with its settings.
+
+use rancher_topology::document::{FolderCopy, ProductBackup};
+use rancher_topology::topology::{Backup, BackupMethod, NodeId, Service};
+use serde::Serialize;
+
+use crate::output::{Context, RenderError, Rendering, compose};
+use crate::tree::Mode;
+
+#[derive(Serialize)]
+struct Conf<'t> {
+    service: &'t str,
+    repository: &'t str,
+    keep_days: u16,
+    overdue: u64,
+    method: &'static str,
+    folders: &'t [String],
+    unit: Option<&'t str>,
+    user: String,
+    container: String,
+    grace: u64,
+    compose: &'static str,
+    other_mounts: Vec<String>,
+    scripts: Vec<(&'static str, &'t str)>,
+}
+
+pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+    let topology = cx.topology;
+    let Some(backups) = &topology.backups else { return Ok(()) };
+    let here =
+        || backups.services.iter().filter_map(|own| Some((own, topology.instance_on(own.service, node)?)));
+    if here().next().is_some() {
+        let path = format!("nodes/{}/backup.sh", topology[node].name);
+        out.file(&path, cx.shared("backup/backup.sh.j2")?, Mode::Executable)?;
+    }
+    for (backup, instance) in here() {
+        let service = &topology[backup.service];
+        let folder = format!("nodes/{}/backups/{}", topology[node].name, service.name);
+        let mut other_mounts = Vec::new();
+        let (method, scripts) = match &backup.method {
+            BackupMethod::Dump(own) => {
+                other_mounts = compose::scratch::render(cx, instance, backup, &folder, out)?;
+                ("dump", scripts(own))
+            }
+            BackupMethod::InPlace(own) => ("in-place", scripts(own)),
+            BackupMethod::Copy(FolderCopy::Running) => ("running", Vec::new()),
+            _ => ("stopped", Vec::new()),
+        };
+        let conf = Conf {
+            service: &service.name,
+            repository: &backup.repository,
+            keep_days: backups.keep.count(),
+            overdue: overdue(backup, service),
+            method,
+            folders: &backup.folders,
+            unit: service.process.as_ref().map(|own| own.unit.as_str()),
+            user: user(service),
+            container: topology.container_name(instance).to_string(),
+            grace: compose::grace_seconds(service),
+            compose: compose::Dialect::of(&topology.pool_of(node).engine).program(),
+            other_mounts,
+            scripts,
+        };
+        out.template(cx, &format!("{folder}/backup.conf"), "backup/backup.conf.j2", &conf)?;
+    }
+    Ok(())
+}
+
+/// Allows six hours for a run. A standby asks while the active member dumps, so it knows only the backup before that.
+fn overdue(backup: &Backup, service: &Service) -> u64 {
+    let runs = if service.placement.len() > 1 { 2 } else { 1 };
+    (runs * u64::from(backup.schedule.longest_gap()) + 6 * 60) * 60
+}
+
+fn user(service: &Service) -> String {
+    let of_product = || Some(service.product.as_ref()?.facts.user.as_ref()?.to_string());
+    let owner = service.user.clone().or_else(of_product);
+    owner.as_deref().and_then(|own| own.split(':').next()).unwrap_or("root").to_owned()
+}
+
+fn scripts(own: &ProductBackup) -> Vec<(&'static str, &str)> {
+    vec![
+        ("setup", &own.setup),
+        ("ready", &own.ready),
+        ("identity", &own.identity),
+        ("active", &own.active),
+        ("dump", &own.dump),
+        ("facts", &own.facts),
+        ("restore", &own.restore),
+    ]
+}

@@ -1,0 +1,71 @@
+//! The section `backups`, the key `backup` of a service, and the commands that dump a product.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{OneOrMany, Spanned, TrafficTo};
+use crate::scalar::{Days, Repository, Schedule};
+
+/// The place where restic stores backups. The secret `BACKUP_PASSWORD` encrypts them.
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct Backups {
+    /// The bucket, SFTP server or folder: `s3://shop-backups`. It has to exist.
+    pub to: Spanned<Repository>,
+    /// The time for which a backup stays. Default: `30d`.
+    #[serde(default)]
+    pub keep: Option<Days>,
+    /// The server in `to`, if this file describes it: `minio:9000`. Default: a derived endpoint.
+    #[serde(default)]
+    pub traffic_to: OneOrMany<Spanned<TrafficTo>>,
+}
+
+/// The backups of a service.
+#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct Backup {
+    /// The times of the backups: `"30 2 * * *"`.
+    pub schedule: Spanned<Schedule>,
+    /// Copies the service's data folders. Default: a dump, which needs a known database.
+    #[serde(default)]
+    pub copy: Option<FolderCopy>,
+}
+
+/// The state of a service while its folders are copied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FolderCopy {
+    /// The service is down during the copy. Any database needs this, also SQLite.
+    Stopped,
+    /// The service runs on. This suits files that are written once, such as uploads.
+    Running,
+}
+
+/// The scripts for `sh` that dump and restore a product. All but `facts` run in its container, or as its `user`.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct ProductBackup {
+    /// Runs before each other script, in the same shell. `$ARGUMENTS` has the container's arguments, one on each line.
+    #[serde(default)]
+    pub setup: String,
+    /// Succeeds once the server can be dumped or restored. `$SCRATCH` is set in a scratch copy.
+    pub ready: String,
+    /// Prints the dump.
+    pub dump: String,
+    /// Runs on the node with the dump in the file `$1`, and its messages in `$2`. Prints a line for each fact that the
+    /// restored data must have too, and fails if the dump is cut.
+    pub facts: String,
+    /// Loads the dump on standard input into a new server, which restarts afterwards.
+    pub restore: String,
+    /// Prints a text that differs for each newly created server.
+    #[serde(default)]
+    pub identity: String,
+    /// Prints `active` on the member that takes writes. It allows host processes and replicas, for which `restore` has to
+    /// replace the data of the running server at once, and keep the earlier data.
+    #[serde(default)]
+    pub active: String,
+}

@@ -1,0 +1,37 @@
+//! Backups on the machine that has the data.
+
+use crate::diagnostic::Severity;
+use crate::lint::{Context, Findings, Found, Lint};
+
+macro_rules! with_place {
+    ($to:literal) => {
+        concat!(
+            "services:
+  wiki: {image: shop/wiki:1.4.2, placement: node-1, volumes: pages:/pages, backup: {schedule: '@daily', copy: running}}
+backups: {to: ",
+            $to,
+            "}\n"
+        )
+    };
+}
+
+pub(super) const LINT: Lint = Lint {
+    id: "backup-on-node",
+    severity: Severity::Warning,
+    summary: "The backups are in a folder of the node that has the data.",
+    reason: "They help after a mistake, but are lost together with the machine. The file does not show whether the folder is \
+             a network file system.",
+    source: "US-CERT, \"Data Backup Options\", the 3-2-1 rule.",
+    bad: with_place!("/srv/backups"),
+    good: with_place!("s3://shop-backups"),
+    instead_of: &[],
+    found: Found::Whole(check),
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    if let Some(to) = cx.document.backups.as_ref().map(|own| &own.to).filter(|to| to.is_folder()) {
+        findings.push(LINT.finding("these backups do not survive the loss of their machine", to.span).help(
+            "name a bucket or an SFTP server. For a network file system, accept this finding with `allow`",
+        ));
+    }
+}

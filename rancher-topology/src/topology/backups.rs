@@ -1,0 +1,80 @@
+//! The backups of services.
+
+use super::{Known, ServiceId, Topology};
+use crate::document::{FolderCopy, ProductBackup};
+use crate::scalar::{Days, Repository, Schedule};
+
+/// The place of the backups, and the services that have some.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Backups {
+    /// The place as written.
+    pub to: Repository,
+    /// The time for which a backup stays.
+    pub keep: Known<Days>,
+    /// The backups of each service, in file order.
+    pub services: Vec<Backup>,
+}
+
+/// The backups of one service.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Backup {
+    /// The service with the data.
+    pub service: ServiceId,
+    /// The derived jobs that make a backup, and that check the newest one.
+    pub jobs: [ServiceId; 2],
+    /// The times of the backups.
+    pub schedule: Schedule,
+    /// The repository as restic takes it. Each service has its own, so that no job waits for the lock of another one.
+    pub repository: String,
+    /// The folders and volumes whose data is in a backup.
+    pub folders: Vec<String>,
+    /// The way in which the data is read and restored.
+    pub method: BackupMethod,
+}
+
+/// The way in which data is read and restored.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BackupMethod {
+    /// A copy of the folders.
+    Copy(FolderCopy),
+    /// A dump that is restored into a scratch container, whose folders then replace those of the service.
+    Dump(ProductBackup),
+    /// A dump of the active member, which is restored into the running server.
+    InPlace(ProductBackup),
+}
+
+impl Backups {
+    /// The secret that encrypts the backups.
+    pub const PASSWORD: &str = "BACKUP_PASSWORD";
+}
+
+impl Backup {
+    /// Returns true if a restore needs the running server.
+    #[must_use]
+    pub const fn is_in_place(&self) -> bool {
+        matches!(self.method, BackupMethod::InPlace(_))
+    }
+}
+
+impl Topology {
+    /// Returns the backups of all services that have some.
+    #[must_use]
+    pub fn all_backups(&self) -> &[Backup] {
+        self.backups.as_ref().map_or(&[], |own| &own.services)
+    }
+
+    /// Returns the backups of a service.
+    #[must_use]
+    pub fn backup_of(&self, service: ServiceId) -> Option<&Backup> {
+        self.all_backups().iter().find(|own| own.service == service)
+    }
+
+    /// Returns true if `backup` has derived this job.
+    #[must_use]
+    pub fn is_backup_job(&self, job: ServiceId) -> bool {
+        self.all_backups().iter().any(|own| own.jobs.contains(&job))
+    }
+}

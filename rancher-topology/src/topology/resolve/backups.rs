@@ -1,0 +1,237 @@
+//! Writes the jobs, the endpoint and the permission for `backup` into a copy of the document, and chooses each method.
+//!
+//! Each derived value has the location of the key that causes it.
+
+use super::Resolver;
+use super::kubernetes::at;
+use crate::diagnostic::{Diagnostic, Span};
+use crate::document::{
+    self, Document, Environment, FolderCopy, FromModel, Lost, OneOrMany, Provider, Scope, Spanned, TrafficTo,
+};
+use crate::product::{Kept, Server, contains, data_folders, named_or_recognised, stored_data};
+use crate::scalar::{Connection, Days, Name, Storage};
+use crate::topology::bridges::digest;
+use crate::topology::{Backup, BackupMethod, Backups, Known, Membership, ServiceId, StartedBy, Topology};
+
+/// The start of each job's name, and its action of `backup.sh`.
+const JOBS: [[&str; 2]; 2] = [["backup-", "save"], ["check-backup-", "check"]];
+
+const ENDPOINT: &str = "backup-storage";
+
+/// Returns `None` if no service has backups.
+pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
+    let services =
+        || document.services.iter().filter_map(|(name, own)| Some((name, own, own.backup.as_ref()?)));
+    let section = match (&document.backups, services().next()) {
+        (Some(section), Some(_)) => section,
+        (None, Some((.., backup))) if !lost.values => {
+            errors.push(
+                Diagnostic::error("missing-key", "`backup` needs the section `backups`", backup.span)
+                    .help("name the place at the top level of the file: `backups: {to: s3://BUCKET}`"),
+            );
+            return None;
+        }
+        (Some(section), None) if !lost.values => {
+            errors.push(
+                Diagnostic::error(
+                    "missing-key",
+                    "no service has `backup`, so nothing is stored here",
+                    section.to.span,
+                )
+                .help("write `backup: \"30 2 * * *\"` in each service with data"),
+            );
+            return None;
+        }
+        _ => return None,
+    };
+    let mut expanded = document.clone();
+    let common = document::Service {
+        traffic_to: traffic(&mut expanded, section),
+        environment: secrets(document, section).collect(),
+        ..document::Service::default()
+    };
+    for (name, spec, backup) in services() {
+        let span = backup.schedule.span;
+        let weekly = at(&format!("{} 5 * * sun", digest(name) % 60), span);
+        for ([prefix, action], schedule) in JOBS.into_iter().zip([backup.schedule.clone(), weekly]) {
+            let text = format!("{prefix}{}", name.value);
+            let job = text.parse::<Name>().ok().map(|job| Spanned::new(job, span));
+            let Some(job) = job.filter(|job| !expanded.services.contains_key(job)) else {
+                errors.push(
+                    Diagnostic::error("reserved-name", format!("`backup` cannot create the job `{text}`"), span)
+                        .help("rename the service that has this name, or shorten the name of this one to 50 characters"),
+                );
+                continue;
+            };
+            let run = ["/bin/bash", "/etc/rancher-gen/backup.sh", action, name].map(str::to_owned);
+            let own = document::Service {
+                run: Some(Spanned::new(OneOrMany(run.into()), span)),
+                packages: OneOrMany(vec![at("restic", span)]),
+                schedule: Some(schedule),
+                placement: spec.placement.clone(),
+                ..common.clone()
+            };
+            expanded.services.insert(job, Spanned::new(own, span));
+        }
+    }
+    Some(expanded)
+}
+
+fn is_on_aws(document: &Document) -> bool {
+    document.network.provider.as_deref() == Some(&Provider::Aws)
+}
+
+/// Returns the variables of the jobs.
+fn secrets(
+    document: &Document,
+    section: &document::Backups,
+) -> impl Iterator<Item = (Spanned<crate::scalar::Key>, Spanned<Environment>)> {
+    let login: &[&str] = match section.to.storage {
+        Storage::Aws(_) if is_on_aws(document) => &[],
+        Storage::Aws(_) | Storage::S3(..) => &["BACKUP_ACCESS_KEY_ID", "BACKUP_SECRET_ACCESS_KEY"],
+        Storage::Sftp(..) => &["BACKUP_SSH_KEY"],
+        Storage::Folder => &[],
+    };
+    let span = section.to.span;
+    let secret = move |name| Spanned::new(Environment::Model(FromModel::Secret(at(name, span))), span);
+    [Backups::PASSWORD].iter().chain(login).map(move |name| (at(name, span), secret(name)))
+}
+
+/// Returns the connections of the jobs, and adds the endpoint for them.
+fn traffic(document: &mut Document, section: &document::Backups) -> OneOrMany<Spanned<TrafficTo>> {
+    let (host, port) = match &section.to.storage {
+        Storage::S3(host, port) | Storage::Sftp(host, port) if section.traffic_to.is_empty() => {
+            (host.as_str(), *port)
+        }
+        // On AWS, the permission for the bucket stands for the connection.
+        Storage::Aws(_) if section.traffic_to.is_empty() && !is_on_aws(document) => ("s3.amazonaws.com", 443),
+        _ => return section.traffic_to.clone(),
+    };
+    let (span, is_address) = (section.to.span, host.parse::<std::net::Ipv4Addr>().is_ok());
+    let endpoint = document::External {
+        addresses: is_address.then(|| at(host, span)).into_iter().collect(),
+        host: (!is_address).then(|| at(host, span)),
+        ports: OneOrMany(vec![at(&port.to_string(), span)]),
+        ..document::External::default()
+    };
+    document.endpoints.entry(at(ENDPOINT, span)).or_insert(Spanned::new(endpoint, span));
+    let to = at::<Connection>(ENDPOINT, span).value;
+    OneOrMany(vec![Spanned::new(TrafficTo { to, through: None, scope: Scope::EveryNode }, span)])
+}
+
+/// A message and its help.
+type Refusal = (String, &'static str);
+
+impl Resolver<'_> {
+    pub(super) fn backups(&mut self, topology: &mut Topology) {
+        let document = self.document;
+        let Some(section) = &document.backups else { return };
+        // A renamed cluster keeps its backups.
+        let cluster = document.renamed_from.first().unwrap_or(&document.name).as_str();
+        let environment = topology.environment.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
+        let folder = format!("{}/{cluster}{environment}", section.to.for_restic(topology.region()));
+        let mut services = Vec::new();
+        for (service, (name, spec)) in topology.service_ids().zip(&document.services) {
+            let Some(backup) = &spec.backup else { continue };
+            let job = |[prefix, _]: [&str; 2]| {
+                document.services.keys().position(|own| own.strip_prefix(prefix) == Some(name))
+            };
+            let [Some(save), Some(check)] = JOBS.map(job) else { continue };
+            // `scale` can choose among the nodes.
+            for job in [save, check] {
+                topology.services[job].placement = topology[service].placement.clone();
+            }
+            match method(topology, service, backup.copy) {
+                Ok(method) => services.push(Backup {
+                    service,
+                    jobs: [save, check].map(ServiceId),
+                    schedule: backup.schedule.value.clone(),
+                    repository: format!("{folder}/{}", name.value),
+                    folders: folders(topology, service, backup.copy.is_none()),
+                    method,
+                }),
+                Err((message, help)) => self.contradiction(backup.span, message, help),
+            }
+        }
+        if let Some(inner) = services.iter().flat_map(|own| &own.folders).find(|own| contains(own, &folder)) {
+            self.contradiction(
+                section.to.span,
+                format!("the backups would be inside the data in {inner}"),
+                "choose another place",
+            );
+        }
+        let keep = Known::or(section.keep, || Days(30), "a mistake can go unnoticed for weeks");
+        topology.backups = Some(Backups { to: section.to.value.clone(), keep, services });
+    }
+
+    /// Returns the `access` of a pool, with the bucket if its nodes make backups.
+    pub(super) fn access_with_backups(
+        &self,
+        topology: &Topology,
+        pool: crate::topology::PoolId,
+        written: Option<&Spanned<document::Access>>,
+    ) -> Option<Spanned<document::Access>> {
+        let mut nodes = topology.all_backups().iter().flat_map(|own| &topology[own.service].placement);
+        let to = self.document.backups.as_ref().filter(|_| nodes.any(|node| topology[*node].pool == pool));
+        let Some((Storage::Aws(bucket), span)): Option<(_, Span)> =
+            to.map(|own| (&own.to.storage, own.to.span))
+        else {
+            return written.cloned();
+        };
+        let mut access = written.cloned().unwrap_or_else(|| Spanned::new(document::Access::default(), span));
+        access.write_buckets.push(Spanned::new(bucket.clone(), span));
+        Some(access)
+    }
+}
+
+/// Returns the outermost folders with data. A dump has only the data of its product.
+fn folders(topology: &Topology, id: ServiceId, is_dump: bool) -> Vec<String> {
+    let (mut all, of_product) = (stored_data(topology, id), data_folders(topology, id));
+    if is_dump && !of_product.is_empty() {
+        all.retain(|source| {
+            of_product.iter().any(|own| matches!(&own.kept, Kept::Volume(_, path) if contains(source, path)))
+        });
+    }
+    let is_outermost = |own: &&&str| !all.iter().any(|other| other != *own && contains(other, own));
+    all.iter().filter(is_outermost).map(ToString::to_string).collect()
+}
+
+fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Result<BackupMethod, Refusal> {
+    const STOPPED: &str =
+        "write `backup: {schedule: …, copy: stopped}`, which stops the service while its folders are copied";
+    let (service, product) = (&topology[id], named_or_recognised(topology, id));
+    let refuse = |problem: &str, help| Err((format!("`{}` {problem}", service.name), help));
+    let scripts = product.and_then(|own| own.backup.clone()).filter(|_| copy.is_none());
+    let in_place = scripts.clone().filter(|own| !own.active.is_empty()).map(BackupMethod::InPlace);
+    let replicates = service.product.as_ref().is_some_and(Membership::replicates);
+    if service.is_job() || service.started_by != StartedBy::Person {
+        return refuse("is a job, or has a starter, so it can have no backups", "remove `backup`");
+    }
+    if folders(topology, id, copy.is_none()).is_empty() {
+        return refuse(
+            "has no folder or volume for its data",
+            "add it to `volumes`, or to `data` of a host process",
+        );
+    }
+    match (copy, scripts, in_place) {
+        (.., Some(method)) if replicates || !service.is_container() && service.placement.len() == 1 => {
+            Ok(method)
+        }
+        _ if service.placement.len() > 1 => refuse(
+            "has several instances, and a backup restores only one",
+            "place it on one node, or write a job with a `schedule`; of the built-in products, only `patroni` has backups with replicas",
+        ),
+        (Some(FolderCopy::Running), ..) if product.is_some_and(document::Product::is_database) => {
+            refuse("is a database, so a copy of its open files can be damaged", STOPPED)
+        }
+        (Some(copy), ..) => Ok(BackupMethod::Copy(copy)),
+        (_, None, _) => refuse(
+            "is no database with a known dump, so its backup needs `copy`",
+            "write `backup: {schedule: …, copy: stopped}`. `copy: running` avoids the stop, but can damage a database such as SQLite",
+        ),
+        _ if !service.is_container() || Server::of(topology, id).is_some_and(|own| own.votes()) => {
+            refuse("is a host process or a member of a cluster, so its dump could not be restored", STOPPED)
+        }
+        (_, Some(scripts), _) => Ok(BackupMethod::Dump(scripts)),
+    }
+}

@@ -1,0 +1,73 @@
+#!/bin/bash
+# Makes, checks and unpacks the backups of a service with restic. Rendered by rancher-gen.
+#
+#   backup.sh save SERVICE           make a backup, and remove those that have expired
+#   backup.sh check SERVICE          restore the newest backup into a scratch copy, compare it, and remove the copy
+#   backup.sh list SERVICE           print each backup, the newest first: time, id, data, bytes, KiB on disk and kind
+#   backup.sh restic SERVICE WORDS   run restic on the service's repository
+#
+# For install.sh:
+#   backup.sh stage SERVICE ID       like `check`, and keep the copy
+#   backup.sh load SERVICE           load the staged dump into the running server; exits 3 on a standby
+# shellcheck disable=SC2153
+set -uo pipefail
+
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
+# From backups/SERVICE/backup.conf.
+REPOSITORY='' KEEP_DAYS='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=()
+declare -A SCRIPTS=()
+
+die() {
+    echo "backup.sh: $*" >&2
+    exit 1
+}
+
+. backup/repository.sh
+
+. backup/room.sh
+
+. backup/server.sh
+
+. backup/save.sh
+
+. backup/scratch.sh
+
+# A job gets only its own secrets, but a scratch container needs those of the service. install.sh passes all of them.
+# shellcheck source=/dev/null
+installed_secrets() { [ "$HERE" != /etc/rancher-gen ] || { set -a && . "$HERE/secrets.env" && set +a; }; }
+
+lock() { # DESCRIPTOR SUBJECT
+    flock -n "$1" || { echo "  waiting for $2" && flock "$1"; }
+}
+
+clean_up() {
+    trap '' HUP INT PIPE TERM
+    end_guarded
+    resume_service
+    rm -rf "$WORK/new"
+    [ -e "$WORK/staged" ] || remove_scratch
+}
+
+main() { # ACTION SERVICE OPERANDS
+    export LC_ALL=C HOME=/root
+    PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    SERVICE=${2-} WORK=/var/lib/rancher-gen/backups/${2-}
+    # shellcheck source=/dev/null
+    if [[ ! ${1-} =~ ^(save|check|list|restic|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+        sed -n 's/^#   //p' "$0" >&2
+        exit 2
+    fi
+    case $1 in
+    list) list_backups ;;
+    restic) with_restic "${@:3}" ;;
+    *)
+        { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
+        lock 6 "another backup or check of $SERVICE"
+        trap clean_up EXIT
+        trap 'exit 1' HUP INT PIPE TERM
+        "$1" "${@:3}"
+        ;;
+    esac
+}
+
+if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

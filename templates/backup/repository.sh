@@ -1,0 +1,76 @@
+# --- the repository -------------------------------------------------------------------------------------------------
+# A snapshot counts as a backup only with the tag backup=TIME:DATA:BYTES:KIB:KIND, which it gets when it is complete.
+
+# Prints the command of ssh for `sftp:LOGIN:PATH` or `sftp://LOGIN[:PORT]/PATH`.
+sftp_command() { # KEY-FILE
+    local login=${REPOSITORY#sftp:} port=22
+    if [[ $login == //* ]]; then
+        login=${login#//} login=${login%%/*}
+        if [[ $login == *:* ]]; then port=${login#*:}; fi
+    fi
+    echo "ssh -i $1 -p $port -o BatchMode=yes -o IdentitiesOnly=yes -o StrictHostKeyChecking=accept-new -o LogLevel=ERROR" \
+        "-o ConnectTimeout=20 -o ServerAliveInterval=30 ${login%%:*} -s sftp"
+}
+
+with_restic() ( # WORDS
+    set -- --repo "$REPOSITORY" --cache-dir "$WORK/cache" "$@"
+    [ -n "${BACKUP_PASSWORD-}" ] || installed_secrets
+    export RESTIC_PASSWORD=${BACKUP_PASSWORD-}
+    # The keys of an application must not replace the role of the node.
+    unset "${!AWS_@}"
+    if [ -n "${BACKUP_ACCESS_KEY_ID-}" ]; then export AWS_ACCESS_KEY_ID=$BACKUP_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY=${BACKUP_SECRET_ACCESS_KEY-}; fi
+    if [[ $REPOSITORY == sftp:* ]]; then
+        key=$(mktemp /run/rancher-gen-backup-key.XXXXXX) || exit
+        trap 'rm -f "$key"' EXIT
+        printf '%s\n' "${BACKUP_SSH_KEY-}" >"$key"
+        set -- -o "sftp.command=$(sftp_command "$key")" "$@"
+    fi
+    restic "$@"
+)
+
+# A cache would hide damage.
+read_repository() { with_restic --no-lock --no-cache --quiet "$@"; } # WORDS
+
+snapshots() { read_repository snapshots --json | sed 's/{"time"/\n/g'; }
+
+list_backups() {
+    snapshots | sed -nE 's/.*"backup=([0-9]+):([0-9a-f]+):([0-9]+):([0-9]+):([a-z]+)".*"short_id":"([0-9a-f]+)".*/\1 \6 \2 \3 \4 \5/p' | sort -rn
+}
+
+# The time of the `last` backup, or of the last `proven` one. It is void for another repository.
+record() { echo "$2 $REPOSITORY" >"$WORK/$1.new" && mv -f "$WORK/$1.new" "$WORK/$1"; } # NAME TIME
+
+knows_backups() { [ "$(cut -d' ' -f2- "$WORK/last" 2>/dev/null)" = "$REPOSITORY" ]; }
+
+record_newest() {
+    local all
+    if all=$(list_backups 2>/dev/null) && [ -n "$all" ]; then record last "${all%% *}"; fi
+}
+
+# restic 0.14 has one exit code for a wrong password and for no repository. `init` refuses a repository that exists.
+open_repository() {
+    local told
+    if told=$(read_repository cat config 2>&1 >/dev/null); then
+        # This removes only the locks of runs that have ended.
+        with_restic --quiet unlock
+        return
+    fi
+    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"If you have removed them, also remove $WORK/last"
+    [[ $REPOSITORY != /* || -d ${REPOSITORY%/*/*} ]] || die "${REPOSITORY%/*/*} is no folder. Create it, or mount its disk"
+    with_restic --quiet init >/dev/null || die "$REPOSITORY can neither be read nor created: $told"
+}
+
+# Reads the list, and prints the ids that have expired. Only the newest backup of the same data, with at least a tenth of
+# the size, replaces an old one. So an empty replacement or an emptied database pushes nothing out. The second newest
+# always stays, because a wrong clock can make all others look old.
+expired() {
+    awk -v days="$KEEP_DAYS" 'NR == 1 { time = $1; data = $3; bytes = $4 }
+        NR > 2 && $3 "" == data "" && $1 < time - days * 86400 && $4 <= 10 * bytes { print $2 }'
+}
+
+remove_expired() {
+    local ids
+    ids=$(list_backups | expired && snapshots | sed -nE 's/.*"unfinished=.*"short_id":"([0-9a-f]+)".*/\1/p') || return
+    # shellcheck disable=SC2086
+    [ -z "$ids" ] || with_restic --quiet forget --prune $ids >/dev/null
+}

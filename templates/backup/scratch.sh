@@ -1,0 +1,172 @@
+# --- the scratch copy ---------------------------------------------------------------------------------------------------
+# The weekly check and a restore build the same copy. Each of its folders and volumes is beside the real one.
+
+SUFFIX=.rancher-gen-scratch
+
+scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
+
+remove_scratch() {
+    local folder
+    [ -e "$WORK/scratch" ] || return 0
+    rm -f "$WORK/staged"
+    if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
+    for folder in "${FOLDERS[@]}"; do
+        if [[ $folder == /* ]]; then
+            rm -rf "$(scratch_of "$folder")"{,.unpacking}
+        else
+            docker volume rm "$folder$SUFFIX" >/dev/null 2>&1
+        fi
+    done
+    rm -rf "$WORK/scratch"
+}
+
+# The compose file mounts the links in `data`. A folder gets the owner that the installer or the user gave to the real one.
+create_scratch_folders() {
+    local at folder path owner
+    mkdir -p "$WORK/scratch/data" || return
+    for at in "${!FOLDERS[@]}"; do
+        folder=${FOLDERS[at]}
+        [[ $folder == /* ]] || docker volume create --name "$folder$SUFFIX" >/dev/null || return
+        path=$(scratch_of "$folder") && mkdir -p "$path" && ln -s "$path" "$WORK/scratch/data/$at" || return
+        if [[ $folder != /* ]]; then continue; fi
+        owner=$(folder=$folder awk -F'\t' '$2 == ENVIRON["folder"] { print $1; exit }' "$HERE/folders" 2>/dev/null)
+        if [ -d "$folder" ]; then chown --reference="$folder/" "$path" && chmod --reference="$folder/" "$path" || return; fi
+        [ -z "$owner" ] || chown "$owner" "$path" || return
+    done
+}
+
+unpack_folders() { # ID
+    local folder list source target pattern
+    list=$(read_repository dump "$1" "$WORK/new/folders") || return
+    for folder in "${FOLDERS[@]}"; do
+        source=$(folder=$folder awk -F'\t' '$1 == ENVIRON["folder"] { print $2 }' <<<"$list")
+        [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$list" | paste -sd' ')"
+        # shellcheck disable=SC2001 # `&` needs bash 5.2
+        pattern=$(sed 's/[][*?\]/\\&/g' <<<"$source")
+        target=$(scratch_of "$folder") && mkdir -m 700 "$target.unpacking" &&
+            read_repository restore "$1" --verify --include "$pattern" --target "$target.unpacking" >/dev/null &&
+            rmdir "$target" && mv -T "$target.unpacking$source" "$target" && rm -r "$target.unpacking" || return
+    done
+}
+
+# The container must not write to a real folder. A large one has logs or the like, and is empty in the copy.
+copy_other_mounts() {
+    local at path target=$WORK/scratch/mounts
+    mkdir "$target" || return
+    for at in "${!OTHER_MOUNTS[@]}"; do
+        if ! path=$(path_of "${OTHER_MOUNTS[at]}" 2>/dev/null) || [ ! -e "$path" ] || [ "$(size_of -m "$path")" -gt 100 ]; then
+            mkdir -m 1777 "$target/$at"
+        else
+            cp -aT "$path" "$target/$at" && find "$target/$at" \( -type s -o -name '*.lock' -o -name '*.pid' \) -delete
+        fi || return
+    done
+}
+
+copy_configuration() {
+    local mode owner path target=$WORK/scratch/etc/rancher-gen
+    mkdir -p "$target/files" "$target/certificates" && cp "$HERE/backups/$SERVICE"/* "$WORK/scratch" || return
+    [ ! -e "$HERE/files/$CONTAINER" ] || cp -a "$HERE/files/$CONTAINER" "$target/files" || return
+    [ ! -e "/etc/rancher-gen/certificates/$CONTAINER" ] || cp -a "/etc/rancher-gen/certificates/$CONTAINER" "$target/certificates" || return
+    # Only installed files have their owners already.
+    while IFS=$'\t' read -r mode owner path; do
+        chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
+    done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
+    [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
+}
+
+# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
+create_container() (
+    name=${SERVICE,,}
+    set -- "$WORK/scratch" $COMPOSE -p "rancher-gen-scratch_${name//./-}"
+    installed_secrets
+    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
+        set -a
+        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
+        exec "$@" -f "$0/compose.yaml" up --no-start' "$@"
+)
+
+scratch_failed() { # PREDICATE
+    docker logs --tail 10 "$CONTAINER" 2>&1 | sed 's/^/    /' >&2
+    if [ "$(docker inspect -f '{{.State.OOMKilled}}' "$CONTAINER")" = true ]; then set -- "$1, because it had no more memory"; fi
+    die "the scratch copy of $SERVICE $1"
+}
+
+start_scratch() {
+    docker start "$CONTAINER" >/dev/null || scratch_failed 'cannot start'
+    wait_until_ready 900
+}
+
+stop_scratch() {
+    docker stop -t 900 "$CONTAINER" >/dev/null
+    [ "$(docker inspect -f '{{.State.ExitCode}}' "$CONTAINER")" != 137 ] || scratch_failed 'did not stop cleanly'
+}
+
+# Loads the dump into a new server, restarts it, and compares the facts of a second dump with those of the first.
+fill_scratch() { # PERCENT of the available memory
+    local told memory missing
+    copy_other_mounts && copy_configuration || return
+    told=$(create_container 2>&1) || die "the scratch copy of $SERVICE cannot be created: $told"
+    CONTAINER=rancher-gen-scratch.$SERVICE SCRATCH=yes
+    memory=$(awk -v percent="$1" '$1 == "MemAvailable:" { printf "%dm", $2 / 1024 * percent / 100 }' /proc/meminfo)
+    told=$(docker update --memory "$memory" --memory-swap "$memory" "$CONTAINER" 2>&1) || echo "the memory of the scratch copy has no limit: $told"
+    start_scratch
+    load_dump || scratch_failed 'does not accept the dump'
+    rm "$WORK/scratch/dump"
+    stop_scratch
+    start_scratch
+    dump_into "$WORK/new" || scratch_failed 'cannot be read'
+    stop_scratch
+    docker rm -v "$CONTAINER" >/dev/null || return
+    missing=$(comm -23 "$WORK/scratch/facts" "$WORK/new/facts")
+    if [ -z "$missing" ]; then return; fi
+    echo "backup.sh: these facts of the dump do not hold for the restored data:"$'\n'"$(head -n 10 <<<"$missing" | sed 's/^/    /')" >&2
+    [ -n "${ACCEPTS_DIFFERENCES-}" ] || die 'to restore it anyway, add: --accept backup-differs'
+}
+
+unpack() { # ID PERCENT
+    if [ "$(kind_of_backup)" = copy ]; then
+        unpack_folders "$1"
+    else
+        read_repository restore "$1" --verify --target "$WORK/scratch" >/dev/null && { [ "$METHOD" = in-place ] || fill_scratch "$2"; }
+    fi
+}
+
+build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore`]
+    local time id bytes kib kind problem place
+    read -r time id _ bytes kib kind <<<"$1"
+    [ "$kind" = "$(kind_of_backup)" ] || die "the backup $id is a $kind. To restore it, give $SERVICE the \`copy\` that it had then"
+    remove_scratch
+    create_scratch_folders || die "the folders of the scratch copy cannot be created"
+    place=$(dirname "$(scratch_of "${FOLDERS[0]}")")
+    if [ "$kind" = copy ]; then bytes=0; fi
+    if [ "$METHOD" = in-place ] && [ -z "${3-}" ]; then kib=0; fi
+    if [ "$METHOD" = in-place ] && [[ ${FOLDERS[0]} == /* && -d ${FOLDERS[0]} ]]; then place=${FOLDERS[0]}; fi
+    problem=$(short_of_room "$((bytes / 1024))" "$WORK" "$kib" "$place")
+    [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
+    guarded "$place" unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored"
+    if [ "$METHOD" = in-place ] || [ -n "${ACCEPTS_DIFFERENCES-}" ]; then
+        echo "the backup $id of $SERVICE was read"
+    else
+        record proven "$time"
+        echo "the backup $id of $SERVICE was restored into a scratch copy, which has the recorded contents"
+    fi
+}
+
+check() {
+    local all
+    if ! knows_backups; then echo "$SERVICE has no backup yet" && return; fi
+    if [ "$METHOD" = in-place ]; then wait_for_service; fi
+    if is_standby; then echo "this member of $SERVICE is a standby, and the active one makes the check" && return; fi
+    exec 5>"$WORK/../check.lock" && lock 5 'the check of another service'
+    { all=$(list_backups) && [ -n "$all" ]; } || die "$REPOSITORY lists no backup"
+    build_scratch "${all%%$'\n'*}" 50
+}
+
+stage() { # ID
+    local line
+    line=$(list_backups | grep -F " $1 ") || die "$REPOSITORY lists no backup $1"
+    build_scratch "$line" 90 restore
+    record_newest
+    sync
+    echo "$1" >"$WORK/staged"
+}

@@ -1,0 +1,159 @@
+//! Each kind of backup, over SFTP with a new restic.
+
+use std::fs;
+
+use super::ENTRYPOINT;
+use crate::support::cli::assert_says;
+use crate::support::cluster::{Cluster, People, on_machines};
+use crate::support::tools::{feed, installed};
+
+const TOPOLOGY: &str = r#"
+name: products
+nodes: {n: {hosts: {node: 10.50.1.11}, os: debian-12, engine: docker-20.10.24}}
+endpoints: {operator: {addresses: 10.50.1.70, traffic-to: "n:22"}}
+backups: {to: "sftp://root@10.50.1.12:22//srv"}
+services:
+"#;
+
+const MYSQL: &str = "{image: 'KIND:1', command: mysqld, backup: '@yearly', volumes: ['/srv/db:/var/lib/mysql', 'TOOLS/KIND:/opt/server:ro'],
+    environment: {MYSQL_ROOT_PASSWORD: {secret: PASSWORD}}, health: {probe: {tcp: 3306}, start-period: 5m}}";
+
+const SAVE: &str = "run backup-db";
+
+fn deployed(image: &str, service: &str) -> Cluster {
+    let people = People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" };
+    let cluster = Cluster::new(&people, &[("node", "10.50.1.11/24"), ("box", "10.50.1.12/24")]);
+    let tools = on_machines("backup-servers");
+    cluster.run("node", &format!("ln -s {tools}/restic /usr/local/bin/"));
+    cluster.build("node", image, ENTRYPOINT);
+    let key = fs::read_to_string(installed("debian-12").join("key")).unwrap();
+    fs::write(
+        cluster.desk().join("secrets.env"),
+        format!("PASSWORD='a $b #c'\nBACKUP_PASSWORD=first-one\nBACKUP_SSH_KEY='{key}'\n"),
+    )
+    .unwrap();
+    cluster
+        .deploy(&format!("{TOPOLOGY}  db: {}\n", service.replace("TOOLS", &tools)), "--secrets secrets.env");
+    cluster
+}
+
+fn ask(cluster: &Cluster, client: &str, input: &str) -> String {
+    feed(&mut cluster.machines["node"].command(&format!("docker exec -i db {client}")), input)
+        .trim_end()
+        .to_owned()
+}
+
+fn facts(cluster: &Cluster) -> String {
+    cluster.run("node", "/etc/rancher-gen/backup.sh restic db dump latest /facts")
+}
+
+fn sql_server(kind: &str) {
+    let cluster = deployed(&format!("{kind}:1"), &MYSQL.replace("KIND", kind));
+    let root = |input| ask(&cluster, "mysql -N '-pa $b #c' --default-character-set=utf8mb4", input);
+    root("create database `my shop`; use `my shop`; create table t (a text, b blob) charset utf8mb4; insert into t values ('🛒', 0x00ff), ('x\ny', null);
+          create procedure p() select hex(concat(a, b)) from t limit 1; create role reader; grant select on t to reader;
+          create user app@localhost identified by 'own'; grant execute on `my shop`.* to app@localhost; grant reader to app@localhost");
+    cluster.ends_with(0, SAVE);
+    assert_eq!(facts(&cluster), "my shop.t has about 2 rows");
+    root("drop database `my shop`; drop user app@localhost");
+    cluster.ends_with(0, "restore db --yes");
+    assert_eq!(
+        ask(&cluster, "mysql -N -uapp -pown 'my shop'", "call p(); set role reader; select count(*) from t"),
+        "F09F9B9200FF\n2"
+    );
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn mariadb_gets_its_rows_procedures_and_accounts_back() {
+    sql_server("mariadb");
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn mysql_gets_its_rows_procedures_and_accounts_back() {
+    sql_server("mysql");
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn mongodb_gets_its_documents_back() {
+    let cluster = deployed(
+        "mongo:8",
+        "{image: 'mongo:8', command: mongod, backup: '@yearly', volumes: ['db:/data/db', 'TOOLS/mongo:/opt/server:ro'], publish: ['27017:27017'],
+    environment: {MONGO_INITDB_ROOT_USERNAME: root, MONGO_INITDB_ROOT_PASSWORD: {secret: PASSWORD}}}",
+    );
+    cluster.wait_for("node", "docker exec db grep -q bind_ip_all /proc/1/cmdline");
+    let tool = |name: &str, input| {
+        ask(
+            &cluster,
+            &format!("{name} -u root -p 'a $b #c' --authenticationDatabase admin -d shop -c orders"),
+            input,
+        )
+    };
+    tool("mongoimport", r#"{"_id":1}"#);
+    cluster.ends_with(0, SAVE);
+    assert_eq!(facts(&cluster), "shop.orders has 1 document");
+    tool("mongoimport --drop", r#"{"_id":2}"#);
+    cluster.ends_with(0, "restore db --yes");
+    assert_eq!(tool("mongoexport", ""), r#"{"_id":1}"#);
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn redis_with_a_password_in_a_file_gets_its_keys_back_on_a_disk_of_its_own() {
+    let cluster = deployed(
+        "redis:7",
+        r#"{image: 'redis:7', command: redis-server /etc/r.conf, backup: '@yearly', volumes: ['/srv/db:/data', '/var/log/db:/logs'],
+    files: {/etc/r.conf: {text: "logfile /logs/log\nrepl-diskless-sync-delay 0\nrequirepass \"${{ secret PASSWORD }}\"\n"}}}"#,
+    );
+    cluster.run("node", "mount -t tmpfs tmpfs /srv/db && docker restart db");
+    cluster.wait_for("node", "docker exec db redis-cli ping");
+    let redis = |input| ask(&cluster, "redis-cli -a 'a $b #c'", input);
+    redis("set a 1\nset soon 1 ex 8");
+    cluster.ends_with(0, SAVE);
+    redis("set a 2");
+    let log = || cluster.run("node", "cat /var/log/db/log");
+    let before = log();
+    cluster.ends_with(0, "run check-backup-db");
+    assert_eq!((log(), redis("get a")), (before, "2".to_owned()));
+    cluster.ends_with(0, "restore db --yes");
+    assert_eq!(redis("get a"), "1");
+    cluster.run("node", "mountpoint /srv/db && ls /srv/db.before-restore-*/dump.rdb");
+
+    // A server that loses keys at its start stands for any restore that fails silently.
+    cluster.build("node", "redis:7", &ENTRYPOINT.replace("cd /data &&", "cd /data && rm -f dump.rdb &&"));
+    assert_says(&cluster.ends_with(1, "run check-backup-db"), "1 keys do not expire");
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn a_host_process_stops_for_the_copy_of_its_folders() {
+    let cluster = deployed(
+        "unused:1",
+        "{run: [bash, -c, 'mkdir -p /srv/a; rm -f /srv/a/closed; trap \"touch /srv/a/closed; exit\" TERM; sleep inf & wait'],
+    data: [/srv/a, '/srv/b [1]'], backup: {schedule: '@yearly', copy: stopped}}",
+    );
+    cluster.run("node", "rm -rf /srv/b*");
+    assert_says(&cluster.ends_with(1, SAVE), "/srv/b [1] is missing, and no backup was stored");
+    cluster.run("node", "install -d -o 123 -m 750 '/srv/b [1]' && echo old >'/srv/b [1]/file'");
+
+    // The node was off at the time of the last run.
+    let timer = "rancher-gen-job@backup-db.timer";
+    cluster.run("node", &format!("systemctl stop {timer} && touch -d '-2 years' /var/lib/systemd/timers/stamp-{timer} && systemctl daemon-reload && systemctl start {timer}"));
+    cluster.wait_for("node", "grep ' 0$' /var/lib/rancher-gen/jobs/backup-db/last");
+    assert_says(&cluster.run("node", "/etc/rancher-gen/backup.sh restic db ls latest"), "/srv/a/closed");
+    cluster.run("node", "systemctl is-active rancher-gen-run@db && echo new >'/srv/b [1]/file'");
+    cluster.ends_with(0, "restore db --yes");
+    assert_eq!(
+        cluster.run("node", "cd /srv; stat -c '%u %a' 'b [1]'; cat 'b [1]/file' b*.before-restore-*/file"),
+        "123 750\nold\nnew"
+    );
+
+    fs::write(cluster.desk().join("other.env"), "BACKUP_PASSWORD=second-one").unwrap();
+    assert_says(&cluster.ends_with(1, "deploy --yes --secrets other.env"), "--accept backup-password");
+    cluster.run("node", "echo second-one | /etc/rancher-gen/backup.sh restic db key add");
+    cluster.ends_with(0, "deploy --yes --secrets other.env");
+    cluster.run("box", "rm -r /srv/products");
+    assert_says(&cluster.ends_with(1, SAVE), "cannot be read");
+}
