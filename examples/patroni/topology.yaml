@@ -25,6 +25,8 @@ load-balancers:
     listeners:
       - {listen: 5432/tcp, forward: 5432/tcp}
 
+backups: {to: "sftp:backup@10.60.2.5:/srv"}
+
 services:
   etcd:
     product: etcd
@@ -72,21 +74,7 @@ services:
     environment:
       PATRONI_SUPERUSER_PASSWORD: {secret: POSTGRES_PASSWORD}
       PATRONI_REPLICATION_PASSWORD: {secret: REPLICATION_PASSWORD}
-  backup: # each member keeps a dump for each day of the week, so the copies outlast any one machine
-    schedule: "15 3 * * *"
-    run: /usr/local/bin/dump-postgres
-    user: postgres
-    placement: db
-    files:
-      /usr/local/bin/dump-postgres:
-        mode: "0755"
-        text: |
-          #!/bin/sh -e
-          umask 077
-          mkdir -p /var/lib/postgresql/backups
-          cd /var/lib/postgresql/backups
-          pg_dump --format=custom --file=unfinished postgres
-          mv unfinished "postgres-$(date +%u).dump"
+    backup: "15 3 * * *" # the leader makes it
   node-exporter:
     product: node-exporter
     unit: prometheus-node-exporter

@@ -11,6 +11,8 @@ next_command() { # NODE KIND NAME
     local service=${SERVICE_OF[-$3]-} file="FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"
     case $2/$service in
     service/?* | job/?*) NEXT="rancher-gen logs $file $service --node $1" ;;
+    backup/*) NEXT="rancher-gen run $file backup-$3" ;;
+    restore/*) NEXT="rancher-gen restore $file $3" ;;
     *) NEXT="rancher-gen status $file" ;;
     esac
 }
@@ -33,6 +35,8 @@ describe_problem() { # KEY NODE KIND NAME: sets LINE
     if [ -n "$meaning" ] && [ "$FAILURES" -gt 1 ]; then meaning="If nothing else had failed: $meaning"; fi
     case $3 in
     watcher) meaning="Problems of $2 go unnoticed." ;;
+    backup) meaning='Newer data would be lost with its disk.' ;;
+    job) case $4 in check-backup-*) meaning='The newest backup may not restore.' ;; esac ;;
     disk) meaning='Services cannot write there once it is full.' ;;
     certificate | domain) meaning='Clients refuse a certificate that is not valid.' ;;
     esac

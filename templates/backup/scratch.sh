@@ -86,7 +86,7 @@ create_container() (
 )
 
 scratch_failed() { # PREDICATE
-    docker logs --tail 10 "$CONTAINER" 2>&1 | sed 's/^/    /' >&2
+    is_running || docker logs --tail 10 "$CONTAINER" 2>&1 | sed 's/^/    /' >&2
     if [ "$(docker inspect -f '{{.State.OOMKilled}}' "$CONTAINER")" = true ]; then set -- "$1, because it had no more memory"; fi
     die "the scratch copy of $SERVICE $1"
 }

@@ -192,6 +192,8 @@ set -u
 
 . install/restore.sh
 
+. install/backup-ages.sh
+
 . install/actions.sh
 
 . install/uninstall.sh

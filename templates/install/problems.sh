@@ -2,7 +2,7 @@
 # Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
 
 # Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_disks check_proxy_certificates check_watcher'
+CHECKS='check_backups check_disks check_proxy_certificates check_watcher'
 FULL_PERCENT=90
 EXPIRY_DAYS=14
 PROBLEM_LINES=''

@@ -1,5 +1,6 @@
 # --- backups, and their restore. The present data is set aside, and never deleted ---------------------------------------
 # Owns the calls of backup.sh, the stop of the clients, and the exchange of the folders.
+# Shares: BACKUPS
 
 # For each service: the `last` and the `proven` backup, the id of the `staged` one, and `restoring` while its data must not serve.
 BACKUPS=$STATE/backups

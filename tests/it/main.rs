@@ -23,6 +23,7 @@ mod arbitrary;
 mod audit;
 mod audit_terraform;
 mod aws_load_balancers;
+mod backups;
 mod bridges;
 mod build;
 mod certificates;

@@ -43,7 +43,7 @@ fn a_destroyed_node_gives_one_message_and_one_at_its_return() {
     let lost = message("PROBLEM: n-1 does not answer. This stops queue and web.");
     assert_eq!(hook.texts(), [lost.as_str()]);
     cluster.replace("n-1", MACHINES[0].1);
-    cluster.offer_curl("n-1");
+    cluster.offer("n-1", "curl");
     cluster.deploy(&text, "--secrets secrets");
     cluster.watch(&all, 7);
     assert_eq!(hook.texts(), [lost, message("RESOLVED: n-1 answers again.")]);

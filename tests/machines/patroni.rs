@@ -15,7 +15,7 @@ use crate::support::cluster::{Cluster, People, System};
 use crate::support::examples::{top, topology};
 use crate::support::fixtures::processes;
 use crate::support::netns::Namespace;
-use crate::support::tools::{program, run};
+use crate::support::tools::{installed, program, run};
 use crate::support::wait::eventually;
 
 const MACHINES: [(&str, &str); 6] = [
@@ -45,9 +45,19 @@ impl Lab {
             lab.cluster.run(name, "systemctl unmask haproxy");
         }
         run(program("cp").arg("-rT").arg(top().join("examples/patroni")).arg(lab.cluster.desk()));
-        let secrets = format!("secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: copy}}");
+        let key = fs::read_to_string(installed("debian-12").join("key")).unwrap();
+        let secrets = format!(
+            "secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: copy, BACKUP_PASSWORD: kept, BACKUP_SSH_KEY: {key:?}}}"
+        );
         fs::write(lab.cluster.desk().join("secrets.yaml"), secrets).unwrap();
+        lab.edit("backup@10.60.2.5", "root@10.60.9.1");
+        MACHINES[..3].iter().for_each(|(name, _)| lab.cluster.offer(name, "restic"));
         lab
+    }
+
+    fn replace(&mut self, (name, address): (&str, &str)) {
+        self.cluster.replace(name, address);
+        self.cluster.offer(name, "restic");
     }
 
     fn edit(&self, old: &str, new: &str) {
@@ -183,7 +193,7 @@ fn open_for(client: &Namespace) -> BTreeSet<String> {
 
 fn installation(lab: &Lab) {
     let printed = lab.deploy();
-    assert!(!printed.contains("note:"), "{printed}");
+    assert_eq!(printed.matches("note:").count(), 2, "only those on the first backup: {printed}");
     assert_says(&lab.cluster.ends_with(0, "status"), "healthy; certificate until 20");
     let authority = fs::read_to_string(lab.cluster.desk().join("pki/ca.crt")).unwrap();
     lab.cluster.run("client", &format!("echo '{authority}' >/root/ca.crt"));
@@ -200,18 +210,6 @@ fn installation(lab: &Lab) {
     // Connection tracking alone can let VRRP pass, so the rule itself has to count packets.
     let counted = "iptables-save -c -t mangle | grep -E -- '^.[1-9].* -p (112|vrrp) '";
     assert!(!lab.having(&["lb-1", "lb-2"], counted).is_empty());
-}
-
-fn backup(lab: &Lab) {
-    lab.query("create table if not exists kept as select 42 as answer");
-    let leader = lab.leader();
-    for node in ["db-1", "db-2", "db-3"] {
-        lab.cluster.run(node, "systemctl is-active rancher-gen-job@backup.timer");
-        lab.cluster.run(node, "/var/lib/rancher-gen/folder/install.sh --run backup");
-    }
-    lab.cluster.run(leader, &format!("set -e; cd /\n{}", documented("runuser -u postgres")));
-    let read = "cd / && runuser -u postgres -- psql -XAtc 'table kept' restored";
-    assert_eq!(lab.cluster.run(leader, read), "42");
 }
 
 fn failures(lab: &mut Lab) {
@@ -258,7 +256,7 @@ fn members(lab: &mut Lab) {
     });
     lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 13 '");
     lab.during("a replaced machine", |lab| {
-        lab.cluster.replace(MACHINES[2].0, MACHINES[2].1);
+        lab.replace(MACHINES[2]);
         for step in ["etcdctl member remove", "etcdctl member add db-3"] {
             lab.cluster.wait_for("db-1", &with_variables(&documented(step)));
         }
@@ -269,10 +267,29 @@ fn members(lab: &mut Lab) {
 }
 
 #[test]
+fn the_example_restores_a_backup_into_its_leader_and_after_the_loss_of_all_members() {
+    let mut lab = Lab::new();
+    installation(&lab);
+    lab.query("create table if not exists kept as select 42 as answer");
+    assert_eq!(lab.cluster.ends_with(0, "run backup-patroni").matches("is a standby").count(), 2);
+    assert_says(&lab.cluster.ends_with(0, "run check-backup-patroni"), "was read");
+    lab.query("update kept set answer = 0");
+    lab.cluster.ends_with(0, "restore patroni --yes");
+    assert_eq!(lab.query("table kept"), "42");
+    assert_eq!(lab.query("select count(*) from pg_database where datname ~ $$^before-restore$$"), "1");
+    MACHINES[..3].iter().for_each(|machine| lab.replace(*machine));
+    lab.cluster.ends_with(
+        0,
+        "restore patroni --leave etcd --yes --secrets secrets.yaml --secrets pki/certificates.yaml",
+    );
+    assert_eq!(lab.query("table kept"), "42");
+    lab.wait_for_replicas();
+}
+
+#[test]
 fn the_example_starts_fails_over_and_changes_its_members() {
     let mut lab = Lab::new();
     installation(&lab);
-    backup(&lab);
     failures(&mut lab);
     the_leader_comes_last(&lab);
     members(&mut lab);

@@ -15,7 +15,8 @@ use serde::Serialize;
 use super::connection::ConnectionArgs;
 use super::input::Input;
 use super::remote::{
-    Announced, Connection, Installer, JobState, Nodes, Reply, on_all, service_of, split_cluster, statuses,
+    Announced, BackupAges, Connection, Installer, JobState, Nodes, Reply, on_all, service_of, split_cluster,
+    statuses,
 };
 use super::table::{paragraph, table};
 use super::{Failure, Format, audit};
@@ -32,7 +33,8 @@ status` prints the JSON Schema.
 Exit codes:
   0  all nodes answer, and all services are healthy
   1  a node does not answer, a service is not healthy, a domain lacks a valid
-     certificate, the alerts do not work, or the audit found drift
+     certificate, a backup is overdue, the alerts do not work, or the audit
+     found drift
   5  the result of the audit is unknown")]
 pub(super) struct Args {
     #[command(flatten)]
@@ -88,6 +90,8 @@ struct Row {
     restarts: Option<u64>,
     /// The day on which its certificate expires.
     certificate_expires: Option<String>,
+    /// The ages of its backups.
+    backups: Option<BackupAges>,
     /// For a job, the result of its last run: `none`, `running`, `succeeded`, `failed` or `interrupted`.
     last_run: Option<&'static str>,
     /// The exit code of that run.
@@ -190,6 +194,7 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
             image,
             build: build.map(str::to_owned),
             started: container.map(|[.., started]| started.clone()).or_else(|| job?.started.clone()),
+            backups: reply.backup_ages.iter().find(|(own, _)| own == service_of(name)).map(|(_, ages)| *ages),
             last_run: job.map(last_run),
             exit_code: job.and_then(|job| job.exit_code),
             problem,
@@ -267,6 +272,11 @@ impl Row {
         }));
         state.extend(self.image_in_file.iter().map(|image| format!("; the file has {}", version(image))));
         state.extend(self.certificate_expires.iter().map(|day| format!("; certificate until {day}")));
+        state.extend(self.backups.map(|ages| match (ages.last.map(age), ages.proven.map(age)) {
+            (None, _) => "; no backup yet".to_owned(),
+            (Some(last), None) => format!("; backup {last} old, none proven"),
+            (Some(last), Some(proven)) => format!("; backup {last} old, proven one {proven} old"),
+        }));
         state
     }
 }
@@ -316,6 +326,14 @@ impl Status<'_> {
             (0, false) => String::new(),
             _ => format!("not healthy: {unhealthy} of {}\n", self.services.len()),
         }
+    }
+}
+
+fn age(seconds: u64) -> String {
+    match seconds / 3600 {
+        0..2 => format!("{} min", seconds / 60),
+        hours @ 2..48 => format!("{hours} h"),
+        hours => format!("{} days", hours / 24),
     }
 }
 

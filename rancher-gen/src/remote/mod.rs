@@ -28,8 +28,8 @@ pub use aws::{AwsBalancers, MustPass, SystemsManager};
 pub use bundle::Bundle;
 pub use installer::{Action, Installer, Nodes};
 pub use reply::{
-    CertificateState, ClusterRecord, CopyState, JobState, Member, Next, Problem, Registered, Reply, Snapshot,
-    service_of, split_cluster,
+    BackupAges, CertificateState, ClusterRecord, CopyState, JobState, Member, Next, Problem, Registered,
+    Reply, Snapshot, service_of, split_cluster,
 };
 
 use crate::error::Error;

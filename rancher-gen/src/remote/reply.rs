@@ -130,6 +130,7 @@ pub struct Reply {
 
     /// The backups of one service, the newest first.
     pub snapshots: Vec<Snapshot>,
+    pub backup_ages: Vec<(String, BackupAges)>,
     /// The services whose restore has not finished.
     pub restoring: Vec<String>,
 
@@ -161,6 +162,16 @@ pub enum CertificateState {
     Overdue,
     /// Its lifetime has ended.
     Expired,
+}
+
+/// The ages of a service's backups in seconds, as far as its node knows them.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BackupAges {
+    /// The newest backup.
+    pub last: Option<u64>,
+    /// The newest one that was restored and compared.
+    pub proven: Option<u64>,
 }
 
 /// A complete backup in a repository.

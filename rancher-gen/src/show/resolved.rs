@@ -7,9 +7,9 @@ use rancher_topology::document::Provider;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
 use rancher_topology::topology::{
-    Acme, Alerts, Backup, BackupMethod, Backups, Build, Certificate, ConfigFile, Database, EnvironmentValue, Health,
-    Known, Kubernetes, Listener, LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool, Probe,
-    RancherCertificate, Service, ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic,
+    Acme, Alerts, Backup, BackupMethod, Backups, Build, Certificate, ConfigFile, Database, EnvironmentValue,
+    Health, Known, Kubernetes, Listener, LoadBalancer, Logging, Mesh, NodeId, OptionValue, Origin, Pool,
+    Probe, RancherCertificate, Service, ServiceId, ServiceNetwork, StartedBy, SubnetId, TargetGroup, Traffic,
     TrafficTarget,
 };
 use serde::Serialize;

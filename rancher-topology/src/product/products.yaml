@@ -1140,7 +1140,13 @@ mongodb:
       [ "$(tail -c 4 "$1" | od -An -tx1)" = ' ff ff ff ff' ]
       expiring=$(head -c 16M "$1" | tr '\0' '\n' | sed -n '/"expireAfterSeconds"/s/.*"collectionName":"\([^"]*\)".*/.\1 has /p')
       tr -d '`' <"$2" | sed -nE '/dumping (admin|config)\./d; s/.*done dumping (.*) \((.*)\)$/\1 has \2/p' | { grep -vF "${expiring:-//}" || true; }
-    restore: tool mongorestore --archive --drop --stopOnError
+    # With --drop, the users of the archive would end the session before the indexes are built.
+    restore: |
+      file=$(mktemp)
+      cat >"$file"
+      tool mongorestore --archive="$file" --nsExclude 'admin.*' --drop --stopOnError
+      tool mongorestore --archive="$file" --nsInclude 'admin.*'
+      rm "$file"
   sources:
     - docker-library/mongo Dockerfile-linux.template
     - docker-library/docs mongo/content.md, "Where to Store Data"

@@ -80,6 +80,7 @@ fn prepare(cluster: &Cluster, node: &str) {
         recipe.file_name().unwrap().display()
     );
     feed(&mut cluster.machines[node].command(&build), include_str!("scripts/server"));
+    cluster.offer(node, "restic");
     Points::install_shims(cluster, node);
 }
 
@@ -116,8 +117,9 @@ impl Lab {
         fs::write(desk.join("secrets.env"), site.secrets()).unwrap();
         self.note(&format!("$ rancher-gen {words}    # {site:?}"));
         let mut child = (self.cluster.operator.command(self.program.to_str().unwrap()))
-            .args(words.split_whitespace())
+            .args(words.split_whitespace().take(1))
             .args(["topology.yaml", "--ssh-config", "ssh_config", "--yes", "--format", "json"])
+            .args(words.split_whitespace().skip(1))
             .args(words.starts_with("deploy").then_some("--secrets=secrets.env"))
             .env("PATH", format!("{}:{}", self.points.folder.display(), std::env::var("PATH").unwrap()))
             .current_dir(&desk)

@@ -28,6 +28,8 @@ pub(super) struct Site {
     pub(super) job: Option<u32>,
     /// The value of the secret of `web`.
     pub(super) key: u32,
+    /// With backups, `db` has a second folder, `/srv/marks`.
+    pub(super) has_backups: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -43,7 +45,7 @@ impl Site {
     /// Returns a site with all data on n2.
     pub(super) fn on(nodes: &[&'static str]) -> Self {
         let stores = STORES.iter().map(|(name, ..)| (*name, "n2")).collect();
-        Self { nodes: nodes.to_vec(), stores, web: Web::default(), job: None, key: 0 }
+        Self { nodes: nodes.to_vec(), stores, web: Web::default(), job: None, key: 0, has_backups: false }
     }
 
     /// Returns the version with which a service answers on a node, or `None` if it does not run there.
@@ -61,7 +63,11 @@ impl Site {
     }
 
     pub(super) fn secrets(&self) -> String {
-        format!("KEY=key-{}\n", self.key)
+        format!(
+            "KEY=key-{}\n{}",
+            self.key,
+            if self.has_backups { "BACKUP_PASSWORD=secret-words" } else { "" }
+        )
     }
 
     pub(super) fn topology(&self) -> String {
@@ -79,6 +85,11 @@ impl Site {
         });
         for (name, address) in NODES.into_iter().filter(|(name, _)| self.nodes.contains(name)) {
             file["nodes"][name] = json!({"first-address": address, "os": "debian-12", "engine": "docker-20.10.24", "interfaces": "eth0"});
+        }
+        if self.has_backups {
+            file["backups"] = json!({"to": "/var/backups"});
+            file["services"]["db"]["backup"] = json!({"schedule": "@yearly", "copy": "running"});
+            file["services"]["db"]["volumes"] = json!([STORES[0].1, "/srv/marks:/marks"]);
         }
         format!("{file:#}\n")
     }

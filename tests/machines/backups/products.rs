@@ -16,7 +16,7 @@ services:
 "#;
 
 const MYSQL: &str = "{image: 'KIND:1', command: mysqld, backup: '@yearly', volumes: ['/srv/db:/var/lib/mysql', 'TOOLS/KIND:/opt/server:ro'],
-    environment: {MYSQL_ROOT_PASSWORD: {secret: PASSWORD}}, health: {probe: {tcp: 3306}, start-period: 5m}}";
+    environment: {MYSQL_ROOT_PASSWORD: {secret: PASSWORD}}, health: {probe: {tcp: 3306}, start-period: 2m}}";
 
 const SAVE: &str = "run backup-db";
 
@@ -131,7 +131,7 @@ fn redis_with_a_password_in_a_file_gets_its_keys_back_on_a_disk_of_its_own() {
 fn a_host_process_stops_for_the_copy_of_its_folders() {
     let cluster = deployed(
         "unused:1",
-        "{run: [bash, -c, 'mkdir -p /srv/a; rm -f /srv/a/closed; trap \"touch /srv/a/closed; exit\" TERM; sleep inf & wait'],
+        "{run: [bash, -c, 'mkdir -p /srv/a; rm -f /srv/a/closed; trap \": >/srv/a/closed; exit\" TERM; sleep inf & wait'],
     data: [/srv/a, '/srv/b [1]'], backup: {schedule: '@yearly', copy: stopped}}",
     );
     cluster.run("node", "rm -rf /srv/b*");

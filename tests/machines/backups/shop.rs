@@ -70,6 +70,7 @@ fn assert_page(cluster: &Cluster, expected: &str) {
 fn replace(cluster: &mut Cluster, machines: &[(&str, &str)]) {
     for (name, address) in machines {
         cluster.replace(name, address);
+        cluster.offer(name, "curl");
         prepare(cluster, name);
     }
     cluster.stranger.ip("neighbour flush all");
@@ -87,8 +88,10 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
         .replace("https://s3.example.com", "http://10.70.7.1:8333")
         .replace("0 * * * *", "@yearly")
-        .replace("0 3 * * *", "@yearly");
-    fs::write(cluster.desk().join("secrets.env"), SECRETS).unwrap();
+        .replace("0 3 * * *", "@yearly")
+        + "alerts: {webhook: {secret: HOOK}, heartbeat: {secret: BEAT}, traffic-to: 'office:8065'}";
+    let (hook, nodes) = (cluster.webhook("10.70.8.1:8065"), MACHINES.map(|(name, _)| name));
+    fs::write(cluster.desk().join("secrets.env"), hook.secrets() + SECRETS).unwrap();
     assert_says(
         &cluster.deploy(&topology, "--secrets secrets.env"),
         "keep BACKUP_PASSWORD outside the cluster",
@@ -102,11 +105,18 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     for job in ["backup-db", "backup-redis", "check-backup-db"] {
         cluster.ends_with(0, &format!("run {job}"));
     }
+    assert_says(&cluster.ends_with(0, "status"), "min old, proven one ");
     a_cut_dump_is_not_stored(&cluster);
     cluster.ends_with(0, &format!("deploy --yes --image web={APP}:1.0.1"));
     sql(&cluster, "insert into orders values (1)");
     assert_page(&cluster, "1001|500501apples");
 
+    cluster.watch(&nodes, 3);
+    let earlier = hook.texts().len();
+    cluster.off("data");
+    cluster.watch(&nodes[..2], 5);
+    let [alert] = &hook.texts()[earlier..] else { panic!("{:?}", hook.texts()) };
+    assert_says(alert, "data does not answer");
     replace(&mut cluster, &MACHINES[2..]);
     assert_says(
         &cluster.ends_with(1, "deploy --yes --secrets secrets.env"),
@@ -128,6 +138,11 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     cluster.ends_with(0, &format!("restore db --yes --backup {id}"));
     assert_page(&cluster, SAVED);
     a_damaged_backup_fails_its_check_and_replaces_nothing(&cluster);
+    cluster.watch(&nodes, 7);
+    assert_says(
+        &hook.texts().concat(),
+        "job check-backup-db: its last run ended with exit code 1. The newest backup may not restore",
+    );
 }
 
 fn a_cut_dump_is_not_stored(cluster: &Cluster) {

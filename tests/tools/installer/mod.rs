@@ -1,6 +1,7 @@
 //! The functions and the actions of `install.sh`, without root: its folders are temporary, and functions stand in for Docker and systemd.
 
 mod acme;
+mod backups;
 mod clients;
 mod functions;
 mod health;

@@ -55,8 +55,11 @@ fn extent(topology: &Topology, id: ServiceId, node: NodeId, path: &str) -> (Opti
         (own.service == id || topology[own.service].placement.contains(&node))
             && own.folders.iter().any(|folder| std::path::Path::new(path).starts_with(folder))
     });
-    let has_snapshots =
-        topology.pool_of(node).data_disk.as_ref().is_some_and(|disk| is_on_data_disk(topology, node, path) && *disk.snapshots > 0);
+    let has_snapshots = topology
+        .pool_of(node)
+        .data_disk
+        .as_ref()
+        .is_some_and(|disk| is_on_data_disk(topology, node, path) && *disk.snapshots > 0);
     match backup {
         Some(backup) if topology.backups.as_ref().is_some_and(|own| !own.to.is_folder()) => {
             let hours = backup.schedule.longest_gap().div_ceil(60);

@@ -1,0 +1,101 @@
+//! The keys `backup` and `backups`, and what follows from them without a machine.
+
+use rancher_topology::scalar::Schedule;
+
+use crate::support::cli::assert_says;
+use crate::support::examples::topology;
+
+const NODES: &str = "name: shop
+nodes: {n: {hosts: {n-1: 10.0.0.1, n-2: 10.0.0.2}, os: debian-13, engine: docker-29}}
+";
+
+const DB: &str = "image: 'postgres:17.6', placement: n-1, volumes: ['db:/var/lib/postgresql/data', '/srv/exports:/exports']";
+
+fn file(to: &str, service: &str) -> String {
+    format!("{NODES}backups: {{to: '{to}'}}\nservices: {{db: {{{service}}}}}\n")
+}
+
+#[test]
+fn a_backup_that_could_not_be_restored_is_refused() {
+    let (dump, running) = ("backup: '@daily'", "backup: {schedule: '@daily', copy: running}");
+    for (text, message) in [
+        (format!("{NODES}services: {{db: {{{DB}, {dump}}}}}"), "needs the section `backups`"),
+        (file("/b", DB), "no service has `backup`"),
+        (file("/b", &format!("{DB}, {running}")), "open files can be damaged"),
+        (file("/b", &format!("{}, {dump}", DB.replace("n-1", "n"))), "several instances"),
+        (file("/b", &format!("image: 'postgres:17.6', placement: n-1, {dump}")), "no folder or volume"),
+        (file("/b", &format!("image: 'a:1', placement: n-1, volumes: '/a:/a', {dump}")), "needs `copy`"),
+        (
+            file("/a/b", &format!("image: 'a:1', placement: n-1, volumes: '/a:/a', {running}")),
+            "inside the data",
+        ),
+        (file("/b", &format!("unit: redis, product: redis, placement: n-1, {dump}")), "is a host process"),
+        (file("/b", &format!("{DB}, {dump}}}, backup-db: {{image: 'a:1'")), "cannot create the job"),
+    ] {
+        let errors = rancher_topology::load(&text).unwrap_err();
+        assert_eq!(errors.len(), 1, "{errors:?}");
+        assert_says(&errors[0].message, message);
+    }
+}
+
+#[test]
+fn the_longest_gap_of_a_schedule_is_the_most_that_a_backup_lacks() {
+    let day = 24 * 60;
+    for (text, minutes) in [
+        ("*/7 * * * *", 7),
+        ("30 2 * * *", day),
+        ("0 1,22 * * *", 21 * 60),
+        ("0 8-18 * * mon-fri", 62 * 60),
+        ("0 0 31 * *", 61 * day),
+        ("0 0 1 * sun", 7 * day),
+        ("0 0 29 feb *", 1461 * day),
+    ] {
+        assert_eq!(text.parse::<Schedule>().unwrap().longest_gap(), minutes, "{text}");
+    }
+}
+
+#[test]
+fn simulate_says_which_data_is_lost() {
+    let folder = tempfile::tempdir().unwrap();
+    let losses = |to: &str, node: &str| {
+        let path = folder.path().join("t.yaml");
+        std::fs::write(&path, file(to, &format!("{DB}, backup: '0 */6 * * *'"))).unwrap();
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_rancher-gen"));
+        let output =
+            command.arg("simulate").arg(path).args(["--fail", node, "--format=json"]).output().unwrap();
+        let answer: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        Vec::from_iter(
+            answer["data"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .map(|one| format!("{} {}", one["folders"][0], one["hours"])),
+        )
+    };
+    assert_eq!(losses("s3://shop-backups", "n-1"), [r#""db" 6"#, r#""/srv/exports" null"#]);
+    assert_eq!(losses("/backups", "n-1"), [r#""db" null"#, r#""/srv/exports" null"#]);
+    assert_eq!(losses("/backups", "n-2"), [""; 0]);
+}
+
+#[test]
+fn on_aws_only_the_pool_with_the_data_may_use_the_bucket() {
+    let cluster = topology(&format!(
+        "name: shop
+network: {{name: vpc, provider: aws, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24, zone: eu-west-1a}}}}}}
+nodes:
+  n: {{count: 2, first-address: 10.0.1.10, os: debian-13, engine: docker-29}}
+  web: {{first-address: 10.0.1.20, os: debian-13, engine: docker-29}}
+backups: {{to: 's3://shop-backups/all'}}
+services: {{db: {{{DB}, backup: '@daily'}}}}"
+    ));
+    let may_write = |pool| {
+        let mut all = cluster.permissions(pool).into_iter();
+        all.any(|own| {
+            own.actions.contains(&"s3:DeleteObject") && own.resources == ["arn:aws:s3:::shop-backups/*"]
+        })
+    };
+    assert_eq!(Vec::from_iter(cluster.pool_ids().map(may_write)), [true, false]);
+    let backup = &cluster.all_backups()[0];
+    assert_eq!(backup.repository, "s3:s3.eu-west-1.amazonaws.com/shop-backups/all/shop/db");
+    assert_eq!(cluster[backup.jobs[0]].secrets().count(), 1);
+}
