@@ -141,6 +141,8 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     if [ "$kind" = copy ]; then bytes=0; fi
     if [ "$METHOD" = in-place ] && [ -z "${3-}" ]; then kib=0; fi
     if [ "$METHOD" = in-place ] && [[ ${FOLDERS[0]} == /* && -d ${FOLDERS[0]} ]]; then place=${FOLDERS[0]}; fi
+    # A mount point cannot be renamed, so its present data is copied aside.
+    if [[ $METHOD != in-place && -n ${3-} && ${FOLDERS[0]} == /* ]] && mountpoint -q "${FOLDERS[0]}"; then kib=$((kib + $(size_of -k "${FOLDERS[0]}/"))); fi
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "$kib" "$place")
     [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
     guarded "$place" unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored"

@@ -23,12 +23,19 @@ service_problem() { # NAME REASON
 }
 
 check_job() { # JOB FIELDS of its report, EXIT_CODE|''
-    local reason='its last run was interrupted, or could not start'
+    local code reason='its last run was interrupted, or could not start'
     # A deployment can have gone back to a version whose job had succeeded before.
     if [[ $2 == *'"other-version":true'* && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
     case $2 in
     *'"paused":true'*) reason="its timer is stopped for a copy of data, until \`deploy\` has finished" ;;
-    *'"running":true'*) undecided job "$1" && return ;;
+    *'"running":true'*)
+        # A frequent job can be running at every check, so the run before it counts.
+        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! read -r _ _ code 2>/dev/null <"$JOBS/$1/previous" || [ -z "$code" ]; then
+            undecided job "$1" && return
+        fi
+        if [ "$code" = 0 ]; then return; fi
+        reason="its last run ended with exit code $code"
+        ;;
     *'"timed-out":true'*) reason="its last run was stopped at its \`time-limit\`" ;;
     *'"exit-code":0'*) return ;;
     *'"exit-code":'*) reason="its last run ended with exit code $3" ;;

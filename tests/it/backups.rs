@@ -20,6 +20,10 @@ fn a_backup_that_could_not_be_restored_is_refused() {
     let (dump, running) = ("backup: '@daily'", "backup: {schedule: '@daily', copy: running}");
     for (text, message) in [
         (format!("{NODES}services: {{db: {{{DB}, {dump}}}}}"), "needs the section `backups`"),
+        (
+            file("/b", &format!("{DB}, {dump}, environment: {{POSTGRES_INITDB_WALDIR: /exports}}")),
+            "uses `waldir`",
+        ),
         (file("/b", DB), "no service has `backup`"),
         (file("/b", &format!("{DB}, {running}")), "open files can be damaged"),
         (file("/b", &format!("{}, {dump}", DB.replace("n-1", "n"))), "several instances"),

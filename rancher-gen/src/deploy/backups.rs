@@ -21,7 +21,7 @@ pub struct Backup {
     pub id: String,
     /// The time in UTC.
     pub time: String,
-    /// The identity of the data. It changes when the data is created anew, moved or restored.
+    /// The identity of the data. A replacement has another one.
     pub data: String,
     /// The size of the dump or the files.
     pub bytes: u64,
@@ -38,13 +38,14 @@ pub(super) struct Errand {
     pub(super) description: String,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Phase {
-    /// The nodes restore a backup into a scratch copy. With the name of a service, they then mark its data as unfit.
-    Stage(Option<String>),
-    Stop,
-    /// The data of this service is replaced. Of several members, only the active one does that.
-    Replace(String),
+/// Errands that run at the same time.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Phase {
+    pub(super) errands: Vec<Errand>,
+    /// The service whose data is replaced. Of several members, only the active one does that.
+    pub(super) replaces: Option<String>,
+    /// The actions that then mark a restore as begun or as ended, each with its node.
+    pub(super) marks: Vec<(NodeId, String)>,
 }
 
 pub(super) fn time_of(snapshot: &Snapshot) -> String {

@@ -7,7 +7,7 @@ use rancher_topology::Topology;
 use rancher_topology::rollout::{peers, servers_of_job};
 use rancher_topology::topology::{NodeId, Service};
 
-use super::backups::{self, Phase};
+use super::backups::Phase;
 use super::balancers::Balancer;
 use super::copies::Copies;
 use super::kubernetes::{self, Errand, Work};
@@ -217,43 +217,32 @@ impl<'a> Driver<'a> {
                 self.leave(host)?;
                 self.call(host, Action::Uninstall).map(drop)
             }),
-            Step::Restore(phase, errands) => self.restore(position, phase, errands),
+            Step::Restore(phase) => self.restore(position, phase),
             Step::Kubernetes(errand) => self.progress.task(position, &errand.node, &|| self.errand(errand)),
         }
     }
 
-    fn restore(&self, position: usize, phase: &Phase, errands: &[backups::Errand]) -> Result<(), Stop> {
-        let call = |one: &backups::Errand, words: &str| self.call(self.host(one.node), Action::Backup(words));
+    fn restore(&self, position: usize, phase: &Phase) -> Result<(), Stop> {
         let replaced = OnceLock::new();
         self.await_quorums(|_| true)?;
-        let result = all(errands, |one| {
-            let name = &self.host(one.node).name;
-            self.progress.task(position, name, &|| {
-                let reply = call(one, &one.words)?;
-                reply.notes.iter().for_each(|note| self.progress.note(format!("{name}: {note}")));
+        all(&phase.errands, |one| {
+            let host = self.host(one.node);
+            self.progress.task(position, &host.name, &|| {
+                let reply = self.call(host, Action::Backup(&one.words))?;
+                reply.notes.iter().for_each(|note| self.progress.note(format!("{}: {note}", host.name)));
                 if reply.changed {
                     replaced.get_or_init(|| ());
                 }
                 Ok(())
             })
-        });
-        let mark = |words: String| all(errands, |one| call(one, &words).map(drop));
-        let way_back = |mut reasons: Stop| {
-            reasons.push(
-                "Clients and jobs can be stopped. To start them without a restore: rancher-gen deploy FILE"
-                    .to_owned(),
-            );
-            reasons
-        };
-        match (phase, result) {
-            (Phase::Stage(Some(service)), Ok(())) => mark(format!("begin {service}")),
-            (Phase::Stage(_), result) => result,
-            (Phase::Replace(service), Ok(())) if replaced.get().is_some() => mark(format!("end {service}")),
-            (Phase::Replace(service), Ok(())) => {
-                Err(way_back(vec![format!("no member of {service} was active")]))
-            }
-            (_, result) => result.map_err(way_back),
+        })?;
+        if let Some(service) = phase.replaces.as_ref().filter(|_| replaced.get().is_none()) {
+            return Err(vec![format!("no member of {service} was active")]);
         }
+        phase
+            .marks
+            .iter()
+            .try_for_each(|(node, words)| self.call(self.host(*node), Action::Backup(words)).map(drop))
     }
 
     fn errand(&self, Errand { work, on, node }: &Errand) -> Result<(), Stop> {

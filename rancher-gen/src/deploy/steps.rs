@@ -28,7 +28,7 @@ pub(super) enum Step {
     /// Removes the services and the files from a machine that has left the topology.
     Uninstall(Host, Vec<ServiceChange>),
     Kubernetes(Errand),
-    Restore(backups::Phase, Vec<backups::Errand>),
+    Restore(backups::Phase),
 }
 
 impl Step {

@@ -81,8 +81,8 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
             Step::Restart(node, services) => {
                 add(name(node), "restart", effects(services, " for new files"), services);
             }
-            Step::Restore(_, errands) => {
-                for one in errands {
+            Step::Restore(phase) => {
+                for one in &phase.errands {
                     add(name(&one.node), "restore", one.description.clone(), &[]);
                 }
             }

@@ -49,6 +49,9 @@ pub enum FolderCopy {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductBackup {
+    /// Words in a service's image, arguments or variables with which its dump would not restore, in lower case.
+    #[serde(default)]
+    pub unless: Vec<String>,
     /// Runs before each other script, in the same shell. `$ARGUMENTS` has the container's arguments, one on each line.
     #[serde(default)]
     pub setup: String,

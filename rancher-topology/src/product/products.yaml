@@ -573,11 +573,14 @@ postgresql:
   # The dump is a script for psql. It loads each database under another name, and exchanges all names in its last transaction.
   # Roles that exist keep their passwords. The facts are the rows of each table.
   backup: &postgresql-backup
+    unless: [waldir, timescale]
     setup: |
       export PGUSER="${POSTGRES_USER:-postgres}" PGDATABASE=postgres
       [ ! -r "${POSTGRES_USER_FILE-}" ] || PGUSER=$(cat "$POSTGRES_USER_FILE")
       [ ! -r "${POSTGRES_PASSWORD_FILE-}" ] || POSTGRES_PASSWORD=$(cat "$POSTGRES_PASSWORD_FILE")
       export PGPASSWORD="${POSTGRESQL_POSTGRES_PASSWORD:-${POSTGRES_PASSWORD:-${POSTGRESQL_PASSWORD-}}}"
+      set -- /var/run/postgresql/.s.PGSQL.*[0-9]
+      if [ "$#" = 1 ] && [ -S "$1" ]; then export PGPORT="${1##*.}"; fi
       sql() { psql -wXAtq -v ON_ERROR_STOP=1 "$@"; }
     # While the image initialises a server, that server has no TCP port.
     ready: pg_isready ${SCRATCH:+-h 127.0.0.1}
@@ -587,13 +590,16 @@ postgresql:
       roles=$(pg_dumpall -w --roles-only)
       chosen="from pg_database where datallowconn and datname !~ '^(template[01]$|restoring-|before-restore-)'"
       names=$(sql -c "select datname $chosen order by 1")
-      printf '%s\n' '\connect template1' '\set ON_ERROR_STOP off' "$roles" '\set ON_ERROR_STOP on' | sed '/^CREATE ROLE /s/;$/\\;/'
+      printf '%s\n' '\connect template1' '\set ON_ERROR_STOP off' "$roles" '\set ON_ERROR_STOP on' |
+        sed -e '/^CREATE ROLE /s/;$/\\;/' -e "/^ALTER ROLE .* WITH .*;$/ { p; s/ PASSWORD '[^']*'//; }"
       printf '%s\n' "select format('drop database %I', datname) from pg_database where datname ~ '^restoring-[0-9]+$' \\gexec"
       printf '%s\n' "$names" | {
         number=0 settings='' list=''
         while IFS= read -r PGDATABASE; do
           number=$((number + 1))
           list=${list:+$list, }$(sql -c 'select quote_literal(current_database())')
+          unfit=$(sql -c "select extname from pg_extension where extname in ('pg_cron', 'timescaledb')")
+          [ -z "$unfit" ] || { echo "a dump with the extension $unfit could not be restored: use 'copy: stopped', or a job of your own" >&2; exit 1; }
           head=$(pg_dump -w --create --schema-only --no-tablespaces -N '*')
           settings="$settings $(printf '%s\n' "$head" | sed -nE '/^(ALTER|ALTER ROLE .* IN|(GRANT|REVOKE) .* ON) DATABASE .*;$/p')"
           printf '%s\n' "$head" | sed -n "s/^CREATE DATABASE .* WITH TEMPLATE/CREATE DATABASE \"restoring-$number\" WITH TEMPLATE/p"
@@ -627,7 +633,8 @@ postgresql:
         { last = $0 } END { exit last != "-- The dump is complete" }' "$1"
     restore: |
       sql >/dev/null
-      [ -z "$SCRATCH" ] || printf '%s\n' "select format('drop database %I', datname) from pg_database where datname ~ '^before-restore-' \\gexec" | sql
+      [ -z "$SCRATCH" ] || printf '%s\n' "select format('alter database %I is_template false', datname), format('drop database %I', datname)
+        from pg_database where datname ~ '^before-restore-' \\gexec" | sql
   sources:
     - docker-library/postgres Dockerfile-debian.template and docker-entrypoint.sh
     - docker-library/docs postgres/content.md, "PGDATA"
@@ -769,18 +776,18 @@ mysql:
   # The dump leaves out the schema `mysql`, so the accounts that the image creates keep their passwords. The facts count the
   # separators of rows, which a value can contain too.
   backup:
+    unless: [random_root_password, innodb_log_group_home_dir, innodb_undo_directory, innodb_data_home_dir]
     setup: |
       client=$(command -v mariadb || echo mysql) dumper=$(command -v mariadb-dump || echo mysqldump)
       setting() { printenv "MARIADB_$1" || printenv "MYSQL_$1" || cat "$(printenv "MARIADB_$1_FILE" || printenv "MYSQL_$1_FILE" || echo /dev/null)"; }
-      user=root MYSQL_PWD=$(setting ROOT_PASSWORD)
-      [ -z "$(setting RANDOM_ROOT_PASSWORD)" ] || user=$(setting USER) MYSQL_PWD=$(setting PASSWORD)
+      MYSQL_PWD=$(setting ROOT_PASSWORD)
       export MYSQL_PWD MYSQL_HOST=localhost
-      sql() { "$client" -u "$user" -NBr --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"; }
+      sql() { "$client" -u root -NBr --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"; }
     # While the image initialises a server, that server has no TCP port.
     ready: sql -e 'select @@skip_networking' | grep -qx 0
     dump: |
-      names=$(sql -e 'show databases') accounts=''
-      [ "$user" != root ] || accounts=$(sql -e "select concat(quote(user), if(host = '', '', concat('@', quote(host)))) from mysql.user
+      names=$(sql -e 'show databases')
+      accounts=$(sql -e "select concat(quote(user), if(host = '', '', concat('@', quote(host)))) from mysql.user
         where user not rlike '^(root|healthcheck|mysql|mysql[.].*|mariadb[.]sys|PUBLIC)$'")
       set -f; IFS='
       '
@@ -792,8 +799,9 @@ mysql:
         printf '%s;\n' "$line" | sed -E 's/^CREATE (USER|ROLE)/& IF NOT EXISTS/'
       done | awk '/ DEFAULT ROLE / { later = later $0 "\n"; next } { print } END { printf "%s", later }'
       set -- $(printf '%s\n' "$names" | grep -vxE 'mysql|sys|(information|performance)_schema|#mysql50#.*|lost.found')
-      [ "$#" = 0 ] || "$dumper" -u "$user" --single-transaction --routines --events --hex-blob --no-tablespaces --add-drop-database \
-        --max-allowed-packet=1G --loose-set-gtid-purged=OFF --databases -- "$@"
+      [ "$#" = 0 ] || "$dumper" -u root --single-transaction --routines --events --hex-blob --no-tablespaces --add-drop-database \
+        --max-allowed-packet=1G --loose-set-gtid-purged=OFF --loose-dump-history --databases -- "$@"
+      echo '-- The grants'
       for account in $accounts; do
         grants=$(sql -e "show grants for $account")
         printf '%s\n' "$grants" | sed "s/ IDENTIFIED BY PASSWORD '[^']*'//; s/$/;/"
@@ -805,7 +813,11 @@ mysql:
         table && /^(INSERT INTO .* VALUES )?\(/ { rows += 1 + gsub(/\),\(/, "") }
         table && /^UNLOCK TABLES/ { print database "." table " has about " rows " rows"; table = "" }
         { last = $0 } END { exit last != "-- The dump is complete" }' "$1"
-    restore: sql --binary-mode --comments
+    # A server keeps the grants for a dropped table, and refuses them in a dump.
+    restore: |
+      grants=$(mktemp)
+      LC_ALL=C sed -e "/^-- The grants$/,$ { w $grants" -e 'd; }' | sql --binary-mode --comments
+      sql --force <"$grants"
   sources:
     - docker-library/mysql Dockerfile.oracle
     - MariaDB/mariadb-docker Dockerfile.template

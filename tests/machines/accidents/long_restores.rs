@@ -21,7 +21,7 @@ fn mark(lab: &Lab, text: &str) {
 /// Returns the mark of the data that serves.
 fn served(lab: &Lab) -> Option<String> {
     let rows = rows(&lab.cluster.stranger, "db", "n2")?;
-    let last = rows.lines().rfind(|line| line.starts_with("mark-")).unwrap_or("no mark").to_owned();
+    let last = rows.into_iter().rfind(|line| line.starts_with("mark-")).unwrap_or_default();
     assert_eq!(lab.cluster.run("n2", "docker exec db cat /marks/mark"), last);
     Some(last)
 }

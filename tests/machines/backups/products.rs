@@ -52,7 +52,8 @@ fn sql_server(kind: &str) {
     let root = |input| ask(&cluster, "mysql -N '-pa $b #c' --default-character-set=utf8mb4", input);
     root("create database `my shop`; use `my shop`; create table t (a text, b blob) charset utf8mb4; insert into t values ('🛒', 0x00ff), ('x\ny', null);
           create procedure p() select hex(concat(a, b)) from t limit 1; create role reader; grant select on t to reader;
-          create user app@localhost identified by 'own'; grant execute on `my shop`.* to app@localhost; grant reader to app@localhost");
+          create user app@localhost identified by 'own'; grant execute on `my shop`.* to app@localhost; grant reader to app@localhost;
+          create table gone (a int); grant select on gone to app@localhost; drop table gone");
     cluster.ends_with(0, SAVE);
     assert_eq!(facts(&cluster), "my shop.t has about 2 rows");
     root("drop database `my shop`; drop user app@localhost");

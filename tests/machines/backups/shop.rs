@@ -98,7 +98,7 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     );
     sql(
         &cluster,
-        "insert into orders select generate_series(1, 1000); create role clerk; create database \"it's mine\" owner clerk; alter database shop set work_mem = '7MB'",
+        "insert into orders select generate_series(1, 1000); alter role clerk login; create database \"it's mine\" owner clerk; alter database shop set work_mem = '7MB'",
     );
     cluster.run("data", "docker exec redis redis-cli set cart apples");
     cluster.wait_for("s3", ": </dev/tcp/10.70.7.1/8333");
@@ -125,7 +125,10 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     cluster.ends_with(0, "restore db redis --yes --secrets secrets.env");
     assert_page(&cluster, SAVED);
     assert_eq!(
-        sql(&cluster, "show work_mem; select datname from pg_database where datdba = 'clerk'::regrole"),
+        sql(
+            &cluster,
+            "show work_mem; select datname from pg_database where datdba = (select usesysid from pg_user where usename = 'clerk')"
+        ),
         "7MB\nit's mine\n"
     );
 

@@ -42,6 +42,7 @@ fn a_job_is_judged_by_its_last_run() {
             ("job_is_running() { :; }; last v1 1", "undecided|job|dump"),
             ("last v0 1 1", ""),
             ("touch $UNITS/rancher-gen-job@dump.timer; last v0 1 1", "…exit code 1"),
+            ("job_is_running() { :; }; echo v1 1 7 >$JOBS/dump/previous; last v1 2", "…exit code 7"),
             ("write_file $PAUSED dump; last v1 1 0", "…its timer is stopped…"),
         ],
     );

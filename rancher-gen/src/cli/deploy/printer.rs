@@ -197,6 +197,12 @@ fn summary(report: &Report, file: &str, seconds: u64) -> String {
             );
             error("the deployment has failed, and so has its rollback", &rollback.errors, &advice)
         }
+        (_, None) if !report.plan.backups.is_empty() => {
+            let advice = format!(
+                "Correct the cause, and run the same command again.\nTo start any stopped services on the data that they have now: rancher-gen deploy {file}"
+            );
+            error("the restore has stopped", &report.errors, &advice)
+        }
         (_, None) => {
             let again = "Correct the cause, and run the same command again: it finishes the rest.";
             let back = format!(

@@ -26,6 +26,7 @@ pub(super) fn add(context: Context<'_>, record: &Record, plan: &mut Plan) {
     }
     plan.notes.extend(acme::note(context.topology, context.survey));
     plan.notes.extend(super::restore::first_backups(context));
+    plan.warnings.extend(super::restore::abandoned_backups(context));
     stand_ins(context, plan);
     plan.notes.extend(alerts(context));
     unused_options(context, plan);

@@ -14,7 +14,7 @@ use crate::deploy::obstacle::Obstacle;
 use crate::deploy::options::Consent;
 use crate::deploy::plan::Plan;
 use crate::deploy::steps::{Change, Effect, ServiceChange, Step};
-use crate::remote::{Snapshot, service_of};
+use crate::remote::{Reply, Snapshot, service_of};
 
 pub(super) struct Restore<'a> {
     context: Context<'a>,
@@ -107,64 +107,80 @@ impl<'a> Restore<'a> {
     /// True if a dump needs a server, and no member runs.
     fn lacks_server(&self, backup: &topology::Backup) -> bool {
         let Context { topology, survey, .. } = self.context;
-        let mut health = survey.members().flat_map(|(_, one)| &one.reply.health);
         backup.is_in_place()
-            && !health.any(|(name, why)| {
-                why.is_none() && service_of(name) == topology[backup.service].name.as_str()
-            })
+            && !survey.members().any(|(_, one)| runs(&one.reply, &topology[backup.service].name))
+    }
+
+    /// Returns the nodes that get a backup. A running server needs only its healthy members.
+    fn targets(&self, backup: &topology::Backup) -> Vec<NodeId> {
+        let Context { topology, survey, .. } = self.context;
+        let (service, needs_all) =
+            (&topology[backup.service], !backup.is_in_place() || self.lacks_server(backup));
+        let takes_part = |node: &NodeId| {
+            !survey.of(*node).is_skipped && (needs_all || runs(&survey.of(*node).reply, &service.name))
+        };
+        service.placement.iter().copied().filter(takes_part).collect()
+    }
+
+    /// Returns the phases that stage a backup, and that replace the data with it.
+    fn phases(&self, backup: &topology::Backup, snapshot: Option<&Snapshot>) -> [Phase; 2] {
+        let name = &self.context.topology[backup.service].name;
+        let (id, what) = snapshot
+            .map_or(("", "a backup".to_owned()), |one| (&one.id, format!("the backup of {}", time_of(one))));
+        let actions = if backup.is_in_place() {
+            [
+                ("stage", format!("fetches {what} for {name}, and checks the room")),
+                (
+                    "load",
+                    format!("if {name} is active here, loads the backup, and sets its present data aside"),
+                ),
+            ]
+        } else {
+            [
+                ("stage", format!("restores {what} into a scratch copy of {name}, and checks it")),
+                ("replace", format!("stops {name}, sets its present data aside, and gives it the copy")),
+            ]
+        };
+        actions.map(|(action, description)| {
+            let errand = |node| Errand {
+                node,
+                words: format!("{action} {name} {id}"),
+                description: description.clone(),
+            };
+            let errands = self.targets(backup).into_iter().map(errand).collect();
+            Phase { errands, replaces: (action != "stage").then(|| name.to_string()), marks: Vec::new() }
+        })
+    }
+
+    /// Lets the last step mark all restores as begun or as ended.
+    fn mark(&self, steps: &mut [Step], action: &str) {
+        let Some(Step::Restore(phase)) = steps.last_mut() else { return };
+        for (backup, _) in &self.chosen {
+            let words = format!("{action} {}", self.context.topology[backup.service].name);
+            phase.marks.extend(self.targets(backup).into_iter().map(|node| (node, words.clone())));
+        }
     }
 
     /// Returns the steps before the installations, and takes the start of an empty server out of these.
     pub(super) fn steps(&self, installations: &mut [Change]) -> Vec<Step> {
-        let Context { topology, survey, .. } = self.context;
         let (mut steps, mut replacements, mut loads) = (Vec::new(), Vec::new(), Vec::new());
         for &(backup, snapshot) in &self.chosen {
-            let (service, lacks_server) = (&topology[backup.service], self.lacks_server(backup));
-            let name = service.name.to_string();
-            let (id, what) = snapshot.map_or(("", "a backup".to_owned()), |one| {
-                (&one.id, format!("the backup of {}", time_of(one)))
-            });
-            let takes_part = |node: &&NodeId| {
-                let (machine, is_up) = (survey.of(**node), |own: &(String, Option<_>)| {
-                    own.1.is_none() && service_of(&own.0) == name
-                });
-                !machine.is_skipped
-                    && (!backup.is_in_place() || lacks_server || machine.reply.health.iter().any(is_up))
-            };
-            let step = |phase, action: &str, description: String| {
-                let errand = |node: &NodeId| Errand {
-                    node: *node,
-                    words: format!("{action} {name} {id}"),
-                    description: description.clone(),
-                };
-                Step::Restore(phase, service.placement.iter().filter(takes_part).map(errand).collect())
-            };
-            let (stage, replace) =
-                (Phase::Stage(lacks_server.then(|| name.clone())), Phase::Replace(name.clone()));
-            if backup.is_in_place() {
-                steps.push(step(stage, "stage", format!("fetches {what} for {name}, and checks the room")));
-                loads.extend(lacks_server.then(|| self.start_empty(backup.service, installations)).flatten());
-                loads.push(step(
-                    replace,
-                    "load",
-                    format!("if {name} is active here, loads the backup, and sets its present data aside"),
-                ));
-            } else {
-                steps.push(step(
-                    stage,
-                    "stage",
-                    format!("restores {what} into a scratch copy of {name}, and checks it"),
-                ));
-                replacements.push(step(
-                    replace,
-                    "replace",
-                    format!("stops {name}, sets its present data aside, and gives it the copy"),
-                ));
+            let [stage, replace] = self.phases(backup, snapshot).map(Step::Restore);
+            steps.push(stage);
+            if self.lacks_server(backup) {
+                loads.extend(self.start_empty(backup.service, installations));
             }
+            if backup.is_in_place() { &mut loads } else { &mut replacements }.push(replace);
         }
-        let stops: Vec<Errand> = self.nodes().into_iter().filter_map(|node| self.stop(node)).collect();
-        steps.extend((!stops.is_empty()).then_some(Step::Restore(Phase::Stop, stops)));
-        [steps, replacements, loads].concat()
+        let errands: Vec<Errand> = self.nodes().into_iter().filter_map(|node| self.stop(node)).collect();
+        steps.extend((!errands.is_empty()).then_some(Step::Restore(Phase { errands, ..Phase::default() })));
+        // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
+        if replacements.len() + loads.len() > 1 {
+            self.mark(&mut steps, "begin");
+        }
+        steps.extend(replacements.into_iter().chain(loads));
+        self.mark(&mut steps, "end");
+        steps
     }
 
     fn stop(&self, node: NodeId) -> Option<Errand> {
@@ -220,6 +236,10 @@ impl<'a> Restore<'a> {
     }
 }
 
+fn runs(reply: &Reply, service: &str) -> bool {
+    reply.health.iter().any(|(name, why)| why.is_none() && service_of(name) == service)
+}
+
 /// Refuses to start a service whose restore was interrupted.
 pub(super) fn unfinished(Context { topology, survey, options }: Context<'_>) -> Vec<Obstacle> {
     let names: BTreeSet<&String> = survey.members().flat_map(|(_, one)| &one.reply.restoring).collect();
@@ -228,9 +248,10 @@ pub(super) fn unfinished(Context { topology, survey, options }: Context<'_>) -> 
             && !options.restore.contains(name)
             && !options.leave.contains(name)
     };
+    let all = Vec::from_iter(names.iter().map(|name| name.as_str())).join(" ");
     let obstacle = |name: &String| {
         let reason = format!(
-            "A restore of {name} was interrupted, so its data can be incomplete.\nTo finish it: rancher-gen restore FILE {name}"
+            "A restore of {name} was interrupted, so its data can be incomplete.\nTo finish it: rancher-gen restore FILE {all}"
         );
         Obstacle::new("restore-unfinished", reason)
             .unless("To start it on the data as it is", Consent::Leave(name.clone()))
@@ -255,4 +276,19 @@ pub(super) fn first_backups(Context { topology, survey, options }: Context<'_>) 
             listed(&jobs)
         ),
     ]
+}
+
+/// Returns a warning for each repository that the file no longer uses.
+pub(super) fn abandoned_backups(
+    Context { topology, survey, .. }: Context<'_>,
+) -> impl Iterator<Item = String> {
+    let earlier = survey
+        .earlier
+        .iter()
+        .take(1)
+        .flat_map(rancher_topology::Topology::all_backups)
+        .map(|own| &own.repository);
+    earlier.filter(|old| topology.all_backups().iter().all(|own| own.repository != **old)).map(|old| {
+        format!("{old} gets no more backups, and `restore` will not find those in it. After a rename, rename that folder too")
+    })
 }

@@ -11,7 +11,9 @@ use crate::document::{
 use crate::product::{Kept, Server, contains, data_folders, named_or_recognised, stored_data};
 use crate::scalar::{Connection, Days, Name, Storage};
 use crate::topology::bridges::digest;
-use crate::topology::{Backup, BackupMethod, Backups, Known, Membership, ServiceId, StartedBy, Topology};
+use crate::topology::{
+    Backup, BackupMethod, Backups, EnvironmentValue, Known, Membership, ServiceId, StartedBy, Topology,
+};
 
 /// The start of each job's name, and its action of `backup.sh`.
 const JOBS: [[&str; 2]; 2] = [["backup-", "save"], ["check-backup-", "check"]];
@@ -212,6 +214,15 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
             "has no folder or volume for its data",
             "add it to `volumes`, or to `data` of a host process",
         );
+    }
+    let variables = service.environment.iter().map(|(name, value)| match value {
+        EnvironmentValue::Literal(text) if text.starts_with('-') => text.clone(),
+        _ => name.to_string(),
+    });
+    let settings = Vec::from_iter(variables.chain(service.arguments()).chain([service.image.clone()]));
+    let settings = settings.join(" ").to_lowercase().replace('-', "_");
+    if let Some(word) = scripts.iter().flat_map(|own| &own.unless).find(|word| settings.contains(*word)) {
+        return refuse(&format!("uses `{word}`, so its dump would not restore completely"), STOPPED);
     }
     match (copy, scripts, in_place) {
         (.., Some(method)) if replicates || !service.is_container() && service.placement.len() == 1 => {
