@@ -97,7 +97,7 @@ fn deploy_names_what_it_needs_on_aws() {
         ("status --rendered rendered", 1, "rendered/terraform is not a folder"),
         ("deploy --rendered out", 1, "terraform -chdir=out/terraform apply"),
         ("deploy --secrets none.env", 2, "read their secrets from Parameter Store"),
-        ("status --user admin", 2, "write `deploy: ansible`"),
+        ("status --user admin", 2, "write `deploy: ssh`"),
         ("rollback --deployment shop.json", 1, "the applied cluster is shop"),
         ("deploy --deployment site.yaml", 1, "site.yaml: this is not JSON"),
         ("deploy --deployment site.json --skip n-2", 1, "has not applied this version for n-1, and"),

@@ -100,8 +100,12 @@ fn compose_keys() -> String {
 fn help(command: &[&str], out: &mut String) {
     let text = rancher_gen(&top(), &[&command[1..], &["--help"]].concat()).out;
     let _ = write!(out, "\n## {}\n\n```text\n{text}```\n", command.join(" "));
+    assert!(
+        !text.contains(" docs/") && !text.contains("\ndocs/"),
+        "an installed program has no docs/: {text}"
+    );
     let listed =
-        text.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+        text.split("\n\n").filter(|part| part.starts_with("Commands")).flat_map(|part| part.lines().skip(1));
     // The description of a command can continue in the next line.
     let names =
         listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
@@ -158,34 +162,46 @@ fn text(definition: &Value) -> String {
 
 /// Describes the type of a value, with a link if the type has a section.
 fn kind(value: &Value, mentioned: &mut Vec<String>) -> String {
+    let mut all = Vec::from_iter(indexmap::IndexSet::<_>::from_iter(forms(value, mentioned)));
+    // A list of `NAME=VALUE` can stand for a map, and its items can be maps again.
+    if all.first().is_some_and(|first| first.starts_with("a map ")) {
+        all.truncate(1);
+    }
+    match &all[..] {
+        [] => "any value".to_owned(),
+        [one @ .., list] if *list == format!("a list of {}", one.join(" or ")) => {
+            format!("{}, or a list", one.join(" or "))
+        }
+        _ => all.join(" or "),
+    }
+}
+
+fn forms(value: &Value, mentioned: &mut Vec<String>) -> Vec<String> {
     if let Some(name) = value["$ref"].as_str().and_then(|path| path.strip_prefix("#/$defs/")) {
         mentioned.push(name.to_owned());
-        return format!("[{name}](#{})", name.to_lowercase());
+        return vec![format!("[{name}](#{})", name.to_lowercase())];
     }
     if let Some(word) = value["const"].as_str() {
-        return format!("`{word}`");
+        return vec![format!("`{word}`")];
     }
     if let Some(choices) = value["anyOf"].as_array() {
-        let choices = choices.iter().filter(|choice| choice["type"] != "null");
-        return choices.map(|choice| kind(choice, mentioned)).collect::<Vec<_>>().join(" or ");
+        return choices.iter().flat_map(|choice| forms(choice, mentioned)).collect();
     }
-    if let Some(things) = value["patternProperties"].as_object().and_then(|all| all.values().next()) {
-        return format!("a map from names to {}", kind(things, mentioned));
+    let by_pattern = value["patternProperties"].as_object().and_then(|all| all.values().next());
+    if let Some(things) = by_pattern.or(value.get("additionalProperties").filter(|more| more.is_object())) {
+        return vec![format!("a map from names to {}", kind(things, mentioned))];
     }
-    if let Some(things) = value.get("additionalProperties").filter(|more| more.is_object()) {
-        return format!("a map from names to {}", kind(things, mentioned));
-    }
-    let types: Vec<&str> = match &value["type"] {
-        Value::String(one) => vec![one],
-        Value::Array(many) => many.iter().filter_map(Value::as_str).filter(|one| *one != "null").collect(),
-        _ => Vec::new(),
+    let has = |name: &str| {
+        value["type"] == name || value["type"].as_array().is_some_and(|all| all.contains(&name.into()))
     };
-    let words = types.into_iter().map(|one| match one {
-        "array" => format!("a list of {}", kind(&value["items"], mentioned)),
-        "string" => "text".to_owned(),
-        "integer" | "number" => "a number".to_owned(),
-        "boolean" => "true or false".to_owned(),
-        other => other.to_owned(),
-    });
-    words.collect::<Vec<_>>().join(" or ")
+    // The schema also allows a number in quotes, and a text that looks like a number.
+    let word = match (has("boolean"), has("integer") || has("number")) {
+        _ if has("array") => &format!("a list of {}", kind(&value["items"], mentioned)),
+        _ if has("object") => "a mapping",
+        (true, false) => "true or false",
+        (false, true) => "a number",
+        _ if has("string") => "text",
+        _ => return Vec::new(),
+    };
+    vec![word.to_owned()]
 }

@@ -204,6 +204,7 @@ fn offers(help: &str) -> BTreeSet<String> {
         let text = line.trim_start();
         match (section, line.len() - text.len()) {
             (_, 0) if text.is_empty() => {}
+            (_, 0) if text.starts_with("Commands") => section = "Commands:",
             (_, 0) => section = text,
             ("Commands:", 2) => all.extend(text.split(' ').next().map(|name| format!("command {name}"))),
             ("Commands:" | "Examples:" | "Exit codes:", _) => {}

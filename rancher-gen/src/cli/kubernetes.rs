@@ -23,7 +23,7 @@ use super::remote::{Action, Announced, Bundle, Host, Installer, Nodes as _, Repl
 `rancher-gen deploy` installs and upgrades the cluster, adds, replaces and
 removes nodes, and rotates the tokens. `restore`, `rotate-certificates` and
 `remove` are deployments with further steps: they print their plan, and ask
-before they start. See docs/kubernetes.md.
+before they start.
 
 Exit codes:
   0  it is done, or a dry run found no obstacle

@@ -12,6 +12,7 @@ mod explain;
 mod fix;
 mod flows;
 mod git;
+mod help;
 mod history;
 mod import;
 mod init;
@@ -45,7 +46,7 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::io::{IsTerminal as _, Write as _};
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use rancher_gen::error::Error as Failure;
 use rancher_gen::exit::Exit;
@@ -53,9 +54,9 @@ use rancher_gen::{environment, remote, table};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// Turns one description of a cluster into compose files, Terraform, iptables rules, systemd units and documentation.
+/// Checks the description of a cluster, renders it into compose files, Terraform, iptables rules and systemd units, and deploys it.
 #[derive(Debug, Parser)]
-#[command(name = "rancher-gen", version, about, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(name = "rancher-gen", version, after_help = EXIT_CODES, max_term_width = 100)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -90,7 +91,7 @@ enum Command {
     Exec(exec::Args),
     /// Run a job now, and wait for its end
     Run(run::Args),
-    /// Fetch a kubeconfig, restore a snapshot, rotate certificates or remove a node of Kubernetes
+    /// Fetch a kubeconfig, restore a snapshot, rotate certificates or remove a node
     Kubernetes(kubernetes::Args),
     /// Explain a lint
     Explain(explain::Args),
@@ -98,7 +99,7 @@ enum Command {
     Show(show::Args),
     /// List the flows with their clients, servers, ports and routes
     Flows(flows::Args),
-    /// Check whether one endpoint can connect to another, and show the path or what blocks it
+    /// Show the path between two endpoints, or what blocks it
     Reach(reach::Args),
     /// Propose the minimal security rules that allow every flow, as a diff of the topology
     Tighten(tighten::Args),
@@ -118,7 +119,7 @@ enum Command {
     Probe(probe::Args),
     /// List the known products, or describe the ports, quorum and data of one
     Products(products::Args),
-    /// Write a topology for Compose projects, from their files or from the hosts that run them
+    /// Write a topology for Compose projects, from their files or their hosts
     Import(import::Args),
     /// Write a commented starter topology
     Init(init::Args),
@@ -139,7 +140,8 @@ Exit codes:
 
 /// Runs the program with the arguments of the process.
 pub(crate) fn run() -> Exit {
-    let cli = match Cli::try_parse() {
+    let matches = help::grouped(Cli::command()).try_get_matches();
+    let cli = match matches.and_then(|mut all| Cli::from_arg_matches_mut(&mut all)) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();

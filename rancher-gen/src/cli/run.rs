@@ -16,7 +16,7 @@ use super::remote::{Action, Announced, Bundle, Installer, Nodes as _};
 Starts the job as it is installed, on one node after another, and waits for its
 end. If the job is running, it waits for that run. After Ctrl-C, the job runs
 on. It prints the last 100 lines of the output, with *** for the values of
-secrets. `rancher-gen logs` has the rest. See docs/jobs.md.
+secrets. `rancher-gen logs` has the rest.
 
 Exit codes:
   0  the job ended with exit code 0 on all nodes

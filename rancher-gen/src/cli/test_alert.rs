@@ -12,7 +12,7 @@ use super::remote::{Action, Announced, Bundle, Host, Installer, Nodes as _};
   rancher-gen test-alert cluster.yaml
 
 Each reporter sends one message and one heartbeat with its installed secrets,
-and connects to all other nodes. See docs/alerts.md.
+and connects to all other nodes.
 
 Exit codes:
   0  all of that worked

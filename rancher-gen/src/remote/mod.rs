@@ -61,7 +61,7 @@ impl Access {
                     Exit::Usage,
                     "--user and --ssh-config are for ssh, and these nodes use Systems Manager",
                 )
-                .and("to use ssh, write `deploy: ansible` in the topology file"));
+                .and("to use ssh, write `deploy: ssh` in the topology file"));
             }
             return Ok(Box::new(self.systems_manager(topology, notify)?));
         }

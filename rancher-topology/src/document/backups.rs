@@ -55,14 +55,14 @@ pub struct ProductBackup {
     /// Runs before each other script, in the same shell. `$ARGUMENTS` has the container's arguments, one on each line.
     #[serde(default)]
     pub setup: String,
-    /// Succeeds once the server can be dumped or restored. `$SCRATCH` is set in a scratch copy.
+    /// Succeeds once the server can be dumped or restored: `queue ping`. `$SCRATCH` is set in a scratch copy.
     pub ready: String,
-    /// Prints the dump.
+    /// Prints the dump: `queue export`.
     pub dump: String,
     /// Runs on the node with the dump in the file `$1`, and its messages in `$2`. Prints a line for each fact that the
-    /// restored data must have too, and fails if the dump is cut.
+    /// restored data must have too, and fails if the dump is cut: `grep ^total "$1"`.
     pub facts: String,
-    /// Loads the dump on standard input into a new server, which restarts afterwards.
+    /// Loads the dump on standard input into a new server, which restarts afterwards: `queue import`.
     pub restore: String,
     /// Prints a text that differs for each newly created server.
     #[serde(default)]

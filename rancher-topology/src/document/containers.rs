@@ -48,7 +48,7 @@ pub struct SecretFile {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Registry {
-    /// The user name.
+    /// The user name: `deploy`.
     pub user: Spanned<Text>,
     /// The password or access token, as a secret: `{secret: REGISTRY_TOKEN}`.
     #[schemars(schema_with = "super::schema::secret")]

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Deploy {
-    /// The rendered playbook, or plain ssh. On AWS, Terraform creates empty nodes.
+    /// ssh, for `deploy` or the rendered playbook. `ssh` means the same. On AWS, Terraform creates empty nodes.
+    #[serde(alias = "ssh")]
     Ansible,
     /// AWS Systems Manager. Nodes install themselves at their first boot, and need no SSH.
     SystemsManager,

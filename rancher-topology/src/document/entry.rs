@@ -25,10 +25,10 @@ pub struct LoadBalancer {
     /// use the addresses of the nodes.
     #[serde(default)]
     pub address: Option<Spanned<Ipv4Addr>>,
-    /// The pools or nodes that receive the connections. Required unless `kubernetes` or `domain` supplies them.
+    /// The pools or nodes that receive the connections: `web`. Required unless `kubernetes` or `domain` supplies them.
     #[schemars(default)]
     pub targets: OneOrMany<Spanned<Name>>,
-    /// The ports to forward: `{listen: 80/tcp, forward: 8080/tcp}`. Required unless `kubernetes` or `domain` supplies them.
+    /// The ports to forward: `[{listen: 80/tcp, forward: 8080/tcp}]`. Required unless `kubernetes` or `domain` supplies them.
     #[schemars(default)]
     pub listeners: Vec<Spanned<Listener>>,
     /// The load balancer's subnets. Default: the first subnet of each zone.

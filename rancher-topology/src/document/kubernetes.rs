@@ -19,9 +19,9 @@ pub type Settings = IndexMap<Spanned<Key>, Spanned<serde_json::Value>>;
 pub struct Kubernetes {
     /// The release: `v1.35.7+rke2r1` or `v1.35.7+k3s1`.
     pub version: Spanned<KubernetesVersion>,
-    /// The pools of the servers. The other pools with this engine have agents.
+    /// The pools of the servers: `server`. The other pools with this engine have agents.
     pub servers: OneOrMany<Spanned<Name>>,
-    /// The fixed address for the API and for joining nodes: a free IP address in the subnet of the servers, or an entry
+    /// The fixed address for the API and for joining nodes: `10.0.1.100`. It is a free IP address in the subnet of the servers, or an entry
     /// of `load-balancers`.
     pub address: Spanned<Name>,
     /// The address for the ports 80 and 443, in the same form. Default: the value of `address`.
@@ -78,9 +78,9 @@ pub struct Kubernetes {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Rancher {
-    /// The version of Rancher.
+    /// The version of Rancher: `2.14.4`.
     pub version: Spanned<ChartVersion>,
-    /// The name at which users and other clusters reach Rancher. It cannot change later.
+    /// The name at which users and other clusters reach Rancher: `rancher.example.com`. It cannot change later.
     pub hostname: Spanned<DnsName>,
     /// Gets the certificate from Let's Encrypt. The value is the email address of the account.
     #[serde(default)]
@@ -118,7 +118,7 @@ pub struct Snapshots {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct AirGap {
-    /// The folder on each node that has the files of the release, and the charts.
+    /// The folder on each node that has the files of the release, and the charts: `/opt/artifacts`.
     pub folder: Spanned<String>,
     /// The registry that has copies of the images, as `HOST` or `HOST:PORT`. Rancher needs one.
     #[serde(default)]

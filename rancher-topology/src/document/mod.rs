@@ -90,7 +90,7 @@ pub type Named<T> = IndexMap<Spanned<Name>, Spanned<T>>;
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Document {
-    /// The topology's name. On AWS, it is the value of the tag `Topology`.
+    /// The topology's name: `shop`. On AWS, it is the value of the tag `Topology`.
     pub name: Spanned<Name>,
     /// Former names of the cluster, oldest first. `deploy` accepts nodes that were installed under one of them.
     #[serde(default)]
@@ -151,8 +151,9 @@ pub struct Document {
     /// Messages about failures of the running cluster: `{webhook: {secret: HOOK}, heartbeat: {secret: BEAT}}`.
     #[serde(default)]
     pub alerts: Option<Spanned<Alerts>>,
-    /// The tool that deploys the rendered files to the nodes. Default: `systems-manager` on AWS, `ansible` elsewhere.
+    /// The tool that deploys the rendered files to the nodes. Default: `systems-manager` on AWS, `ssh` elsewhere.
     #[serde(default)]
+    #[schemars(schema_with = "schema::deploy")]
     pub deploy: Option<Spanned<Deploy>>,
     /// Tunnel meshes. Each mesh forwards a service's port between all nodes of its pool.
     #[serde(default)]

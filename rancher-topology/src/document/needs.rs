@@ -15,11 +15,11 @@ use crate::scalar::{Name, PortNumber, Text};
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductAnnounce {
-    /// The names of the setting. A name also matches the end of a longer one, and `-`, `_` and `.` count as equal.
+    /// The names of the setting: `--advertise`. A name also matches the end of a longer one, and `-`, `_` and `.` count as equal.
     pub set_by: OneOrMany<Text>,
     /// The setting with its right value: `write: PUBLIC_HOST=${{ address }}`.
     pub write: Spanned<Text>,
-    /// The place of `write`.
+    /// The place of `write`: `environment`.
     pub into: SettingPlace,
     /// If `true`, a container with `product` gets the setting by default. This does not work for `into: file`.
     #[serde(default)]
@@ -47,7 +47,7 @@ pub struct ProductPeers {
     pub set_by: OneOrMany<Text>,
     /// The setting to advise. `SERVICE` stands for the name of the service: `write: --join=${{ members SERVICE }}`.
     pub write: Text,
-    /// The place of `write`.
+    /// The place of `write`: `environment`.
     pub into: SettingPlace,
     /// Settings that keep a server out of every cluster: `alone: --standalone`.
     #[serde(default)]
@@ -77,7 +77,7 @@ pub enum SettingPlace {
 pub struct ProductLimit {
     /// The name of the kernel setting or limit: `vm.max_map_count`, `nofile`.
     pub name: Spanned<Text>,
-    /// The recommended value. A limit of -1 means unlimited.
+    /// The recommended value: `65536`. A limit of -1 means unlimited.
     pub value: i64,
     /// The smallest value with which the server starts. Without it, no lint asks for the setting.
     #[serde(default)]
@@ -98,7 +98,7 @@ pub struct ProductLimit {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductFile {
-    /// The server's requirement.
+    /// The server's requirement: `private`.
     pub must_be: Spanned<FileNeed>,
     /// The settings, options or programs that are followed by the path: `set-by: --key-file`.
     #[serde(default)]
@@ -129,7 +129,7 @@ pub enum FileNeed {
 pub struct ProductReady {
     /// The state in which a member accepts connections and does not work: `not-while: it is sealed`.
     pub not_while: Text,
-    /// The right checks. The first one that applies is advised.
+    /// The right checks: `{port: 8080, path: /ready}`. The first one that applies is advised.
     pub checks: OneOrMany<Spanned<ProductCheck>>,
     /// Parts of paths and commands that pass in that state, as a TCP check does: `weak: /liveness`.
     #[serde(default)]
@@ -176,7 +176,7 @@ pub struct ProductCheck {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductActive {
-    /// The port on which a standby also accepts connections.
+    /// The port on which a standby also accepts connections: `5432`.
     #[schemars(with = "PortNumber")]
     pub port: u16,
     /// The health check that only the active member passes: `HTTP:8008/primary`. Leave it out if there is none.

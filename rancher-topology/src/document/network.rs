@@ -13,7 +13,7 @@ use crate::scalar::{Name, ResourceId, Text};
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Network {
-    /// The network's name. Host names of databases and load balancers end in `NAME.internal`.
+    /// The network's name: `lan`. Host names of databases and load balancers end in `NAME.internal`.
     pub name: Spanned<Name>,
     /// The address range: `10.0.0.0/16`.
     #[schemars(with = "Cidr")]
@@ -24,7 +24,7 @@ pub struct Network {
     /// The number of subnets according to the source of this topology, such as a wiki page.
     #[serde(default)]
     pub stated_subnets: Option<Spanned<usize>>,
-    /// The subnets: `a: {cidr: 10.0.1.0/24, zone: eu-west-1a}`.
+    /// The subnets: `{a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}`.
     pub subnets: Named<Subnet>,
     /// The address range of the bridge network that connects the services of a node. It is the same on every node. The
     /// default is a range that nothing else in the file uses.

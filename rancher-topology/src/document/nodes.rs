@@ -109,7 +109,7 @@ pub struct Pool {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Host {
-    /// The IPv4 address that the other nodes connect to. It has to be on an interface of the node. A server without a
+    /// The IPv4 address that the other nodes connect to: `10.0.0.2`. It has to be on an interface of the node. A server without a
     /// private network has its public address here.
     pub address: Spanned<Ipv4Addr>,
     /// The addresses at which the internet reaches the node: `[203.0.113.17, "2001:db8::1"]`. The provider may translate them.
@@ -127,7 +127,7 @@ pub struct Host {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DataDisk {
-    /// The size in GiB. It can grow, and cannot shrink.
+    /// The size in GiB: `100`. It can grow, and cannot shrink.
     pub size: Spanned<u32>,
     /// The folder where the node mounts the disk before its services start: `/srv`. For Docker's named volumes, write
     /// `/var/lib/docker/volumes`.

@@ -10,11 +10,11 @@ use crate::scalar::{HttpsUrl, Name};
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Rancher1 {
-    /// The service that runs the cluster manager. An administrator starts it.
+    /// The service that runs the cluster manager: `cluster-manager`. An administrator starts it.
     pub cluster_manager: Spanned<Name>,
-    /// The entry of `databases` that stores Rancher's data.
+    /// The entry of `databases` that stores Rancher's data: `store`.
     pub database: Spanned<Name>,
-    /// The entry of `load-balancers` through which hosts and users connect to Rancher.
+    /// The entry of `load-balancers` through which hosts and users connect to Rancher: `front`.
     pub load_balancer: Spanned<Name>,
     /// The URL at which hosts register: `https://rancher.example.com`. The host name must match the certificate.
     #[serde(default)]

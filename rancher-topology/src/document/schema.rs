@@ -158,6 +158,11 @@ pub(super) fn build(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [generator.subschema_for::<super::Build>(), { "type": "string" }] })
 }
 
+/// The tool for deployments, also under its second name.
+pub(super) fn deploy(generator: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "anyOf": [{ "const": "ssh" }, generator.subschema_for::<Option<super::Deploy>>()] })
+}
+
 /// A backup, also as its schedule.
 pub(super) fn backup(generator: &mut SchemaGenerator) -> Schema {
     let forms =

@@ -42,7 +42,7 @@ pub struct InboundRule {
     /// Each entry of a list counts as a separate rule.
     #[schemars(schema_with = "super::schema::ports")]
     pub port: Spanned<Traffic>,
-    /// The allowed sources: a CIDR range, a security group, an endpoint, `self` or `internet`.
+    /// The allowed sources: `10.0.0.0/16`, a security group, an endpoint, `self` or `internet`.
     pub from: OneOrMany<Spanned<Peer>>,
     /// The reason for the rule.
     #[serde(default)]
@@ -63,7 +63,7 @@ pub struct OutboundRule {
     /// Each entry of a list counts as a separate rule.
     #[schemars(schema_with = "super::schema::ports")]
     pub port: Spanned<Traffic>,
-    /// The allowed destinations: a CIDR range, a security group, an endpoint, `self` or `internet`.
+    /// The allowed destinations: `10.0.0.0/16`, a security group, an endpoint, `self` or `internet`.
     pub to: OneOrMany<Spanned<Peer>>,
     /// The reason for the rule.
     #[serde(default)]

@@ -567,7 +567,7 @@ impl Health {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct HttpProbe {
-    /// The port in the container.
+    /// The port in the container: `8080`.
     #[serde(deserialize_with = "super::spanned::port")]
     #[schemars(with = "PortNumber")]
     pub port: u16,
@@ -693,12 +693,12 @@ pub struct Stated {
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Starter {
-    /// The service or role that starts the containers.
+    /// The service or role that starts the containers: `manager`.
     pub service: Spanned<Name>,
     /// If `true`, the rendered files can start the same containers on a node where the starter does not run.
     #[serde(default)]
     pub replaceable: bool,
-    /// The reason for the value of `replaceable`.
+    /// The reason for the value of `replaceable`: `it passes tokens to its containers`.
     pub because: Spanned<Text>,
     /// Accepted findings for this starter, as `LINT: REASON`.
     #[serde(default)]
@@ -713,13 +713,13 @@ pub struct Starter {
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Tunnel {
-    /// The service whose port is forwarded.
+    /// The service whose port is forwarded: `redis`.
     pub carries: Spanned<Name>,
-    /// The port that the service listens on, on the first node.
+    /// The port that the service listens on, on the first node: `6379`.
     #[serde(deserialize_with = "super::spanned::port")]
     #[schemars(with = "PortNumber")]
     pub port: Spanned<u16>,
-    /// The port of the inbound tunnel in the service's network namespace. It must be published.
+    /// The port of the inbound tunnel in the service's network namespace: `16379`. It must be published.
     #[serde(deserialize_with = "super::spanned::port")]
     #[schemars(with = "PortNumber")]
     pub entry: Spanned<u16>,

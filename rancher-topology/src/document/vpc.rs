@@ -41,7 +41,7 @@ pub enum VpcEndpoint {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Access {
-    /// Lets administrators log in through Session Manager. Default: `true`, and `false` with `deploy: ansible`.
+    /// Lets administrators log in through Session Manager. Default: `true`, and `false` with `deploy: ssh`.
     #[serde(default)]
     pub session_manager: Option<Spanned<bool>>,
     /// Lets the nodes pull the images of their services from ECR.

@@ -347,7 +347,7 @@ fn yaml_syntax_errors_have_a_remedy() {
 
 #[test]
 fn missing_keys_are_reported_together_with_other_errors() {
-    assert_eq!(errors("{}"), ["1:1 missing-key `name` is missing; write `name: …`"]);
+    assert_eq!(errors("{}"), ["1:1 missing-key `name` is missing; write `name: shop`"]);
     let text = with(
         "web: {image: nginx:1.27.2,",
         "web: {restart: nope, environment: {A: {secret: X, host-of: y}, B: {host-fo: z}},",
@@ -355,7 +355,7 @@ fn missing_keys_are_reported_together_with_other_errors() {
     assert_eq!(
         errors(&text),
         [
-            "10:3 missing-key `image` is missing; write `image: …`, or `unit: …` or `run: …` for a host process",
+            "10:3 missing-key `image` is missing; write `image: nginx:1.29.1` or `build: .`; for a host process, `unit: etcd` or `run: /usr/bin/agent`",
             "10:18 unknown-word unknown value `nope`; valid values: `always`, `on-failure`, \
              `unless-stopped`, `no`",
             "10:38 wrong-value the variable has a second source, `host-of`; write only one source",

@@ -250,7 +250,7 @@ const fn for_node(effect: Effect, cause: &Cause) -> Option<&'static str> {
             "the node loses its present public address. Change DNS records and allow lists right after the apply"
         }
         (_, Cause::Changed(Setting::Role, ..)) => {
-            "policies of your own stay with the old role: attach them to the new one (output pool_roles). With `deploy: ansible`, \
+            "policies of your own stay with the old role: attach them to the new one (output pool_roles). With `deploy: ssh`, \
              run setup.sh on existing nodes for sessions and ECR"
         }
         (_, Cause::LockedOut(_)) => {

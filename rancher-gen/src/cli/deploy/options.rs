@@ -28,7 +28,7 @@ use crate::cli::{Failure, Format};
 
 Asks all nodes what they run, prints the steps from there to the file, and runs
 them after your confirmation. After an interruption, the same command finishes
-the rest. See docs/operation.md and docs/aws.md.
+the rest.
 `rancher-gen schema deploy` prints the JSON Schema.
 
 Exit codes:

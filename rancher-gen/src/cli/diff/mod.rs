@@ -25,14 +25,14 @@ pub(super) use topologies::{restart, schema};
 For topologies, lists the changes to traffic between machines (with example
 packets), listeners, load balancers, placement, quorums, addresses, versions,
 containers and rendered files. `matrix` shows unchanged traffic too. On AWS, the
-resources that `terraform apply` deletes, replaces or interrupts come first: see
-docs/aws-changes.md. `rancher-gen schema diff` prints the JSON Schema.
+resources that `terraform apply` deletes, replaces or interrupts come first.
+`rancher-gen schema diff` prints the JSON Schema.
 
 With --rules, compares which packets are allowed and where the nat table sends
 them (DNAT, REDIRECT). Two rule sets are equal if each built-in chain behaves
 the same, including its changes to packets (SNAT, marks, TTL). If a chain
 differs but no packet shows a difference, the exit code is 5, unless the rules
-depend on the packet alone. See docs/packets.md.
+depend on the packet alone.
 
 Exit codes:
   0  nothing changes

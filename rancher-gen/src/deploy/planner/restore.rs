@@ -231,7 +231,7 @@ impl<'a> Restore<'a> {
             }
         }
         for user in self.users.iter().map(|id| &topology[*id]).filter(|own| !own.is_job()) {
-            plan.interrupt(&user.name, None, "it is stopped while its data is replaced".to_owned());
+            plan.interrupt(&user.name, None, "it is stopped, because it uses that data".to_owned());
         }
     }
 }

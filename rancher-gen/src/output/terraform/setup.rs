@@ -246,7 +246,7 @@ fn note_obstacles(cx: &Context<'_>, out: &mut Rendering) {
         if !reaches_systems_manager(cx.topology, cx.policy, id) {
             out.note(format!(
                 "terraform: the nodes of `{}` need HTTPS to the internet to install themselves. Give them a public address \
-                 or a NAT gateway, and allow 443/tcp outbound; or write `deploy: ansible`",
+                 or a NAT gateway, and allow 443/tcp outbound; or write `deploy: ssh`",
                 pool.name
             ));
         }

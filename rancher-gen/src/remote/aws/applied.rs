@@ -14,7 +14,7 @@ use crate::remote::Host;
 
 #[derive(Debug, Default)]
 pub(super) struct Applied {
-    /// `None` with `deploy: ansible`.
+    /// `None` with `deploy: ssh`.
     pub(super) deployment: Option<Deployment>,
     /// The environment that was applied, if the topology has `environments`.
     pub(super) environment: Option<String>,

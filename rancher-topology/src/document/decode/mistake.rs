@@ -30,7 +30,8 @@ pub(super) enum Mistaken {
         known: &'static [&'static str],
     },
     /// The required keys that are missing. Empty if they were only cut out because of earlier errors.
-    Missing(Vec<String>),
+    /// The keys, and the name of the type that needs them.
+    Missing(Vec<String>, &'static str),
     /// A value that does not parse: the problem, and the expected form.
     Word {
         refused: String,
@@ -137,22 +138,14 @@ impl Mistake {
                     None => error.help(format!("valid values: {}", list(known))),
                 }
             }
-            Mistaken::Missing(keys) => {
+            Mistaken::Missing(keys, of) => {
                 let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
                 let verb = if keys.len() == 1 { "is" } else { "are" };
                 Diagnostic::error("missing-key", format!("{} {verb} missing", list(&keys)), span)
                     .here(format!("needs {}", list(&keys)))
                     .help(format!(
                         "write {}",
-                        keys.iter()
-                            .map(|key| match *key {
-                                "network" => "`nodes: …` or `network: …`".to_owned(),
-                                "first-address" =>
-                                    "`hosts: {NAME: ADDRESS}` or `first-address: …`".to_owned(),
-                                _ => format!("`{key}: …`"),
-                            })
-                            .collect::<Vec<_>>()
-                            .join(", ")
+                        Vec::from_iter(keys.iter().map(|key| example(of, key))).join(", ")
                     ))
             }
             Mistaken::Word { refused, expected } => {
@@ -221,7 +214,7 @@ impl de::Error for Mistake {
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self { node: None, kind: Mistaken::Missing(vec![field.to_owned()]) }
+        Self { node: None, kind: Mistaken::Missing(vec![field.to_owned()], "") }
     }
 
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
@@ -291,11 +284,50 @@ fn foreign_word(message: &str) -> Option<Mistaken> {
     Some(Mistaken::Word { refused: refused.to_owned(), expected: expected.to_owned() })
 }
 
-/// The required keys of a type, from the JSON Schema of the topology file.
-pub(in crate::document) fn needed_keys(type_name: &str) -> Option<Vec<String>> {
+/// Returns the part of the topology file's JSON Schema that describes a type.
+fn definition(type_name: &str) -> &'static serde_json::Value {
     static SCHEMA: OnceLock<serde_json::Value> = OnceLock::new();
     let schema = SCHEMA.get_or_init(|| crate::document::schema().to_value());
-    let definition = if schema["title"] == type_name { schema } else { &schema["$defs"][type_name] };
-    let keys = definition["required"].as_array()?;
+    if schema["title"] == type_name { schema } else { &schema["$defs"][type_name] }
+}
+
+/// Returns the required keys of a type.
+pub(in crate::document) fn needed_keys(type_name: &str) -> Option<Vec<String>> {
+    let keys = definition(type_name)["required"].as_array()?;
     Some(keys.iter().filter_map(|key| key.as_str().map(str::to_owned)).collect())
+}
+
+/// Returns a key with the first example in its description.
+fn example(type_name: &str, key: &str) -> String {
+    match key {
+        "network" => {
+            "`nodes: {web: {hosts: {web-1: 10.0.0.2}, os: debian-13, engine: docker-29}}`".to_owned()
+        }
+        "first-address" => "`hosts: {web-1: 10.0.0.2}` or `first-address: 10.0.1.10`".to_owned(),
+        _ => {
+            let about = definition(type_name)["properties"][key]["description"]
+                .as_str()
+                .unwrap_or_default()
+                .replace('\n', " ");
+            let value = about.split_once(": `").and_then(|(_, rest)| rest.split('`').next()).unwrap_or("…");
+            format!("`{key}: {}`", value.strip_prefix(&format!("{key}: ")).unwrap_or(value))
+        }
+    }
+}
+
+#[test]
+fn each_required_key_has_an_example() {
+    let types = definition("Document")["$defs"].as_object().unwrap().keys().map(String::as_str);
+    let required = types
+        .chain(["Document"])
+        .flat_map(|name| needed_keys(name).into_iter().flatten().map(move |key| (name, key)));
+    let supplied = [
+        ("Service", "placement"),
+        ("LoadBalancer", "targets"),
+        ("LoadBalancer", "listeners"),
+        ("Listener", "forward"),
+    ];
+    let mut all: Vec<_> = required.chain(supplied.map(|(name, key)| (name, key.to_owned()))).collect();
+    all.retain(|(name, key)| example(name, key).contains('…'));
+    assert_eq!(all, []);
 }

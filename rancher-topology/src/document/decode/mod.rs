@@ -47,7 +47,7 @@ pub(crate) fn decode<T: de::DeserializeOwned>(tree: &Tree) -> Decoded<T> {
                 // A value may be wrong only because a part of it was cut out. That part was reported.
                 let follows = match &mistake.kind {
                     Mistaken::Key(_) | Mistaken::Variant { .. } => false,
-                    Mistaken::Missing(keys) => keys.is_empty(),
+                    Mistaken::Missing(keys, _) => keys.is_empty(),
                     Mistaken::Word { .. } | Mistaken::Other(_) => cut.lost_a_child(node, tree),
                 };
                 if !follows {

@@ -309,7 +309,8 @@ impl<'t> Deserializer<'t> for Reader<'t> {
             let own_key = mistake.node.is_some_and(|node| entries.iter().any(|(key, _)| *key == node));
             match &mut mistake.kind {
                 Mistaken::Key(key) if own_key => key.of = name,
-                Mistaken::Missing(keys) if mistake.node == Some(self.node) => {
+                Mistaken::Missing(keys, of) if mistake.node == Some(self.node) => {
+                    *of = name;
                     // serde reports only the first missing key, and counts keys that were cut out as missing.
                     let is_there = |key: &String| {
                         entries

@@ -150,7 +150,7 @@ impl Forms<'_> {
                 self.errors.push(
                     Diagnostic::error("missing-key", "`image` is missing", self.span(name))
                         .here("needs `image`")
-                        .help("write `image: …`, or `unit: …` or `run: …` for a host process"),
+                        .help("write `image: nginx:1.29.1` or `build: .`; for a host process, `unit: etcd` or `run: /usr/bin/agent`"),
                 );
             }
         }

@@ -307,7 +307,7 @@ security-groups:
             .replace("name: lab,", "name: lab, provider: aws,")
             .replace(".0/24}", ".0/24, zone: eu-west-1a}");
         assert_eq!(found(&aws).len(), 0);
-        assert_eq!(found(&format!("{aws}deploy: ansible\n")).len(), 2);
+        assert_eq!(found(&format!("{aws}deploy: ssh\n")).len(), 2);
         for isolated in ["public-address: false", "traffic-to: []"] {
             let text = aws.replace("groups: web", &format!("groups: web, {isolated}"));
             assert_eq!(found(&text).len(), 1, "{isolated}");

@@ -68,7 +68,7 @@ impl Resolver<'_> {
             self.contradiction(
                 off.span,
                 "nodes that install themselves always accept sessions",
-                "remove `session-manager`, or write `deploy: ansible` at the top level",
+                "remove `session-manager`, or write `deploy: ssh` at the top level",
             );
         }
         let mut repositories = BTreeSet::new();
