@@ -43,6 +43,7 @@ mod installer;
 mod jobs;
 mod login;
 mod open_ports;
+mod packages;
 mod page;
 mod pipelines;
 mod plan;

@@ -1,4 +1,4 @@
-//! The workflows for GitHub Actions in the CI guide.
+//! The workflows for GitHub Actions in the CI guide, and those of this repository.
 
 use crate::support::cli::rancher_gen;
 use crate::support::tools::{feed, program};
@@ -14,7 +14,11 @@ fn workflows() -> Vec<&'static str> {
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn actionlint_accepts_the_workflows() {
-    for workflow in workflows() {
+    let own = [
+        include_str!("../../.github/workflows/release.yaml"),
+        include_str!("../../.github/workflows/nightly.yaml"),
+    ];
+    for workflow in workflows().into_iter().chain(own) {
         feed(
             program("actionlint").arg("-shellcheck").arg(program("shellcheck").get_program()).arg("-"),
             workflow,
