@@ -259,6 +259,7 @@ inspect_all() {
     local name
     report_targets
     report_active
+    report_reboot_need
     report_acme
     report_state
     report_empty_data

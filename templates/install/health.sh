@@ -115,15 +115,17 @@ wait_until_settled() { # NAME
 # Before a program decides on an update, a service that has just started gets a few seconds.
 report_health() {
     local name names failed='' stopped='' pauses=2
-    if [ -z "$WITH_RESULT" ] || [ "$ACTION" = status ]; then pauses=0; fi
+    if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
     names="$(installed_processes) $(installed_containers names) $(kept_containers)"
     # shellcheck disable=SC2086
-    if [ -z "$stopped" ] && [ "$ACTION" = health ]; then look_at $names; fi
+    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
     # shellcheck disable=SC2086
     for name in $(installed_servers_among $names); do
         WHY=''
-        if [ -n "$stopped" ] && ! is_process "$name"; then
+        if is_rebooting; then
+            WHY='its node is about to reboot'
+        elif [ -n "$stopped" ] && ! is_process "$name"; then
             WHY='Docker is stopped. To start it: systemctl start docker'
         else
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
@@ -197,8 +199,8 @@ are_still_well() {
 
 is_worth_waiting() {
     if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
-    # In a new cluster, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
-    if [ -z "$HOLDER" ] || [ ! -e "$STATE/folder/healthy" ] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
+    # In a new cluster or after a reboot, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
+    if [[ -z $HOLDER || $ACTION == maintain || ! -e $STATE/folder/healthy ]] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
     if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
         echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
         return 1

@@ -72,6 +72,9 @@
 #  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #  --layers                      install Docker if it is missing, and report the layers of all images
 #  --save BUILD                  print a build as an archive; `--load IMAGE BUILD` reads one, and keeps it if it is that build
+#  --maintain WORK               mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`,
+#                                check that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#  --reboot-need                 also report whether the node needs a reboot
 #  --record                      store the records on standard input
 #  --restoring                   accept an earlier version and token of Kubernetes, for a restore
 #  --revert                      bring back the earlier firewall instead of confirming the new one
@@ -195,6 +198,8 @@ set -u
 . install/backup-ages.sh
 
 . install/actions.sh
+
+. install/maintenance.sh
 
 . install/uninstall.sh
 

@@ -34,6 +34,7 @@ hold_lock() { # take|renew
     refuse_if_locked
     if [ "$LOCK_HOLDER" != "$HOLDER" ]; then
         [ "$1" = take ] || die "this deployment has lost the lock of this node. Run it again"
+        if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
         remove_holder_folder
     fi
     { printf '%s\n' "$HOLDER" "$((UPTIME + LEASE))" "$HERE" >"$DEPLOYMENT.new" && mv -f "$DEPLOYMENT.new" "$DEPLOYMENT"; } ||

@@ -49,6 +49,7 @@ run_action() { # OPERANDS
     health) health_all ;;
     problems) list_problems ;;
     test-alert) test_alert ;;
+    maintain) maintain "$1" ;;
     uninstall) uninstall_all ;;
     hand-back) hand_back ;;
     job) job_all "$1" ;;

@@ -2,7 +2,7 @@
 # Owns the command line, and the options that wait for --confirm.
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
-JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT=''
+JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
 DRY_RUN='' DRY=''
 
@@ -20,6 +20,8 @@ read_options() { # ARGUMENTS
         --send | --receive | --job | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
         --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --backup) ACTION=backup && read -ra OPERANDS <<<"${2-}" && shift ;;
+        --maintain) ACTION=maintain OPERANDS=("${2-}") && shift ;;
+        --reboot-need) REBOOT_NEED=yes ;;
         --layers) ACTION=layers ;;
         --problems | --test-alert) ACTION=${1#--} DRY=yes ;;
         --save) ACTION=save OPERANDS=("${2-}") DRY=yes && shift ;;

@@ -41,6 +41,7 @@ mod identities;
 mod import;
 mod jobs;
 mod kubernetes;
+mod maintenance;
 mod one_node;
 mod operation;
 mod pair;

@@ -294,3 +294,19 @@ fn the_example_starts_fails_over_and_changes_its_members() {
     the_leader_comes_last(&lab);
     members(&mut lab);
 }
+
+#[test]
+fn all_nodes_reboot_and_no_confirmed_write_is_lost() {
+    let mut lab = Lab::new();
+    installation(&lab);
+    let (leader, nodes) = (lab.leader(), MACHINES.map(|(name, _)| name));
+    assert_eq!(lab.having(&nodes, "touch /run/old"), nodes);
+    lab.during("a reboot of all nodes", |lab| {
+        let printed = lab.cluster.ends_with(0, "reboot --yes");
+        let last = printed.lines().rfind(|line| line.starts_with('[') && line.contains("] db-"));
+        assert_says(last.unwrap(), leader);
+    });
+    assert_eq!(lab.having(&nodes, "[ ! -e /run/old ]"), nodes);
+    assert_eq!(open_for(&lab.cluster.stranger), BTreeSet::new());
+    lab.wait_for_replicas();
+}

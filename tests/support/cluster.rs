@@ -419,11 +419,13 @@ impl Machine {
 
     fn off(&mut self) {
         let Some(mut process) = self.process.take() else { return };
-        if let Ok(pid) = fs::read_to_string(self.folder.join("pid")) {
-            let _ = program("kill").args(["-9", pid.trim()]).output();
+        // During a reboot, it has no process 1 for a while.
+        while matches!(process.try_wait(), Ok(None)) {
+            if let Ok(pid) = fs::read_to_string(self.folder.join("pid")) {
+                let _ = program("kill").args(["-9", pid.trim()]).output();
+            }
+            std::thread::sleep(std::time::Duration::from_millis(50));
         }
-        let _ = process.wait();
-        let _ = fs::remove_file(self.folder.join("pid"));
         // A real kernel forgets its rules.
         let _ = self.network.command("nft").args(["flush", "ruleset"]).output();
         // Sockets that cannot close keep a dead container's interface for a minute, with the address of its successor.

@@ -91,6 +91,8 @@ enum Command {
     Exec(exec::Args),
     /// Run a job now, and wait for its end
     Run(run::Args),
+    #[command(flatten)]
+    Maintenance(deploy::maintenance::Command),
     /// Fetch a kubeconfig, restore a snapshot, rotate certificates or remove a node
     Kubernetes(kubernetes::Args),
     /// Explain a lint
@@ -162,6 +164,7 @@ pub(crate) fn run() -> Exit {
         Command::Logs(args) => logs::run(&args),
         Command::Exec(args) => exec::run(&args),
         Command::Run(args) => run::run(&args),
+        Command::Maintenance(command) => deploy::maintenance::run(command),
         Command::Kubernetes(args) => kubernetes::run(args),
         Command::Explain(args) => explain::run(&args),
         Command::Show(args) => show::run(&args),

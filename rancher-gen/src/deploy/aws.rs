@@ -9,6 +9,7 @@ use rancher_topology::Topology;
 use rancher_topology::document::Provider;
 
 use super::balancers::Balancers;
+use super::maintenance::Maintenance;
 use super::options::Options;
 use super::version::{Build, Version};
 use crate::answers::failure::words::listed;
@@ -87,9 +88,14 @@ impl<'a> Recorded<'a> {
     }
 
     /// Withdraws the release if data leaves its place. After a failure, a replaced node would start on the old copy on its data disk.
-    pub(super) fn begin(&self) -> Result<(), Error> {
+    /// A new node must not bring an uninstalled cluster back either.
+    pub(super) fn begin(&self, options: &Options) -> Result<(), Error> {
         let places: BTreeSet<&str> = self.new_data().lines().collect();
-        if self.data.lines().all(|line| !line.contains('\t') || places.contains(line)) {
+        let stays = match &options.maintenance {
+            Some(work) => !matches!(work, Maintenance::Uninstall),
+            None => self.data.lines().all(|line| !line.contains('\t') || places.contains(line)),
+        };
+        if stays {
             return Ok(());
         }
         self.published(self.manager.withdraw())

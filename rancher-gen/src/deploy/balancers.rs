@@ -44,7 +44,8 @@ impl Balancers {
                         changes.iter().filter(|one| one.services.iter().any(|own| own.effect.stops()));
                     stopping.extend(stops.map(|one| &survey.of(one.node).host));
                 }
-                Step::Restart(node, _) => stopping.push(&survey.of(*node).host),
+                Step::Reboot(change, _) => stopping.push(&survey.of(change.node).host),
+                Step::Restart(node, _) | Step::Cycle(node, _) => stopping.push(&survey.of(*node).host),
                 Step::Uninstall(host, _) => stopping.push(host),
                 _ => {}
             }

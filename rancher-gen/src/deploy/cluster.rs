@@ -8,6 +8,7 @@ use rancher_topology::topology::Sources;
 use super::event::{Event, Listener};
 use super::history::Deployment;
 use super::machine::{Machine, history};
+use super::maintenance::Maintenance;
 use super::options::{Consent, Options};
 use super::plan::Plan;
 use super::progress::Progress;
@@ -117,6 +118,23 @@ impl<'t> Cluster<'t> {
         Ok(self.run(&earlier.version, &Secrets::default(), &options, &notes, &confirm)?.0)
     }
 
+    /// Reboots nodes, restarts a service or removes the cluster. `version` is the one that runs.
+    ///
+    /// # Errors
+    /// As for [`Cluster::deploy`].
+    pub fn maintain(
+        &self,
+        version: &Version,
+        work: &Maintenance,
+        options: &Options,
+        confirm: impl Fn(&Plan) -> Result<bool, Error>,
+    ) -> Result<Report, Error> {
+        options.check(&version.topology)?;
+        work.check(&version.topology)?;
+        let options = Options { maintenance: Some(work.clone()), operation: None, ..options.clone() };
+        Ok(self.run(version, &Secrets::default(), &options, &[], &confirm)?.0)
+    }
+
     /// Returns the recorded deployments, the newest first.
     ///
     /// # Errors
@@ -205,10 +223,11 @@ impl<'t> Cluster<'t> {
         let session = Session { nodes, balancers, version, secrets, options, progress };
         let outcome = session.run(notes, &|plan| {
             let starts = confirm(plan)?;
-            recorded.iter().filter(|_| starts).try_for_each(aws::Recorded::begin)?;
+            recorded.iter().filter(|_| starts).try_for_each(|own| own.begin(options))?;
             Ok(starts)
         })?;
-        let healthy = recorded.as_ref().filter(|_| outcome.result == Some(Ok(())));
+        let healthy =
+            recorded.as_ref().filter(|_| outcome.result == Some(Ok(())) && options.maintenance.is_none());
         let stored = healthy.map(|own| own.complete(&outcome.history.builds, &options.skip));
         let mut report = session.report(&outcome);
         if let Some(Err(reason)) = stored {

@@ -6,7 +6,7 @@ use rancher_topology::topology::NodeId;
 
 use super::history::History;
 use super::version::Record;
-use crate::remote::{Host, Problem, Reply};
+use crate::remote::{Bundle, Host, Problem, Reply};
 
 pub(super) struct Machine {
     pub(super) host: Host,
@@ -17,6 +17,8 @@ pub(super) struct Machine {
     pub(super) is_removed: bool,
     /// Empty as far as `problem` kept the machine from answering.
     pub(super) reply: Reply,
+    /// The files that it was asked with. It needs them again after a reboot.
+    pub(super) bundle: Bundle,
     pub(super) problem: Option<Problem>,
     pub(super) record: Option<Record>,
     pub(super) history: History,
@@ -56,6 +58,7 @@ impl Machine {
             is_skipped: false,
             is_removed: false,
             reply,
+            bundle: Bundle::default(),
             problem,
             record,
             history: history.unwrap_or_default(),

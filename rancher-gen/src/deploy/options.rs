@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use rancher_topology::Topology;
 use rancher_topology::topology::Backup;
 
+use super::maintenance::Maintenance;
 use crate::error::Error;
 use crate::exit::Exit;
 use crate::find::{kubernetes, node, service, with_etcd};
@@ -49,6 +50,8 @@ pub struct Options {
     /// `--force`, which also the installers of released templates know.
     #[doc(hidden)]
     pub force: bool,
+    /// The work that takes the place of the installation.
+    pub(super) maintenance: Option<Maintenance>,
     /// For a rollback, the serial of the history that had its version.
     pub(super) rollback_from: Option<u64>,
     /// For a rollback, the id of the cluster. Nodes of the earlier version can belong to another one by now.
@@ -173,6 +176,10 @@ impl Options {
         let mode = self.mode.iter().flat_map(|mode| ["--mode", mode]);
         mode.chain(self.leave.iter().chain(&self.restore).flat_map(|name| ["--leave", name]))
             .chain(self.accept.iter().filter(|id| *id != OTHER_BUILD).flat_map(|id| ["--accept", id]))
+            .chain(
+                matches!(&self.maintenance, Some(Maintenance::Reboot(own)) if own.if_needed)
+                    .then_some("--reboot-need"),
+            )
             .chain(self.force.then_some("--force"))
             .chain(self.rolls_back().then_some("--skip-jobs"))
             .chain(self.restores().then_some("--restoring"))

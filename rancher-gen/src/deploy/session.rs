@@ -81,16 +81,18 @@ impl Session<'_> {
             let result =
                 starts.then(|| meanwhile(TICK, &|| progress.tick(), || driver.run(&plan, &mut records)));
             let moved = driver.finished_moves(&plan.steps);
-            if matches!(result, Some(Err(_))) {
+            if matches!(result, Some(Err(_))) && options.maintenance.is_none() {
                 acme::leave_to_timers(nodes, &version.topology, &survey);
             }
-            let orders = if result == Some(Ok(())) && version.topology.acme.is_some() {
-                meanwhile(TICK, &|| progress.tick(), || {
-                    acme::order(nodes, &version.topology, &survey, progress)
-                })
-            } else {
-                Orders::default()
-            };
+            let orders =
+                if result == Some(Ok(())) && version.topology.acme.is_some() && options.maintenance.is_none()
+                {
+                    meanwhile(TICK, &|| progress.tick(), || {
+                        acme::order(nodes, &version.topology, &survey, progress)
+                    })
+                } else {
+                    Orders::default()
+                };
             for error in orders.errors.iter().filter(|_| options.rolls_back()) {
                 progress.note(error.clone());
             }

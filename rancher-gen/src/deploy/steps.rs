@@ -7,6 +7,7 @@ use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::backups;
 use super::kubernetes::{Errand, Part};
+use super::maintenance::Reboot;
 use crate::remote::Host;
 
 pub(super) use planning::{Effect, ServiceChange};
@@ -25,6 +26,10 @@ pub(super) enum Step {
     Job(ServiceId, NodeId),
     /// Restarts containers for their new configuration files.
     Restart(NodeId, Vec<ServiceChange>),
+    /// Restarts containers or processes because the user asks for it.
+    Cycle(NodeId, Vec<ServiceChange>),
+    /// Reboots a node. Its change restarts all services.
+    Reboot(Change, Reboot),
     /// Removes the services and the files from a machine that has left the topology.
     Uninstall(Host, Vec<ServiceChange>),
     Kubernetes(Errand),
@@ -44,7 +49,10 @@ impl Step {
     pub(super) fn services(&self) -> impl Iterator<Item = &[ServiceChange]> {
         let (changes, own) = match self {
             Self::Install(changes, _) => (&changes[..], None),
-            Self::Restart(_, services) | Self::Uninstall(_, services) => (&[][..], Some(&services[..])),
+            Self::Reboot(change, _) => (std::slice::from_ref(change), None),
+            Self::Restart(_, services) | Self::Cycle(_, services) | Self::Uninstall(_, services) => {
+                (&[][..], Some(&services[..]))
+            }
             _ => (&[][..], None),
         };
         changes.iter().map(|change| &change.services[..]).chain(own)

@@ -69,6 +69,7 @@ impl Survey {
             let answer = first_call(nodes, &host, action);
             Machine {
                 is_skipped,
+                bundle,
                 is_removed: options.removes(&host.name),
                 ..Machine::new(host, node, answer)
             }

@@ -16,7 +16,7 @@ pub struct Task {
     pub step: usize,
     /// The name of the node.
     pub node: String,
-    /// `pull`, `open-firewall`, `install`, `run-job`, `restore`, `restart`, `uninstall` or `kubernetes`.
+    /// `pull`, `open-firewall`, `install`, `run-job`, `restart`, `reboot`, `restore`, `uninstall` or `kubernetes`.
     pub action: &'static str,
     /// Its effects, for people.
     pub description: String,
@@ -85,6 +85,12 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
                 for one in &phase.errands {
                     add(name(&one.node), "restore", one.description.clone(), &[]);
                 }
+            }
+            Step::Cycle(node, services) => add(name(node), "restart", effects(services, ""), services),
+            Step::Reboot(change, reboot) => {
+                let parts: Vec<_> =
+                    change.kubernetes.descriptions().chain([reboot.description().to_owned()]).collect();
+                add(name(&change.node), "reboot", parts.join("; "), &change.services);
             }
             Step::Kubernetes(errand) => {
                 add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[]);

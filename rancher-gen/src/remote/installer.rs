@@ -1,11 +1,13 @@
 //! The actions of `install.sh`, and the scripts that call them.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 use std::path::Path;
+use std::sync::Mutex;
 use std::time::Duration;
 
-use super::{Bundle, Connection, Host, Problem, Reply, Script, quoted, random_id};
+use super::{Bundle, Connection, Host, Problem, Reply, Script, locked, quoted, random_id};
 
 /// The seconds after which a node that only has to report counts as stuck, for example because Docker hangs.
 const REPORT_TIME: u32 = 240;
@@ -18,7 +20,7 @@ pub enum Action<'a> {
     Status(&'a Bundle),
     /// Reports the state and what the bundle would change. A deployment takes the lock, and keeps the files.
     Inspect(&'a Bundle),
-    /// Takes the lock of a node that has left the topology, and reports its state.
+    /// Takes the lock of a node that has left the topology or has rebooted, and reports its state.
     Claim(&'a Bundle),
     Renew,
     /// Releases the lock of this deployment, or that of another holder who is known to be gone.
@@ -57,6 +59,12 @@ pub enum Action<'a> {
     Revert,
     Restart,
     Uninstall,
+    /// Does a piece of work of `--maintain`.
+    Maintain(&'a str),
+    /// Answers, and then reboots. The node has no lock until the next `Claim`.
+    Reboot,
+    /// Reports `changed` if the node has booted since this run took its lock. Fails if it will not.
+    HasBooted,
     /// Tries the connections to other nodes. The differences from the topology are the reply's notes.
     Probe,
     /// Stores lines with records.
@@ -117,13 +125,15 @@ pub struct Installer<'c> {
     salt: String,
     /// Options of `install.sh` for each action.
     options: Vec<String>,
+    /// The nodes that reboot. The wait for one of them would delay the renewal of the other locks.
+    away: Mutex<BTreeSet<Ipv4Addr>>,
 }
 
 impl<'c> Installer<'c> {
     pub fn new(connection: &'c dyn Connection, holder: Option<String>, mut options: Vec<String>) -> Self {
         options.extend(["--lease".to_owned(), connection.lease().to_string()]);
         let folder = format!("/run/rancher-gen-deployment.{}", &random_id()[..16]);
-        Self { connection, folder, holder, salt: random_id(), options }
+        Self { connection, folder, holder, salt: random_id(), options, away: Mutex::default() }
     }
 
     fn command(&self, host: &Host, holder: Option<&str>, words: &[&str]) -> String {
@@ -210,6 +220,17 @@ impl<'c> Installer<'c> {
             Action::Revert => call(&["--revert"]),
             Action::Restart => call(&["--restart"]),
             Action::Uninstall => call(&["--uninstall"]),
+            Action::Maintain(work @ "look") => report(with(holder, &["--maintain", work])),
+            Action::Maintain(work) => call(&["--maintain", work]),
+            // The agent of Systems Manager has to upload the answer and to report the end first.
+            Action::Reboot if self.connection.systems_manager().is_some() => {
+                call(&["--maintain", "reboot=15"])
+            }
+            Action::Reboot => call(&["--maintain", "reboot=2"]),
+            Action::HasBooted => {
+                let check = with(holder, &["--maintain", "rebooting"]);
+                format!(r#"if [ -d {folder} ]; then {check}; else echo 'result {{"changed":true}}'; fi"#)
+            }
             Action::Probe => format!("bash {folder}/nodes/{}/probe.sh", quoted(&host.name)),
             Action::Record(_) => call(&["--record"]),
             Action::CanSend(data) => call(&["--send", data, "--dry-run"]),
@@ -235,6 +256,12 @@ impl<'c> Installer<'c> {
 
 impl Nodes for Installer<'_> {
     fn watch(&self, host: &Host, action: Action<'_>, on_line: &dyn Fn(&str)) -> Result<Reply, Problem> {
+        match action {
+            Action::Reboot => drop(locked(&self.away).insert(host.address)),
+            Action::Claim(_) => drop(locked(&self.away).remove(&host.address)),
+            Action::Renew if locked(&self.away).contains(&host.address) => return Ok(Reply::default()),
+            _ => {}
+        }
         let input = match action {
             Action::Status(bundle)
             | Action::Inspect(bundle)
@@ -258,7 +285,7 @@ impl Nodes for Installer<'_> {
             }
             _ => Vec::new(),
         };
-        let reconnects = matches!(action, Action::Confirm);
+        let reconnects = matches!(action, Action::Confirm | Action::HasBooted);
         let script = Script { text: self.script(host, action), input: &input, reconnects, on_line };
         let output = self.connection.run(host, &script).map_err(Problem::Unreachable)?;
         match (action, Reply::read(&output)) {

@@ -24,6 +24,8 @@ pub struct Reply {
 
     pub installed: bool,
     pub was_healthy: bool,
+    /// Only with `--reboot-need`.
+    pub needs_reboot: bool,
     /// Each installed container or process, with the reason why it is not healthy.
     pub health: Vec<(String, Option<String>)>,
     /// The kind, the name and the text of each problem. The alerts come from the same list.
@@ -136,13 +138,13 @@ pub struct Reply {
 
     pub kubernetes: Member,
 
-    // Other programs read these: the processes that start, the paths of the files that go, and the message of a failure.
+    // Other programs read these: the processes that start, and the paths of the files that go.
     #[serde(rename = "starts")]
     pub(crate) _starts: Vec<String>,
     #[serde(rename = "remove")]
     pub(crate) _remove: Vec<String>,
-    #[serde(rename = "error")]
-    pub(crate) _error: String,
+    /// The message with which the installer has given up.
+    pub(crate) error: String,
 }
 
 /// The state of a certificate that a proxy orders by ACME.
@@ -325,6 +327,11 @@ pub enum Problem {
 impl Problem {
     pub fn failed(message: impl Into<String>) -> Self {
         Self::Failed { message: message.into(), reply: Box::default() }
+    }
+
+    /// True if the installer has run, and has given up by itself.
+    pub fn is_of_installer(&self) -> bool {
+        matches!(self, Self::Failed { reply, .. } if !reply.error.is_empty())
     }
 
     /// Describes the problem of a node. Further lines are indented.

@@ -76,6 +76,30 @@ fn a_version_that_starts_first_misses_no_call_when_the_deployment_dies() {
 }
 
 #[test]
+fn an_interrupted_reboot_never_takes_two_nodes_down_and_is_finished() {
+    let site = Site::on(&["n1", "n2"]);
+    let mut lab = Lab::new(chosen_program(), &site);
+    for (action, moment, fault) in [
+        ("reboot", Moment::After, Fault::KilledDeploy),
+        ("wait", Moment::Before, Fault::PowerLoss(vec!["n1".into()])),
+    ] {
+        site.nodes.iter().for_each(|node| drop(lab.cluster.run(node, "touch /run/old")));
+        let first = plan(&mut lab, &site, "reboot").tasks[0].node.clone();
+        let mut ended = lab.run(&site, "reboot", Some((&Point::new(&first, action, moment), &fault)));
+        assert!(ended.fired.is_some() && !ended.is_success, "{}", ended.message);
+        // The operator does not wait for the node.
+        eventually("a reboot that is not refused", || {
+            ended = lab.run(&site, "reboot --if-needed", None);
+            ended.plan.as_ref().is_some_and(|plan| plan.result != "refused")
+        });
+        lab.judge(&site, &ended);
+        lab.verdict(&format!("{fault:?} at {action}"));
+        assert!(ended.plan.unwrap().tasks.iter().all(|task| task.node != first));
+        site.nodes.iter().for_each(|node| drop(lab.cluster.run(node, "[ ! -e /run/old ]")));
+    }
+}
+
+#[test]
 fn a_move_that_0_1_2_left_unfinished_loses_no_write() {
     let (old, new) = move_to_first_node();
     let mut lab = Lab::new(installed("released/0.1.2/rancher-gen"), &old);

@@ -250,6 +250,22 @@ fn a_replaced_machine_holds_back_the_service_whose_data_it_lacks() {
     assert_eq!(site.cluster.run("n-1", names), "db files web worker");
 }
 
+#[test]
+fn maintenance_works_through_systems_manager() {
+    let mut site = Site::new(include_str!("../../data/first_boot/site.yaml"));
+    comes_up_without_a_login(&mut site);
+    let (visitor, before) = (Visitor::new(&site.cluster.operator, LOAD_BALANCER), site.started("n-1"));
+    site.cluster.run("n-2", "touch /run/old");
+    site.expect("rancher-gen reboot site.yaml n-2 --yes", 0, "are healthy");
+    site.cluster.run("n-2", "[ ! -e /run/old ]");
+    site.expect("rancher-gen restart site.yaml web --yes", 0, "are healthy");
+    assert_ne!(site.started("n-1"), before);
+    assert_eq!(visitor.away(), Duration::ZERO);
+    site.expect("rancher-gen uninstall site.yaml --yes", 0, "their data stays");
+    assert_eq!(site.cluster.run("n-1", "docker ps -q; cat /srv/db/log"), "started");
+    assert!(!site.read("rights").contains("denied"), "{}", site.read("rights"));
+}
+
 fn comes_up_without_a_login(site: &mut Site) {
     site.boot("n-1");
     site.boot("n-2");

@@ -1,6 +1,7 @@
 //! `rancher-gen deploy`, and the parts that `rollback` and `kubernetes` share with it.
 
 mod image;
+pub(super) mod maintenance;
 mod options;
 mod printer;
 mod terminal;

@@ -66,6 +66,15 @@ impl<'a> Run<'a> {
     }
 
     pub(in crate::cli) fn finish(&self, report: &Report) -> Result<Exit, Failure> {
+        self.finish_with(report, summary)
+    }
+
+    /// `summary` gets the report, the words for the file, and the seconds.
+    pub(super) fn finish_with(
+        &self,
+        report: &Report,
+        summary: impl Fn(&Report, &str, u64) -> String,
+    ) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.file(), printer.start.elapsed().as_secs());
         // The planner does not know the name of the file.
@@ -151,7 +160,7 @@ fn interrupted(file: &str, lease: u64, moves: bool) -> String {
     )
 }
 
-fn summary(report: &Report, file: &str, seconds: u64) -> String {
+pub(super) fn summary(report: &Report, file: &str, seconds: u64) -> String {
     let removed = match &report.removed_images[..] {
         [] => String::new(),
         images => format!("removed old images: {}\n", listed(images)),
@@ -234,7 +243,7 @@ fn lasting(report: &Report) -> String {
     }
 }
 
-fn error(head: &str, reasons: &[String], advice: &str) -> String {
+pub(super) fn error(head: &str, reasons: &[String], advice: &str) -> String {
     let lines = reasons.iter().flat_map(|reason| reason.lines()).chain(advice.lines());
     lines.fold(format!("error: {head}\n"), |text, line| text + "  " + line + "\n")
 }

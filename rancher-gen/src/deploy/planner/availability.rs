@@ -58,7 +58,8 @@ fn follow(old: &Topology, new: &Topology, steps: &[Step]) -> (rollout::Plan, Vec
         match step {
             Step::Install(changes, _) => changes.iter().for_each(|change| outline.install(change)),
             Step::Job(job, node) => outline.run(*job, *node),
-            Step::Restart(node, services) => outline.restart(*node, services),
+            Step::Reboot(change, _) => outline.install(change),
+            Step::Restart(node, services) | Step::Cycle(node, services) => outline.restart(*node, services),
             Step::Uninstall(host, _) => outline.uninstall(host.address),
             Step::Pull(_) | Step::Open(_) | Step::Kubernetes(_) | Step::Restore(..) => {}
         }

@@ -16,6 +16,8 @@ use crate::remote::{Host, Member, Registered, split_cluster};
 
 use crate::deploy::kubernetes::{Errand, Part, Start, Work, process, release};
 
+const DRAIN_NOTE: &str = "a drain moves the pods of a node to the others, and deletes their emptyDir volumes";
+
 pub(super) struct Cluster<'a> {
     topology: &'a Topology,
     own: &'a Kubernetes,
@@ -239,12 +241,37 @@ impl<'a> Cluster<'a> {
                 service.new = release(self.topology);
             }
             let was_drained = self.registration(&self.host(node).name).is_some_and(|one| one.is_drained);
-            let has_room = self
-                .registered
-                .is_some_and(|all| all.iter().any(|one| one.is_ready && one.name != self.host(node).name));
-            let drains = self.state(node).has_joined && (was_drained || self.upgrades(node) && has_room);
+            let drains = self.state(node).has_joined
+                && (was_drained || self.upgrades(node) && self.has_room_without(node));
             change.kubernetes = Part { start, drained_by: drains.then(|| self.server_for(node)) };
         }
+    }
+
+    fn has_room_without(&self, node: NodeId) -> bool {
+        self.registered
+            .is_some_and(|all| all.iter().any(|one| one.is_ready && one.name != self.host(node).name))
+    }
+
+    /// Adds the draining to reboots. Nodes that an interrupted run has left drained come back first, to make room.
+    pub(super) fn prepare_reboots(&self, changes: &mut BTreeMap<NodeId, Change>, plan: &mut Plan) {
+        for node in self.members() {
+            let name = &self.host(node).name;
+            if self.registration(name).is_some_and(|one| one.is_drained) {
+                plan.steps.extend(self.by_server(Work::Uncordon, Some(name)));
+            }
+            match changes.get_mut(&node) {
+                Some(change) if self.has_room_without(node) => {
+                    change.kubernetes.drained_by = Some(self.server_for(node))
+                }
+                Some(_) => plan.doubt(format!(
+                    "the pods of {name} stop with it, because no other node is known to be ready"
+                )),
+                None => {}
+            }
+        }
+        plan.notes.extend(
+            changes.values().any(|one| one.kubernetes.drained_by.is_some()).then(|| DRAIN_NOTE.to_owned()),
+        );
     }
 
     /// Returns a server that can act on a node, if possible another one.
@@ -453,10 +480,7 @@ impl<'a> Cluster<'a> {
                 || step.changes().iter().any(|one| one.kubernetes.drained_by.is_some())
         };
         if plan.steps.iter().any(drains) {
-            plan.notes.push(
-                "a drain moves the pods of a node to the others, and deletes their emptyDir volumes"
-                    .to_owned(),
-            );
+            plan.notes.push(DRAIN_NOTE.to_owned());
         }
         if upgrades && self.own.has_datastore {
             plan.notes.push("an upgrade cannot be undone without a backup of the database, and this deployment takes none".to_owned());

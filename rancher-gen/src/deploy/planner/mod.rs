@@ -5,6 +5,7 @@ mod change;
 mod data;
 pub(super) mod jobs;
 mod kubernetes;
+mod maintenance;
 mod notes;
 mod order;
 mod problems;
@@ -38,6 +39,9 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
     let context = Context { topology, survey, options };
     let cluster = Cluster::of(topology, survey, options);
     let mut plan = Plan { last_deployment: survey.history.deployments.first().cloned(), ..Plan::default() };
+    if let Some(work) = &options.maintenance {
+        return maintenance::plan(context, &version.record, work, plan);
+    }
 
     // 1. The right machines have answered. Other findings would only follow from these.
     plan.obstacles = identity::obstacles(&survey.machines, options);

@@ -177,7 +177,7 @@ fn unused_options(Context { topology, survey, options }: Context<'_>, plan: &mut
     );
 }
 
-fn of_nodes(Context { survey, .. }: Context<'_>, plan: &mut Plan) {
+pub(super) fn of_nodes(Context { survey, .. }: Context<'_>, plan: &mut Plan) {
     let mut notes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for machine in &survey.machines {
         for [project, containers] in &machine.reply.takes_over {

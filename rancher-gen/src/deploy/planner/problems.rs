@@ -54,7 +54,14 @@ pub(super) fn problems(topology: &Topology, survey: &Survey, options: &Options) 
         let names: Vec<String> = silent.into_values().flatten().map(str::to_owned).collect();
         let leaves_some = names.len() < survey.members().count();
         all.push(if leaves_some {
-            obstacle.unless("To deploy to the other nodes", Consent::Skip(names))
+            obstacle.unless(
+                if options.maintenance.is_some() {
+                    "To go on with the other nodes"
+                } else {
+                    "To deploy to the other nodes"
+                },
+                Consent::Skip(names),
+            )
         } else {
             obstacle
         });

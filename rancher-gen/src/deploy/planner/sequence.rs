@@ -84,16 +84,18 @@ pub(super) fn restarts(topology: &Topology, changes: &[Change]) -> impl Iterator
 pub(super) fn removals(survey: &Survey) -> impl Iterator<Item = Step> {
     let leaving =
         survey.machines.iter().filter(|one| one.leaves() && one.takes_part() && one.reply.installed);
-    leaving.map(|Machine { host, reply, .. }| {
-        let jobs = reply.jobs.iter().map(|job| (&job.name, Effect::RemoveJob));
-        let removed =
-            reply.health.iter().map(|(name, _)| (name, Effect::Remove)).chain(jobs).map(|(name, effect)| {
-                let mut change = ServiceChange::new(name, effect);
-                change.old = reply.image_of(name).map(str::to_owned);
-                change
-            });
-        let mut removed: Vec<_> = removed.collect();
-        removed.sort_by(|one, other| (one.effect, &one.name).cmp(&(other.effect, &other.name)));
-        Step::Uninstall(host.clone(), removed)
-    })
+    leaving.map(removal)
+}
+
+pub(super) fn removal(Machine { host, reply, .. }: &Machine) -> Step {
+    let jobs = reply.jobs.iter().map(|job| (&job.name, Effect::RemoveJob));
+    let removed =
+        reply.health.iter().map(|(name, _)| (name, Effect::Remove)).chain(jobs).map(|(name, effect)| {
+            let mut change = ServiceChange::new(name, effect);
+            change.old = reply.image_of(name).map(str::to_owned);
+            change
+        });
+    let mut removed: Vec<_> = removed.collect();
+    removed.sort_by(|one, other| (one.effect, &one.name).cmp(&(other.effect, &other.name)));
+    Step::Uninstall(host.clone(), removed)
 }

@@ -35,6 +35,7 @@ pub(super) fn build(
     let sources = sources(topology, survey);
     if sources.is_empty()
         || options.rolls_back()
+        || options.maintenance.is_some()
         || survey.members().any(|(_, one)| one.problem.is_some())
         || !identity::obstacles(&survey.machines, options).is_empty()
     {

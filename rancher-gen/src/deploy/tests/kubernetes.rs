@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use serde_json::{Value, json};
 
-use super::super::Operation;
+use super::super::{Maintenance, Operation, Reboot};
 use super::{Balancers, Options, Progress, Secrets, Session, options, version_of};
 use crate::remote::{Action, Host, Nodes, Problem, Reply, locked};
 
@@ -74,6 +74,8 @@ impl Nodes for Canned<'_> {
                 );
             }
             Action::Install(..) => "install".to_owned(),
+            Action::Reboot => "reboot".to_owned(),
+            Action::HasBooted => return read(json!({"changed": true})),
             Action::Uninstall => "uninstall".to_owned(),
             Action::Start(options, ..) => options.join(" "),
             Action::Kubernetes(operand) => operand.to_owned(),
@@ -198,4 +200,16 @@ fn a_cluster_with_a_datastore_has_no_founder() {
         + "\nendpoints: {store: {addresses: 10.60.9.9, ports: 5432}}";
     let calls = deploy(&topology, "empty empty empty empty", None).unwrap();
     assert_eq!(calls, "s-2 install, s-3 install, s-1 install, a-1 install, s-1 charts");
+}
+
+#[test]
+fn a_node_is_drained_for_its_reboot_and_the_agents_come_last() {
+    let nodes = Canned { states: vec!["ok", "ok", "drained", "ok"], calls: Mutex::default() };
+    let reboot = Reboot { nodes: vec!["a-1".to_owned(), "s-1".to_owned()], ..Reboot::default() };
+    let options = Options { maintenance: Some(Maintenance::Reboot(reboot)), ..options() };
+    super::run(&nodes, &version_of(TOPOLOGY.to_owned()), &options);
+    assert_eq!(
+        locked(&nodes.calls).join(", "),
+        "s-1 uncordon=s-3, s-2 drain=s-1, s-1 reboot, s-2 uncordon=s-1, s-1 drain=a-1, a-1 reboot, s-1 uncordon=a-1"
+    );
 }

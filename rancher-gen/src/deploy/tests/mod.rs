@@ -9,6 +9,7 @@ mod history;
 mod identity;
 mod jobs;
 mod kubernetes;
+mod maintenance;
 mod moves;
 mod simulation;
 

@@ -1,5 +1,7 @@
 //! Runs the steps of a plan. It decides nothing that the plan does not show, except to stop.
 
+mod maintenance;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, OnceLock};
 
@@ -71,6 +73,9 @@ impl<'a> Driver<'a> {
     /// Runs all steps, checks the result and records it.
     pub(super) fn run(&self, plan: &Plan, records: &mut Records<'_>) -> Result<(), Stop> {
         let steps = &plan.steps;
+        if let Some(work) = &self.options.maintenance {
+            return self.maintain(steps, work);
+        }
         let builds = self.pull(plan, records);
         if steps.is_empty() {
             self.enter_all()?;
@@ -104,8 +109,8 @@ impl<'a> Driver<'a> {
         builds.map_err(|obstacle| vec![obstacle.to_string()])
     }
 
-    /// Runs the other steps.
-    fn change(&self, steps: &[Step], records: &mut Records<'_>) -> Result<(), Stop> {
+    /// Returns the healthy nodes that an interrupted run has left out of their load balancers.
+    fn restore_targets(&self) -> Result<(), Stop> {
         let healthy = self
             .survey
             .members()
@@ -113,7 +118,12 @@ impl<'a> Driver<'a> {
         let healthy: Vec<&Host> = healthy.map(|(_, machine)| &machine.host).collect();
         self.progress.during(BALANCERS, "waiting for the targets to return", || {
             self.each_balancer(|own| own.restore(&healthy))
-        })?;
+        })
+    }
+
+    /// Runs the other steps.
+    fn change(&self, steps: &[Step], records: &mut Records<'_>) -> Result<(), Stop> {
+        self.restore_targets()?;
         // A new node has got Docker and its data disk with its images.
         self.copies.check(&steps.iter().flat_map(Step::moves).collect::<Vec<_>>())?;
         for (position, step) in steps.iter().enumerate().filter(|(_, step)| !matches!(step, Step::Pull(_))) {
@@ -213,6 +223,8 @@ impl<'a> Driver<'a> {
                     self.enter(host, true)
                 })
             }
+            Step::Cycle(node, services) => task(self.host(*node), &|| self.cycle(*node, services)),
+            Step::Reboot(change, reboot) => task(self.host(change.node), &|| self.reboot(change, reboot)),
             Step::Uninstall(host, _) => task(host, &|| {
                 self.leave(host)?;
                 self.call(host, Action::Uninstall).map(drop)
@@ -374,16 +386,16 @@ impl<'a> Driver<'a> {
         }
     }
 
+    /// Drains or uncordons the node of a change, if the plan has a server for that.
+    fn by_server(&self, change: &Change, work: Work) -> Result<(), Stop> {
+        let name = &self.host(change.node).name;
+        change.kubernetes.drained_by.map_or(Ok(()), |server| self.work(work, self.host(server), name))
+    }
+
     fn install(&self, change: &Change, succeeded: Option<&[String]>) -> Result<(), Stop> {
         let host = self.host(change.node);
         let stops = self.divert(host, &change.services)?;
-        let by_server = |work| {
-            change
-                .kubernetes
-                .drained_by
-                .map_or(Ok(()), |server| self.work(work, self.host(server), &host.name))
-        };
-        by_server(Work::Drain)?;
+        self.by_server(change, Work::Drain)?;
         let mut reply = match &change.kubernetes.start {
             Some(start) => self.call(host, Action::Start(&start.options(), succeeded, &change.held)),
             None => self.call(host, Action::Install(succeeded, &change.held)),
@@ -391,7 +403,7 @@ impl<'a> Driver<'a> {
         if reply.next == Some(Next::Confirm) {
             reply = self.confirm(host)?;
         }
-        by_server(Work::Uncordon)?;
+        self.by_server(change, Work::Uncordon)?;
         if reply.next == Some(Next::Quorum) {
             locked(&self.awaiting).insert(change.node);
         }

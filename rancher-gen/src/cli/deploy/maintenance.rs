@@ -1,0 +1,113 @@
+//! `rancher-gen reboot`, `restart` and `uninstall`.
+
+use rancher_gen::deploy::{End, Maintenance, Reboot, Report, Version};
+use rancher_gen::exit::Exit;
+
+use super::printer::{error, summary};
+use super::{CommonArgs, Run, terminal};
+use crate::cli::Failure;
+
+#[derive(Debug, clap::Subcommand)]
+pub(in crate::cli) enum Command {
+    /// Reboot one node after another, while the others serve
+    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+  rancher-gen reboot cluster.yaml db-2
+  rancher-gen reboot cluster.yaml --upgrade --if-needed --yes
+
+Each node leaves its load balancers, or is drained in Kubernetes, and has to be
+healthy before the next one stops. Active members come last. While a node is
+away, the others are compared with `simulate`. See docs/maintenance.md.
+
+Exit codes:
+  0  the nodes are back and healthy, or a dry run found no obstacle
+  1  it was refused, or a step failed")]
+    Reboot {
+        /// Install the updates of the system on each node first
+        #[arg(long)]
+        upgrade: bool,
+        /// Reboot only the nodes that need it for an update, or that an interrupted run has not reached
+        #[arg(long)]
+        if_needed: bool,
+        #[command(flatten)]
+        common: CommonArgs,
+        /// The nodes [default: all]
+        #[arg(value_name = "NODE", help_heading = None)]
+        nodes: Vec<String>,
+    },
+    /// Restart a service on one node after another
+    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+  rancher-gen restart cluster.yaml web
+
+It changes no file, image or secret. See docs/maintenance.md.
+
+Exit codes:
+  0  all services are healthy afterwards, or a dry run found no obstacle
+  1  it was refused, or a step failed")]
+    Restart {
+        #[command(flatten)]
+        common: CommonArgs,
+        /// A container or a host process of the file
+        #[arg(help_heading = None)]
+        service: String,
+    },
+    /// Remove a cluster from its machines, and keep its data
+    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+  rancher-gen uninstall cluster.yaml --dry-run
+
+Removes the services, the installed files, the firewalls and the history. Data,
+secrets and packages stay. See docs/maintenance.md.
+
+Exit codes:
+  0  nothing is installed any more, or a dry run found no obstacle
+  1  it was refused, or a step failed")]
+    Uninstall {
+        #[command(flatten)]
+        common: CommonArgs,
+    },
+}
+
+pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
+    let (common, work, name, again) = match command {
+        Command::Reboot { upgrade, if_needed, common, nodes } => {
+            let mut reboot = Reboot::default();
+            (reboot.nodes, reboot.upgrade, reboot.if_needed) = (nodes, upgrade, if_needed);
+            (common, Maintenance::Reboot(reboot), "the reboot", "with --if-needed: it finishes the rest")
+        }
+        Command::Restart { common, service } => {
+            (common, Maintenance::Restart(service), "the restart", "again")
+        }
+        Command::Uninstall { common } => {
+            (common, Maintenance::Uninstall, "the removal", "again: it finishes the rest")
+        }
+    };
+    let (source, report) = common.input.report(Some(&common.sources.project(&common.input)))?;
+    let Some(topology) = report.topology else { return Err(Failure::Topology(source, report.findings)) };
+    work.check(&topology)?;
+    let version = Version::new(topology, source.text, &common.templates()?)?;
+    let run = Run::new(&common, version.topology())?;
+    let report = run.cluster.maintain(&version, &work, &common.options(), |plan| {
+        let starts = run.confirm(plan, false)?;
+        if starts {
+            terminal::on_interruption(format!(
+                "{name} is unfinished\n  When all nodes answer, run the same command {again}."
+            ));
+        }
+        Ok(starts)
+    })?;
+    run.finish_with(&report, |report: &Report, file, seconds| match (report.result, &work) {
+        (End::Refused, _) if !report.errors.is_empty() => {
+            error(&format!("{name} cannot start, and nothing was changed"), &report.errors, "")
+        }
+        (End::Failed, _) => error(
+            &format!("{name} has stopped"),
+            &report.errors,
+            &format!("Correct the cause, and run the same command {again}."),
+        ),
+        (End::Done, Maintenance::Uninstall) => {
+            format!("done in {seconds} s: the services are removed, and their data stays\n")
+        }
+        (End::Unchanged, Maintenance::Uninstall) => "nothing to do: nothing is installed\n".to_owned(),
+        (End::Unchanged, _) => "nothing to do\n".to_owned(),
+        _ => summary(report, file, seconds),
+    })
+}
