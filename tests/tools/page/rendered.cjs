@@ -7,7 +7,11 @@ const questions = require("./questions.cjs");
 
 const checks = {
   async answers(page, file) {
+    await page.setViewportSize({ width: 1440, height: 900 });
     await questions(page, file);
+    await page.keyboard.press("Escape");
+    await answerTo(page, "");
+    assert.ok(await page.$eval("#scroller", (own) => own.clientWidth > 0 && own.scrollWidth <= own.clientWidth), `the map of ${file} is cut off`);
     await assertAccessible(page);
     for (const question of ["tab=files", (await page.getAttribute(".column a", "href")).slice(1)]) {
       await page.goto(new URL(`#${question}`, page.url()).href);

@@ -16,7 +16,7 @@ pub(in crate::cli) enum Command {
 
 Each node leaves its load balancers, or is drained in Kubernetes, and has to be
 healthy before the next one stops. Active members come last. While a node is
-away, the others are compared with `simulate`. See docs/maintenance.md.
+away, the others are compared with `simulate`.
 
 Exit codes:
   0  the nodes are back and healthy, or a dry run found no obstacle
@@ -38,7 +38,7 @@ Exit codes:
     #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
   rancher-gen restart cluster.yaml web
 
-It changes no file, image or secret. See docs/maintenance.md.
+It changes no file, image or secret.
 
 Exit codes:
   0  all services are healthy afterwards, or a dry run found no obstacle
@@ -55,7 +55,7 @@ Exit codes:
   rancher-gen uninstall cluster.yaml --dry-run
 
 Removes the services, the installed files, the firewalls and the history. Data,
-secrets and packages stay. See docs/maintenance.md.
+secrets and packages stay.
 
 Exit codes:
   0  nothing is installed any more, or a dry run found no obstacle
