@@ -69,6 +69,7 @@ uninstall_all() {
         run systemctl daemon-reload
         forget_addresses
         remove_account_key
+        change rm -rf "$BACKUPS"/*/cache
         forget_alerts
         drop_builds ''
         change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS"

@@ -199,6 +199,16 @@ fn is_arm(instance_type: &str) -> bool {
     family == "a1" || attributes.contains('g')
 }
 
+/// Returns whether a text is a destination of ssh. Such a text is never an option, and needs no quoting in a command.
+#[must_use]
+pub fn is_ssh_destination(text: &str) -> bool {
+    let login = text.strip_prefix("ssh://");
+    let has_bare_port = login.is_none() && text.matches(':').count() == 1;
+    text.chars().all(|own| own.is_ascii_alphanumeric() || "-._@:/[]+".contains(own))
+        && !has_bare_port
+        && login.unwrap_or(text).split('@').all(|part| !part.is_empty() && !part.starts_with('-'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::is_arm;
@@ -212,14 +222,4 @@ mod tests {
             assert!(!is_arm(kind), "{kind}");
         }
     }
-}
-
-/// Returns whether a text is a destination of ssh. Such a text is never an option, and needs no quoting in a command.
-#[must_use]
-pub fn is_ssh_destination(text: &str) -> bool {
-    let login = text.strip_prefix("ssh://");
-    let has_bare_port = login.is_none() && text.matches(':').count() == 1;
-    text.chars().all(|own| own.is_ascii_alphanumeric() || "-._@:/[]+".contains(own))
-        && !has_bare_port
-        && login.unwrap_or(text).split('@').all(|part| !part.is_empty() && !part.starts_with('-'))
 }

@@ -16,19 +16,19 @@ all:
       partner_nodes: ["lb-1"]
     "db-2":
       ansible_host: 10.60.1.12
-      service_names: ["etcd", "patroni", "backup", "node-exporter"]
+      service_names: ["etcd", "patroni", "node-exporter", "backup-patroni", "check-backup-patroni"]
       peer_nodes: ["db-1", "db-3", "lb-1", "lb-2", "monitor"]
-      secret_names: [POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_2, TLS_PATRONI_ON_DB_2]
+      secret_names: [BACKUP_PASSWORD, BACKUP_SSH_KEY, POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_2, TLS_PATRONI_ON_DB_2]
     "db-3":
       ansible_host: 10.60.1.13
-      service_names: ["etcd", "patroni", "backup", "node-exporter"]
+      service_names: ["etcd", "patroni", "node-exporter", "backup-patroni", "check-backup-patroni"]
       peer_nodes: ["db-1", "db-2", "lb-1", "lb-2", "monitor"]
-      secret_names: [POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_3, TLS_PATRONI_ON_DB_3]
+      secret_names: [BACKUP_PASSWORD, BACKUP_SSH_KEY, POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_3, TLS_PATRONI_ON_DB_3]
     "db-1":
       ansible_host: 10.60.1.11
-      service_names: ["etcd", "patroni", "backup", "node-exporter"]
+      service_names: ["etcd", "patroni", "node-exporter", "backup-patroni", "check-backup-patroni"]
       peer_nodes: ["db-2", "db-3", "lb-1", "lb-2", "monitor"]
-      secret_names: [POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_1, TLS_PATRONI_ON_DB_1]
+      secret_names: [BACKUP_PASSWORD, BACKUP_SSH_KEY, POSTGRES_PASSWORD, REPLICATION_PASSWORD, TLS_ETCD_ON_DB_1, TLS_PATRONI_ON_DB_1]
     "lb-1":
       ansible_host: 10.60.1.21
       service_names: ["node-exporter", "haproxy", "keepalived"]

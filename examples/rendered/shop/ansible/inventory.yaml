@@ -13,9 +13,9 @@ all:
   hosts:
     "data":
       ansible_host: 10.70.1.21
-      service_names: ["db", "redis"]
+      service_names: ["db", "redis", "backup-db", "check-backup-db", "backup-redis", "check-backup-redis"]
       peer_nodes: []
-      secret_names: [DB_PASSWORD]
+      secret_names: [BACKUP_ACCESS_KEY_ID, BACKUP_PASSWORD, BACKUP_SECRET_ACCESS_KEY, DB_PASSWORD]
     "app-2":
       ansible_host: 10.70.1.12
       service_names: ["web", "worker", "nightly", "haproxy", "keepalived"]

@@ -55,6 +55,8 @@ fn undeployed(Context { survey, .. }: Context<'_>, record: &Record, work: &Maint
             "Nothing is installed"
         } else if reply.interrupted || !reply.held.is_empty() || !reply.stand_ins.iter().all(is_own) {
             "A deployment is unfinished"
+        } else if !reply.restoring.is_empty() {
+            "A restore is unfinished"
         } else if !reply.lost_data.is_empty() {
             "Data is gone"
         // Another release of this program renders other files from the same topology.

@@ -77,7 +77,10 @@ guard() { # COMMAND...
 }
 
 case ${1-} in
-started) record "$2" "$3" "$(date +%s)" ;;
+started)
+    cp -f "$STATE/jobs/$2/last" "$STATE/jobs/$2/previous" 2>/dev/null
+    record "$2" "$3" "$(date +%s)"
+    ;;
 succeeded) succeeded "$2" ;;
 ended) ended "$2" ;;
 retry) retry "${@:2}" ;;

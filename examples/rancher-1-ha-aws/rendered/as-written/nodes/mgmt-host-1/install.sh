@@ -9,6 +9,8 @@
 #   install.sh --open            let the installed firewall also allow what the rules of this folder allow
 #   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy,
 #                                1 if one is not, 3 if nothing is installed
+#   install.sh --problems        list the problems that `rancher-gen status` and the alerts report, with tabs between the fields
+#   install.sh --test-alert      on a reporter of alerts, send a test message
 #   install.sh --data            list the stored data: `used` or `left`, the service and the folder, with tabs between
 #   install.sh --job JOB         only run a job of this folder, unless its version has succeeded; install.sh does that first anyway
 #   install.sh --run JOB         run an installed job now, and wait for its end
@@ -38,7 +40,9 @@
 #       stopped-server           start a server of Kubernetes that was stopped for a restore
 #       leased-address           install Kubernetes with flannel and a virtual address beside an address from DHCP
 #       missing-mount            let Docker create an empty folder for a read-only mount
-#   --force                      accept all of the above except the last two
+#       backup-differs           restore a backup whose restored data differs from its dump
+#       backup-password          replace the password of the backups
+#   --force                      accept all of the above up to stopped-server
 #   --any-host                   do not check that this is the right host
 #   --root DIR                   install the files below DIR, enable the units there and start nothing: for images
 #
@@ -63,10 +67,14 @@
 #  --drain ADDRESS SECONDS       send no new clients from this node's HAProxy to a target, and wait for its sessions
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
 #  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
+#  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, begin or end SERVICE; stage, replace or load SERVICE ID; stop NAMES
 #  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #  --layers                      install Docker if it is missing, and report the layers of all images
 #  --save BUILD                  print a build as an archive; `--load IMAGE BUILD` reads one, and keeps it if it is that build
+#  --maintain WORK               mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`,
+#                                check that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#  --reboot-need                 also report whether the node needs a reboot
 #  --record                      store the records on standard input
 #  --restoring                   accept an earlier version and token of Kubernetes, for a restore
 #  --revert                      bring back the earlier firewall instead of confirming the new one
@@ -169,7 +177,7 @@ read_kubernetes_settings() {
 # Owns the command line, and the options that wait for --confirm.
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
-JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT=''
+JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
 DRY_RUN='' DRY=''
 
@@ -186,7 +194,11 @@ read_options() { # ARGUMENTS
         --checksum) ACTION=checksum OPERANDS=("${2-}") DRY=yes && shift ;;
         --send | --receive | --job | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
         --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
+        --backup) ACTION=backup && read -ra OPERANDS <<<"${2-}" && shift ;;
+        --maintain) ACTION=maintain OPERANDS=("${2-}") && shift ;;
+        --reboot-need) REBOOT_NEED=yes ;;
         --layers) ACTION=layers ;;
+        --problems | --test-alert) ACTION=${1#--} DRY=yes ;;
         --save) ACTION=save OPERANDS=("${2-}") DRY=yes && shift ;;
         --load) ACTION=load OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --hold | --skip-jobs) JOB_OPTION=${1#--} ;;
@@ -318,7 +330,7 @@ die() {
 
 # --force stands for these. A new id does not belong here, because scripts pass --force without knowing about it.
 FORCED_IDS='edited-files firewall-removal other-authority ufw shared-data take-over-data removed-containers other-token stopped-server'
-REFUSAL_IDS="$FORCED_IDS missing-mount leased-address"
+REFUSAL_IDS="$FORCED_IDS missing-mount leased-address backup-differs backup-password"
 REFUSED=''
 
 add_accepted() { # ID
@@ -503,6 +515,7 @@ hold_lock() { # take|renew
     refuse_if_locked
     if [ "$LOCK_HOLDER" != "$HOLDER" ]; then
         [ "$1" = take ] || die "this deployment has lost the lock of this node. Run it again"
+        if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
         remove_holder_folder
     fi
     { printf '%s\n' "$HOLDER" "$((UPTIME + LEASE))" "$HERE" >"$DEPLOYMENT.new" && mv -f "$DEPLOYMENT.new" "$DEPLOYMENT"; } ||
@@ -540,7 +553,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -565,6 +578,7 @@ files() {
         while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
     fi
     process_files
+    alert_files
     # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
     goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
@@ -623,7 +637,7 @@ has_mode() { # TARGET "MODE UID:GID" of the file
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
 ours() { # TARGET
     if is_original "$1"; then return; fi
-    [ -e "$LIST" ] && grep -qxF "$(digest "$ROOT$1")  $1" "$LIST"
+    [ -e "$LIST" ] && file_has_line "$LIST" "$(digest "$ROOT$1")  $1"
 }
 
 listed() { # all targets of earlier runs
@@ -755,6 +769,7 @@ stage() { # SOURCE TARGET
 
 write_list() { # LINES
     local lines
+    if [ -n "$DRY" ]; then return; fi
     lines=$(printf '%s\n' "$@" | grep . | sort -u)
     [ -n "$lines" ] || cannot_write "$LIST"
     # With the digest of a file, other users could test guesses of its secret.
@@ -808,7 +823,7 @@ install_files() { # [firewall]: only the files that the firewall needs
         return
     fi
     for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
-    take_away_folders ${folders[@]+"${folders[@]}"}
+    if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
     write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     forget_originals
 }
@@ -817,7 +832,7 @@ install_files() { # [firewall]: only the files that the firewall needs
 
 # The next version and programs on other hosts read this.
 record() {
-    if live && [ "$(cat "$STATE/node" 2>/dev/null)" != "$NODE" ]; then write_file "$STATE/node" "$NODE"; fi
+    if live && ! file_has_line "$STATE/node" "$NODE"; then write_file "$STATE/node" "$NODE"; fi
 }
 
 copy_this_folder() { # TO healthy|first
@@ -851,13 +866,16 @@ keep_folder() { # healthy|first
 # The link answers much faster than systemctl.
 unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
 
+find_installed_mode() { # sets `mode` of the caller
+    for mode in managed static; do
+        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
+    done
+    return 1
+}
+
 installed_mode() {
     local mode
-    for mode in managed static; do
-        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then
-            echo "$mode" && return
-        fi
-    done
+    if find_installed_mode; then echo "$mode"; fi
 }
 
 compose_file_of() { # UNIT
@@ -869,21 +887,24 @@ compose_file_of() { # UNIT
 }
 
 # A line for each container of the enabled mode: its unit and its name.
-installed_containers() {
-    local target line unit file
-    target=$UNITS/rancher-gen-$(installed_mode).target
-    [ -e "$target" ] || return 0
+installed_containers() { # [names]: only the names
+    local mode target line unit file
+    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
     while IFS= read -r line; do
         [[ $line == Wants=* ]] || continue
         for unit in ${line#Wants=}; do
             if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
             file=$(compose_file_of "$unit")
-            if [ -n "$file" ]; then sed -n "/^    container_name: / { s//$unit /; s/\"//g; p }" "$file"; fi
+            [ -n "$file" ] || continue
+            if [ -n "${1-}" ]; then unit=''; fi
+            while IFS= read -r line; do
+                if [[ $line == '    container_name: '* ]]; then line=${line#*: } && echo "${unit:+$unit }${line//\"/}"; fi
+            done <"$file"
         done
     done <"$target"
 }
 
-present_containers() { installed_containers | cut -d' ' -f2 && kept_containers; }
+present_containers() { installed_containers names && kept_containers; }
 
 # --- the state of containers --------------------------------------------------------------------------------------
 # Owns the state of containers as it was last read from Docker.
@@ -951,11 +972,11 @@ service_of() { # CONTAINER: its service in this folder, or else its name without
 used_folders() {
     local name folder
     if [ -e "$STATE/node" ] || [ -e "$STATE/data" ]; then
-        cat "$STATE/data" 2>/dev/null
+        if [ -e "$STATE/data" ]; then cat "$STATE/data"; fi
         return
     fi
     # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
-    for name in $(installed_containers | cut -d' ' -f2); do
+    for name in $(installed_containers names); do
         docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" 2>/dev/null |
             while IFS= read -r folder; do
                 if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
@@ -980,7 +1001,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
     set -- "${1-$(unfinished_moves)}"
     if ! live; then die "--data is for the running host, without --root"; fi
     # shellcheck disable=SC2046
-    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers | cut -d' ' -f2); } | sed "s/^/used$TAB/"
+    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | sed "s/^/used$TAB/"
     if [ -e "$STATE/left" ]; then sed "s/^/left$TAB/" "$STATE/left"; fi
 }
 
@@ -988,7 +1009,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 leaving_data() {
     local name
     used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
-    for name in $(installed_containers | cut -d' ' -f2); do
+    for name in $(installed_containers names); do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
 }
@@ -1277,7 +1298,7 @@ refuse_lost_data() { # [SERVICE]: only this one
         problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"
     done < <(starting_data)
     [ -z "$problems" ] || die "no service was changed, because $NODE has lost data:$problems
-Mount its disk, or restore a backup there, then run this again"
+Mount its disk, or restore a backup there, then run this again. For a service with \`backup\`, use \`rancher-gen restore\`"
 }
 
 report_lost_data() {
@@ -1321,7 +1342,9 @@ waits_for_data() {
 }
 
 why_held_back() { # SERVICE
-    echo "it is held back, because this machine lacks the data of $1. Restore the data and deploy, or start without it: rancher-gen deploy --leave $1"
+    local remedy='Restore the data and deploy'
+    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
+    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
 }
 
 # Prints a service whose missing data keeps a job or one of its servers from starting.
@@ -1349,6 +1372,7 @@ report_held_back() {
     while IFS=$TAB read -r name service; do
         say "not healthy: $name: $(why_held_back "$service")"
         report_row health "$name" "$(why_held_back "$service")"
+        service_problem "$name" "$(why_held_back "$service")"
     done < <(sort -u -k1,1 "$HELD_BACK")
     return 1
 }
@@ -2011,25 +2035,26 @@ remove_secret_files() {
 # By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
 declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
 
-# Prints the format for ID|NAMES|CONTENTS. Any change of CONTENTS changes all builds, and so voids the history of each cluster.
+# Owns the format of `docker inspect` that defines a build. Any change of its output voids the builds in the history of each cluster.
 # Versions of Docker differ in the order of keys, and in whether they print empty values. Docker 1.10 lists no layers.
+# Docker before 25 drops StartInterval. The labels that are left out say when and with which program the image was built.
+# `rancher-gen deploy` reads the texts in single quotes too, for the images that it builds.
+# Shares: BUILD_FORMAT
 # shellcheck disable=SC2016 # Docker expands it
-image_format() {
-    local key
-    printf %s '{{$id := index . "Id"}}{{$id}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|' \
-        '{{with index . "RootFS"}}{{or (index . "Layers") $id}}{{else}}{{$id}}{{end}}{{with index . "Config"}}'
-    for key in User Env Entrypoint Cmd WorkingDir StopSignal Shell; do
-        printf '{{with index . "%s"}} %s={{printf "%%+q" .}}{{end}}' "$key" "$key"
-    done
-    for key in ExposedPorts Volumes; do
-        printf '{{range $key, $_ := index . "%s"}} %s={{printf "%%+q" $key}}{{end}}' "$key" "$key"
-    done
-    # Docker before 25 drops StartInterval. The labels that are left out say when and with which program the image was built.
-    printf %s '{{range $key, $value := index . "Healthcheck"}}{{if eq $key "Test" "Interval" "Timeout" "Retries"}}' \
-        ' {{$key}}={{printf "%+q" $value}}{{end}}{{end}}{{range $key, $value := index . "Labels"}}' \
-        '{{if not (eq $key "org.opencontainers.image.created" "org.label-schema.build-date" "com.docker.compose.version")}}' \
-        ' {{printf "%+q=%+q" $key $value}}{{end}}{{end}}{{end}}'
-}
+BUILD_FORMAT='{{with index . "RootFS"}}{{or (index . "Layers") (index $ "Id")}}{{else}}{{index . "Id"}}{{end}}{{with index . "Config"}}'\
+'{{with index . "User"}} User={{printf "%+q" .}}{{end}}'\
+'{{with index . "Env"}} Env={{printf "%+q" .}}{{end}}'\
+'{{with index . "Entrypoint"}} Entrypoint={{printf "%+q" .}}{{end}}'\
+'{{with index . "Cmd"}} Cmd={{printf "%+q" .}}{{end}}'\
+'{{with index . "WorkingDir"}} WorkingDir={{printf "%+q" .}}{{end}}'\
+'{{with index . "StopSignal"}} StopSignal={{printf "%+q" .}}{{end}}'\
+'{{with index . "Shell"}} Shell={{printf "%+q" .}}{{end}}'\
+'{{range $key, $_ := index . "ExposedPorts"}} ExposedPorts={{printf "%+q" $key}}{{end}}'\
+'{{range $key, $_ := index . "Volumes"}} Volumes={{printf "%+q" $key}}{{end}}'\
+'{{range $key, $value := index . "Healthcheck"}}{{if eq $key "Test" "Interval" "Timeout" "Retries"}}'\
+' {{$key}}={{printf "%+q" $value}}{{end}}{{end}}{{range $key, $value := index . "Labels"}}'\
+'{{if not (eq $key "org.opencontainers.image.created" "org.label-schema.build-date" "com.docker.compose.version")}}'\
+' {{printf "%+q=%+q" $key $value}}{{end}}{{end}}{{end}}'
 
 repository_of() { # IMAGE
     local name=${1%@*}
@@ -2082,6 +2107,7 @@ folder_images() {
 
 read_images() { # NAMES or IDS
     local id names contents name build
+    local format='{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'
     if [ "$#" = 0 ]; then return; fi
     while IFS='|' read -r id names contents; do
         if [ -z "$contents" ]; then continue; fi
@@ -2093,14 +2119,14 @@ read_images() { # NAMES or IDS
             # Of several repositories, other nodes can read the one that the topology names.
             if [[ $name == *@* && (-z ${SOURCE_OF[$build]-} || "${CONTAINERS[*]-} " == *" ${name%@*}"[:@\ ]*) ]]; then SOURCE_OF[$build]=$name; fi
         done
-    done < <(docker inspect --type=image -f "$(image_format)" "$@" 2>/dev/null)
+    done < <(docker inspect --type=image -f "$format$BUILD_FORMAT" "$@" 2>/dev/null)
 }
 
 # Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
 look_at_builds() {
     local name names unknown='' ids=''
     BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
-    if ! has_engine || ! command -v docker >/dev/null || docker_is_stopped; then return 1; fi
+    if ! has_engine || ! command -v docker >/dev/null || { [[ ${FACTS[*]-} != *'|'* && -z ${OWN[*]-} ]] && docker_is_stopped; }; then return 1; fi
     names=$(present_containers)
     for name in $names; do [ -n "${FACTS[$name]+set}" ] || unknown+=" $name"; done
     # shellcheck disable=SC2086
@@ -2145,6 +2171,7 @@ images_are_there() {
     if ! engine_answers; then return; fi
     stacks=$(needed_stacks)
     for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+        if find_image "${row##* }"; then continue; fi
         if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
     done
     if [ -n "${images[*]-}" ] && ! docker inspect --type=image "${images[@]}" >/dev/null 2>&1; then # never empty
@@ -2177,14 +2204,22 @@ pull_like() { # IMAGE REFERENCE
 keep_build() { # IMAGE ID
     local tag IMAGE_ID
     tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
-    grep -qsxF -- "$tag" "$KEPT_TAGS" || append_lines "$KEPT_TAGS" "$tag"
+    file_has_line "$KEPT_TAGS" "$tag" || append_lines "$KEPT_TAGS" "$tag"
     if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
+}
+
+# Succeeds if this run has read the images of all containers and jobs.
+knows_running_builds() {
+    local name
+    [ -n "${BUILD_OF[*]-}" ] || return
+    for name in $(installed_jobs); do find_image "$(image_of_job "$name")" || return; done
+    for name in $(present_containers); do find_image_of "$name" || return; done
 }
 
 # A job has no container between its runs, so its tag counts.
 keep_running_builds() {
     local name
-    if [ -n "$DRY" ] || ! look_at_builds; then return 0; fi
+    if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
     for name in $(installed_jobs); do
         name=$(image_of_job "$name")
         if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
@@ -2225,7 +2260,7 @@ fetch_image() { # IMAGE
 # Docker removes an image with its last tag. The builds of containers always stay.
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
-    if [ ! -e "$KEPT_TAGS" ] || ! look_at_builds || ! engine_answers; then return 0; fi
+    if [ ! -e "$KEPT_TAGS" ] || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
     for name in $(present_containers); do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done
@@ -3301,6 +3336,7 @@ report_kubernetes_details() {
     if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
     expiry=$(x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
     report_row certificates "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)"
+    check_expiry "$KUBERNETES" "${expiry#*=}"
 }
 
 # --- the release of RKE2 or K3s ---------------------------------------------------------------------------------------
@@ -3779,8 +3815,8 @@ NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
 ENABLED_BEFORE=$STATE/enabled-before-packages
 
 has_package() { # NAME, which another package can provide; DEBIAN_PACKAGES
-    # Not every system has a package of lego.
-    if [ "$1" = lego ] && command -v lego >/dev/null 2>&1; then return; fi
+    # Not every system has a package of these.
+    if [[ $1 == lego || $1 == restic ]] && command -v "$1" >/dev/null 2>&1; then return; fi
     if [ -n "$2" ]; then [[ $2 == *" $1 "* ]]; else rpm -q --whatprovides "$1" >/dev/null 2>&1; fi
 }
 
@@ -3795,7 +3831,7 @@ missing_packages() {
     fi
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
     if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
-    if wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
+    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
     if lacks_nvme_tool; then echo nvme-cli; fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
@@ -3961,6 +3997,8 @@ needed() {
         return
     fi
     secrets_are_there
+    alert_urls_are_valid
+    backups_stay_readable
     certificates_are_valid
     lego_is_usable
     files_are_there
@@ -4102,7 +4140,7 @@ here() { # the names of the units of this folder that are installed
 }
 
 can_be_enabled() { # UNIT
-    grep -qsx '\[Install\]' "$ROOT$UNITS/$1" "$HERE/systemd/$1"
+    file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
 }
 
 choose_mode() {
@@ -4130,6 +4168,13 @@ started_stacks() {
 }
 
 has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    has_line "$text" "$2"
+}
 
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
@@ -4318,7 +4363,7 @@ change_stack() { # STACK
 control() { # ACTION UNIT: ends when systemd has done it
     # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
     case $1 in
-    start) if ! systemctl -q is-active "$2"; then say "  systemctl $1 $2"; fi ;;
+    start) if [ "$ACTION" != inspect ] && ! systemctl -q is-active "$2"; then say "  systemctl $1 $2"; fi ;;
     *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
     esac
     waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
@@ -4369,6 +4414,7 @@ change_containers() {
 # Containers that started before their configuration files changed.
 waiting_for_restart() {
     local stack name started
+    if [ ! -d "$ETC/files" ]; then return; fi
     for stack in $(started_stacks); do
         for name in $(containers_of "$stack"); do
             if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
@@ -4388,8 +4434,10 @@ restart_broken() {
 }
 
 record_restarts() {
-    # shellcheck disable=SC2046
-    write_file "$STATE/restart" $(waiting_for_restart)
+    local names
+    names=$(waiting_for_restart)
+    # shellcheck disable=SC2086
+    if [[ -n $names || -s $STATE/restart || ! -e $STATE/restart ]]; then write_file "$STATE/restart" $names; fi
     if [ -s "$STATE/restart" ]; then
         report next '"restart"'
         say "$NODE: configuration files of running containers have changed: $(paste -sd' ' "$STATE/restart")"
@@ -4604,6 +4652,8 @@ SETTLED=120
 CRASH_MEMORY=300
 # `rancher-gen status` shows a restart for so many seconds.
 RECENT=86400
+# A restart is a problem for so many seconds, so that at least one round of the watcher sees it.
+JUST_NOW=75
 
 # Prints for how many seconds a service has to run: twice as long as its previous run.
 settling_time() { # RESTARTS PREVIOUS_SECONDS|''
@@ -4665,7 +4715,7 @@ is_settling() { [[ $1 == 'it keeps crashing'* ]]; } # REASON
 # Reports how often each service was restarted after a crash, if the last time is recent.
 report_crashes() {
     local name unit count started
-    for name in $(installed_processes) $(installed_containers | cut -d' ' -f2); do
+    for name in $(installed_processes) $(installed_containers names); do
         if is_process "$name"; then
             unit=$(process_setting "$ETC" "$name" unit)
         elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
@@ -4677,6 +4727,7 @@ report_crashes() {
         if [ "$count" = 0 ]; then continue; fi
         if [ -n "$unit" ]; then started=$(property "$unit" InactiveExitTimestamp); fi
         is_older "$started" "$RECENT" || report_item crashes "[\"$name\",$count]"
+        is_older "$started" "$JUST_NOW" || service_problem "$name" 'it was restarted after a crash'
     done
 }
 
@@ -4800,15 +4851,17 @@ wait_until_settled() { # NAME
 # Before a program decides on an update, a service that has just started gets a few seconds.
 report_health() {
     local name names failed='' stopped='' pauses=2
-    if [ -z "$WITH_RESULT" ] || [ "$ACTION" = status ]; then pauses=0; fi
+    if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers | cut -d' ' -f2) $(kept_containers)"
+    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
     # shellcheck disable=SC2086
-    if [ -z "$stopped" ] && [ "$ACTION" = health ]; then look_at $names; fi
+    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
     # shellcheck disable=SC2086
     for name in $(installed_servers_among $names); do
         WHY=''
-        if [ -n "$stopped" ] && ! is_process "$name"; then
+        if is_rebooting; then
+            WHY='its node is about to reboot'
+        elif [ -n "$stopped" ] && ! is_process "$name"; then
             WHY='Docker is stopped. To start it: systemctl start docker'
         else
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
@@ -4822,6 +4875,7 @@ report_health() {
         fi
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
+        service_problem "$name" "$WHY"
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
@@ -4881,8 +4935,8 @@ are_still_well() {
 
 is_worth_waiting() {
     if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
-    # In a new cluster, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
-    if [ -z "$HOLDER" ] || [ ! -e "$STATE/folder/healthy" ] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
+    # In a new cluster or after a reboot, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
+    if [[ -z $HOLDER || $ACTION == maintain || ! -e $STATE/folder/healthy ]] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
     if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
         echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
         return 1
@@ -5725,7 +5779,10 @@ stand_ins() {
 
 report_stand_ins() {
     local name
-    for name in $(stand_ins); do report_text stand-ins "$name"; done
+    for name in $(stand_ins); do
+        report_text stand-ins "$name"
+        service_problem "$name" 'it has the stand-in of an unfinished update'
+    done
     for name in "${!FACTS[@]}"; do
         if [ -e "$HERE/stand-ins/$name" ] && [ -n "$(anonymous_volumes "$name")" ]; then report_text with-anonymous-volumes "$name"; fi
     done
@@ -5911,6 +5968,7 @@ report_acme() {
     if account=$(bash "$script" account); then report acme-account "$(json "$account")"; fi
     while IFS=$TAB read -r name state expiry problem; do
         report_row domains "$name" "$state" "${expiry#-}" "$problem"
+        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
     done < <(bash "$script" status)
 }
 
@@ -5929,6 +5987,166 @@ acme_to_do() {
     if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
         say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
     fi
+}
+
+# --- problems ---------------------------------------------------------------------------------------------------------
+# Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
+
+# Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
+CHECKS='check_backups check_disks check_proxy_certificates check_watcher'
+FULL_PERCENT=90
+EXPIRY_DAYS=14
+PROBLEM_LINES=''
+
+# KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
+problem() { # KIND NAME TEXT
+    report_row problems "$@"
+    PROBLEM_LINES+="problem$TAB$1$TAB$2$TAB$3"$'\n'
+}
+
+# An open problem neither ends nor counts again.
+undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
+
+# In a reason, the output of other programs follows the first colon.
+service_problem() { # NAME REASON
+    local reason=${2%%:*}
+    problem service "$1" "$1 is not healthy: ${reason%%. *}"
+}
+
+check_job() { # JOB FIELDS of its report, EXIT_CODE|''
+    local code reason='its last run was interrupted, or could not start'
+    # A deployment can have gone back to a version whose job had succeeded before.
+    if [[ $2 == *'"other-version":true'* && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
+    case $2 in
+    *'"paused":true'*) reason="its timer is stopped for a copy of data, until \`deploy\` has finished" ;;
+    *'"running":true'*)
+        # A frequent job can be running at every check, so the run before it counts.
+        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! read -r _ _ code 2>/dev/null <"$JOBS/$1/previous" || [ -z "$code" ]; then
+            undecided job "$1" && return
+        fi
+        if [ "$code" = 0 ]; then return; fi
+        reason="its last run ended with exit code $code"
+        ;;
+    *'"timed-out":true'*) reason="its last run was stopped at its \`time-limit\`" ;;
+    *'"exit-code":0'*) return ;;
+    *'"exit-code":'*) reason="its last run ended with exit code $3" ;;
+    *'"started":'*) ;;
+    *) return ;;
+    esac
+    problem job "$1" "job $1: $reason"
+}
+
+check_expiry() { # NAME TIME
+    if is_older "$2" "-$((EXPIRY_DAYS * 86400))"; then
+        problem certificate "$1" "the certificate of $1 is valid only until $(date -ud "$2" +%F)"
+    fi
+}
+
+# Those of `certificate-secret`.
+check_proxy_certificates() {
+    local path expiry
+    for path in $(listed | grep '/haproxy/certs/.*\.pem$'); do
+        expiry=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
+        check_expiry "$(basename "$path" .pem)" "${expiry#*=}"
+    done
+}
+
+check_disks() {
+    local paths space inodes place
+    mapfile -t paths < <(
+        printf '%s\n' / /var/log /var/lib/{docker,docker/volumes,containerd,rancher} "$STATE"
+        sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' "$DAEMON" 2>/dev/null
+        cut -f2 "$STATE/data" 2>/dev/null | grep ^/
+    )
+    while read -r space inodes place; do
+        if [[ $space == *[0-9]% && ${space%\%} -ge $FULL_PERCENT ]]; then
+            problem disk "$place" "the disk at $place is $space full"
+        elif [[ $inodes == *[0-9]% && ${inodes%\%} -ge $FULL_PERCENT ]]; then
+            problem disk "$place" "the disk at $place has used $inodes of its inodes"
+        fi
+    done < <(df --output=pcent,ipcent,target "${paths[@]}" 2>/dev/null | sort -ub -k3) # never empty
+}
+
+run_checks() {
+    local check
+    if is_installed; then for check in $CHECKS; do "$check"; done; fi
+}
+
+# Prints `locked` during a deployment, and the lines of `problem` and `undecided`.
+list_problems() {
+    if ! live; then die "--problems is for the running host, without --root"; fi
+    ACTION=status
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers names)
+    report_services
+    report_details
+    report_acme
+    run_checks
+    if read_lock; then echo locked; fi
+    printf %s "$PROBLEM_LINES"
+}
+
+# --- alerts -----------------------------------------------------------------------------------------------------------
+# Owns the installation, the check and the removal of the watcher.
+
+WATCHER_MEMORY=/run/rancher-gen-alerts
+
+# The watcher has its own copy of this script, because the kept folder can be of an earlier release.
+alert_files() {
+    local source
+    if [ ! -d "$HERE/alerts" ]; then return; fi
+    for source in "$HERE"/alerts/* "$HERE/install.sh"; do goes "$source" "$ETC/alerts/${source##*/}"; done
+}
+
+# Prints the names of the secrets with URLs. Only a reporter has some.
+alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
+
+alert_urls_are_valid() {
+    local name
+    for name in $(alert_secrets); do
+        [[ $(value_of_secret "$name") =~ ^https?://[[:graph:]]+$ ]] ||
+            die "the secret $name of \`alerts\` is not a URL, and nothing was changed. It has to start with https:// or http://, and have no spaces"
+    done
+}
+
+start_alerts() {
+    local unit=rancher-gen-alerts.socket
+    if [ ! -d "$HERE/alerts" ]; then forget_alerts; fi
+    if [ ! -e "$HERE/systemd/$unit" ]; then return; fi
+    if [[ -n $INTERRUPTED || ${PUT[*]-} == *"$unit"* ]]; then control restart "$unit"; else control start "$unit"; fi
+}
+
+forget_alerts() {
+    if [ ! -e "$WATCHER_MEMORY" ] && [ ! -e "$STATE/alerts" ]; then return; fi
+    # The timer can have started a last round.
+    change systemctl stop rancher-gen-alerts.service 2>/dev/null
+    change rm -rf "$WATCHER_MEMORY" "$STATE/alerts"
+}
+
+# The watcher does not read its own findings back.
+check_watcher() {
+    local unit kind name text
+    if [ ! -d "$ETC/alerts" ] || [ "$HERE" = "$ETC/alerts" ]; then return; fi
+    for unit in rancher-gen-alerts.{timer,socket}; do
+        if [ ! -e "$UNITS/$unit" ] || systemctl -q is-active "$unit"; then continue; fi
+        problem alerts "$unit" "the alerts do not work. Run there: systemctl start $unit"
+    done
+    if systemctl -q is-failed rancher-gen-alerts.service; then
+        problem alerts watcher 'the watcher of the alerts fails. Run there: journalctl -u rancher-gen-alerts'
+    fi
+    if [ ! -e "$WATCHER_MEMORY/findings" ]; then return; fi
+    while IFS=$TAB read -r kind name text; do problem "$kind" "$name" "$text"; done <"$WATCHER_MEMORY/findings"
+}
+
+test_alert() {
+    local told
+    if ! live; then die "--test-alert is for the running host, without --root"; fi
+    right_environment
+    grep -qs ^WEBHOOK= "$ETC/alerts/node.conf" || die "it is not installed as a reporter of alerts. Run \`rancher-gen deploy\` first"
+    # A message changes nothing on the node, so it waits for no deployment.
+    DRY=$DRY_RUN change_quietly bash "$ETC/alerts/watch.sh" test || die "$told"
+    say "$told"
+    report output "$(json "$told")"
 }
 
 # --- the machine -----------------------------------------------------------------------------------------------------
@@ -5970,7 +6188,10 @@ report_machine() {
 RECORD=$STATE/record
 
 keep_record() {
-    if [ -e "$HERE/record.json" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(cat "$HERE/record.json")"; fi
+    local text
+    if [ ! -e "$HERE/record.json" ]; then return; fi
+    text=$(digest "$LIST")$'\n'$(<"$HERE/record.json")
+    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
 }
 
 is_installed() { [ -e "$STATE/node" ] || [ -n "$(installed_mode)" ]; }
@@ -5983,11 +6204,12 @@ report_file() { # KEY FILE
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
     # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers | cut -d' ' -f2)
+    docker_is_stopped || look_at $(installed_containers names)
     if [ -s "$STATE/cluster.json" ]; then report cluster "$(tr -d '\n' <"$STATE/cluster.json")"; fi
     report_machine
     report_data
     report_lost_data
+    report_restores
     report_builds
     if ! is_installed; then return; fi
     report installed true
@@ -5995,6 +6217,10 @@ report_state() {
     if [ -e "$STATE/folder/healthy" ] || [ ! -e "$STATE/node" ]; then report was-healthy true; fi
     report_file history "$STATE/history"
     if [ -s "$RECORD" ] && [ "$(head -n1 "$RECORD")" = "$(digest "$LIST")" ]; then report_file record "$RECORD"; fi
+    report_services
+}
+
+report_services() {
     report_jobs
     report_stand_ins
     report_health >/dev/null
@@ -6015,6 +6241,7 @@ report_details() {
         started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
         path=${path%/*}
         report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
+        check_expiry "${path##*/}" "${started#*=}"
     done
 }
 
@@ -6038,7 +6265,7 @@ write_records() {
     local key value
     while read -r key value; do
         case $key in
-        cluster) write_private "$STATE/cluster.json" "$value" ;;
+        cluster) [[ -e $STATE/cluster.json && $(<"$STATE/cluster.json") == "$value" ]] || write_private "$STATE/cluster.json" "$value" ;;
         history) write_private "$STATE/history" "$value" ;;
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;
@@ -6047,6 +6274,7 @@ write_records() {
         installed)
             keep_record
             record_identities
+            forget_restores
             keep_running_builds
             ;;
         keep-builds) drop_builds "$value" ;;
@@ -6151,7 +6379,7 @@ kept_containers() {
     if [ ! -e "$HOLD" ]; then return; fi
     for name in $(on_hold); do
         if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
-        installed_containers | cut -d' ' -f2 | grep -qxF -- "$name" || echo "$name"
+        installed_containers names | grep -qxF -- "$name" || echo "$name"
     done
 }
 
@@ -6441,7 +6669,11 @@ jobs_to_do() {
 report_jobs() {
     local name began code version fields
     # A service that waits for data has its reason in the report of health.
-    for name in $(on_hold); do is_held_back "$name" || report_text held "$name"; done
+    for name in $(on_hold); do
+        if is_held_back "$name"; then continue; fi
+        report_text held "$name"
+        service_problem "$name" 'it waits for an unfinished deployment'
+    done
     for name in $(installed_jobs); do
         fields="\"name\":\"$name\",\"image\":$(json "$(image_of_job "$name")")"
         if grep -qsxF -- "$name" "$PAUSED"; then fields+=',"paused":true'; fi
@@ -6452,8 +6684,216 @@ report_jobs() {
             read -r version _ <"$JOBS/$name/last"
             grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
         fi
+        check_job "$name" "$fields" "${code-}"
         report_item jobs "{$fields}"
     done
+}
+
+# --- backups, and their restore. The present data is set aside, and never deleted ---------------------------------------
+# Owns the calls of backup.sh, the stop of the clients, and the exchange of the folders.
+# Shares: BACKUPS
+
+# For each service: the `last` and the `proven` backup, the id of the `staged` one, and `restoring` while its data must not serve.
+BACKUPS=$STATE/backups
+
+# Prints a variable of a service's backup.conf, with a line for each value.
+# shellcheck disable=SC2016 # the inner bash expands it
+backup_setting() { bash -c 'declare -A SCRIPTS && . "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
+
+# Sets `told` of the caller to the output.
+call_backup() { # SUBJECT [NAME=VALUE...] bash SCRIPT WORDS
+    local code=0
+    waiting_for "$1" '' change_quietly run_with_secrets env "${@:2}" </dev/null || code=$?
+    told=$(without_secrets <<<"${told//backup.sh: /}")
+    return "$code"
+}
+
+list_backups() { # SERVICE
+    local told time id data bytes
+    if ! command -v restic >/dev/null; then
+        if [ -n "$DRY" ]; then report pull true && return; fi
+        install_packages
+    fi
+    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")"
+    while read -r time id data bytes _; do
+        report_item snapshots "{\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes}"
+    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
+}
+
+stage_backup() { # SERVICE ID
+    local told name image build settings=(LC_ALL=C)
+    prepare
+    name=$(backup_setting "$HERE" "$1" CONTAINER)
+    if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
+    if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
+        settings+=("PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build")
+    fi
+    if accepts backup-differs; then settings+=(ACCEPTS_DIFFERENCES=yes); fi
+    call_backup "the scratch copy of $1" "${settings[@]}" bash "$HERE/backup.sh" stage "$1" "$2" || # never empty
+        die "$told"$'\n'"The data of $1 was not changed"
+}
+
+# A client that waits for a migration is removed, because the units start a held container that exists, also at boot.
+stop_clients() { # NAMES
+    local name
+    pause_jobs
+    for name; do
+        exists_here "$name" || continue
+        if is_process "$name"; then
+            control_users stop "$(process_setting "$ETC" "$name" unit)"
+        elif has_line "$(wait_list | cut -f1)" "$name"; then
+            # shellcheck disable=SC2046
+            write_hold "$name" $(on_hold)
+            remove_container "$name"
+        else
+            control_users stop "$name"
+        fi
+    done
+}
+
+# Gives a folder the contents of its scratch copy. A mount point cannot be renamed, so its contents are copied.
+exchange_folder() { # PATH COPY ASIDE
+    if mountpoint -q "$1"; then
+        is_empty "$1" || { cp -aT "$1" "$3" && sync; } || { rm -rf "$3" && return 1; }
+        remove_partial_copy "$1" && cp -aT "$2" "$1" && rm -rf "$2"
+    else
+        { [ ! -e "$1" ] || rmdir "$1" 2>/dev/null || mv -T "$1" "$3"; } && mv -T "$2" "$1"
+    fi && sync
+}
+
+# From the fence until the next installation, nothing starts the service, also at boot.
+replace_data() { # SERVICE
+    local at folder folders path paths=() users aside told
+    mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
+    with_installed_clients remember_addresses
+    for folder in "${folders[@]}"; do # never empty
+        [[ $folder == /* ]] || docker volume inspect "$folder" >/dev/null 2>&1 || run docker volume create --name "$folder"
+        { path=$(path_of "$folder") && users=$(users_of "$path"); } || exit 1
+        paths+=("$(readlink -m "$path")")
+        fence "$folder"
+        # shellcheck disable=SC2046
+        if [ -n "$users" ]; then control_users stop $(users_of "$path"); fi
+    done
+    write_file "$BACKUPS/$1/restoring" yes
+    change rm "$BACKUPS/$1/staged"
+    for at in "${!folders[@]}"; do
+        path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)
+        while [ -e "$aside" ]; do aside+=+; done
+        waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(readlink "$BACKUPS/$1/scratch/data/$at")" "$aside" ||
+            die "$path cannot be replaced: $told"
+        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it"; fi
+        [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
+        forget_identity "${folders[at]}"
+        record_received "$1" "${folders[at]}"
+    done
+    change rm -rf "$BACKUPS/$1/scratch"
+    report changed true
+}
+
+load_backup() { # SERVICE
+    local told
+    call_backup "$1 to load its dump" bash "$HERE/backup.sh" load "$1"
+    case $? in
+    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them" ;;
+    3) ;;
+    *) die "$told" ;;
+    esac
+}
+
+end_restore() { filter_lines "$BACKUPS/$1/restoring" true; } # SERVICE
+
+backup_action() { # ACTION OPERANDS
+    if ! live; then die "--backup is for the running host, without --root"; fi
+    right_host
+    if [ "${1-}" = stop ]; then stop_clients "${@:2}" && return; fi
+    [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
+    case $1/$# in
+    list/2) load_secrets && list_backups "$2" ;;
+    stage/3) stage_backup "$2" "$3" ;;
+    begin/2) write_file "$BACKUPS/$2/restoring" yes ;;
+    end/2) end_restore "$2" ;;
+    replace/3 | load/3)
+        if [ -n "$DRY" ]; then return; fi
+        load_secrets
+        pause_jobs
+        # The weekly check uses the same folders.
+        grep -qsxF -- "$3" "$BACKUPS/$2/staged" || die "the scratch copy of $2 is gone, and its data was not changed"
+        if [ "$1" = load ]; then load_backup "$2"; else replace_data "$2"; fi
+        ;;
+    *) usage ;;
+    esac
+}
+
+unfinished_restores() {
+    local path
+    for path in "$BACKUPS"/*/restoring; do
+        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+    done
+}
+
+refuse_unfinished_restores() {
+    local service
+    # `rancher-gen deploy` decides from the report.
+    if ! live || [ ! -d "$BACKUPS" ] || [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
+    for service in $(unfinished_restores); do
+        is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
+        end_restore "$service"
+    done
+}
+
+# Comes after a deployment, which has finished these restores or accepted their data.
+forget_restores() {
+    local service
+    if [ ! -d "$BACKUPS" ]; then return; fi
+    for service in $(unfinished_restores); do end_restore "$service"; done
+}
+
+report_restores() {
+    local service
+    if [ ! -d "$BACKUPS" ]; then return; fi
+    for service in $(unfinished_restores); do report_text restoring "$service"; done
+}
+
+# The node can have the only copy of the password that the repositories know.
+backups_stay_readable() {
+    local path
+    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
+    for path in "$BACKUPS"/*/last; do
+        path=${path%/*}
+        if [ ! -e "$HERE/backups/${path##*/}" ] || run_with_secrets bash "$HERE/backup.sh" list "${path##*/}" >/dev/null 2>&1; then continue; fi
+        refuses backup-password || continue
+        die "the new BACKUP_PASSWORD does not open the backups of ${path##*/}, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic ${path##*/} key add
+To replace the password anyway, add: --accept backup-password"
+    done
+}
+
+# --- the age of backups ---------------------------------------------------------------------------------------------
+# Owns the report of the times that backup.sh has recorded.
+
+backup_age() { # SERVICE last|proven REPOSITORY: sets AGE to the seconds, or to null
+    local time repository now
+    AGE=null
+    read -r time repository 2>/dev/null <"$BACKUPS/$1/$2" && [[ $time =~ ^[1-9][0-9]*$ && $repository == "$3" ]] || return
+    printf -v now '%(%s)T' -1
+    AGE=$((now > time ? now - time : 0))
+}
+
+check_backups() {
+    local path service repository overdue proven AGE
+    for path in "$ETC"/backups/*/backup.conf; do
+        [ -e "$path" ] || continue
+        service=${path%/*} service=${service##*/}
+        repository=$(backup_setting "$ETC" "$service" REPOSITORY) overdue=$(backup_setting "$ETC" "$service" OVERDUE)
+        backup_age "$service" proven "$repository"
+        proven=$AGE
+        if backup_age "$service" last "$repository"; then
+            if [ "$AGE" -gt "$overdue" ]; then problem backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"; fi
+        elif is_older "@$(stat -c %Y "$path")" "$overdue"; then
+            problem backup "$service" "$service has never had a backup"
+        fi
+        report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
+    done
+    for service in $(unfinished_restores); do problem restore "$service" "a restore of $service has not finished"; done
 }
 
 # --- what can be asked for ----------------------------------------------------------------------------------------
@@ -6484,6 +6924,7 @@ install_all() {
     hold_waiting
     refuse_old_data
     refuse_lost_data
+    refuse_unfinished_restores
     if live && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then
@@ -6530,8 +6971,11 @@ install_all() {
     if [ -z "$DRY" ]; then
         keep_record
         names=$(started_containers)
+        # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
         # shellcheck disable=SC2086
-        { look_at $names; before=$(snapshot $names); }
+        if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
+        # shellcheck disable=SC2086
+        before=$(snapshot $names)
         expect_replacements
     fi
     remember_addresses
@@ -6539,6 +6983,7 @@ install_all() {
     create_folders
     install_certificates
     prepare_acme
+    start_alerts
     use_pinned_builds
     if [ -z "$STILL" ]; then say "$NODE: $KIND"; fi
     change_containers
@@ -6712,6 +7157,7 @@ inspect_all() {
     local name
     report_targets
     report_active
+    report_reboot_need
     report_acme
     report_state
     report_empty_data
@@ -6723,9 +7169,128 @@ inspect_all() {
     # shellcheck disable=SC2046,SC2086
     report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
     if [ -z "$STILL" ]; then report_details; fi
-    if has_engine && ! docker_is_stopped; then
+    if [ -d "$ETC/files" ] && has_engine && ! docker_is_stopped; then
         for name in $(waiting_for_restart); do report_text outdated "$name"; done
     fi
+}
+
+# --- maintenance of the installed version ---------------------------------------------------------------------------
+# Owns the updates of the system, the reboot, and restarts on request.
+
+# A reboot removes both files. The first marks a node whose turn is still to come, the second one whose reboot is under way.
+REBOOT_DUE=/run/rancher-gen-reboot-due
+REBOOTING=/run/rancher-gen-rebooting
+
+is_rebooting() { [ -e "$REBOOTING" ]; }
+
+# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
+needs_reboot() {
+    if [ -e "$REBOOT_DUE" ] || [ -e /run/reboot-required ]; then return 0; fi
+    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
+    [[ $(needs-restarting -r 2>/dev/null; dnf -C needs-restarting -r 2>/dev/null) == *'Reboot is required'* ]]
+}
+
+report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }
+
+# The topology names the version of Docker, and the rendered files depend on it. Source: apt_preferences(5).
+apt_preferences() {
+    local packages='Package: docker-ce docker-ce-cli docker.io docker-cli'
+    cat /etc/apt/preferences 2>/dev/null
+    if [ -z "$COMPOSE" ]; then return; fi
+    printf '\n%s\nPin: version /%s/\nPin-Priority: %s\n' "$packages" "^([0-9]+:)?${ENGINE//./[.]}([^0-9]|\$)" 500 "$packages" . 1
+}
+
+upgrade_packages() {
+    if ! command -v apt-get >/dev/null 2>&1; then
+        "$(command -v dnf || echo yum)" -y upgrade ${COMPOSE:+'--exclude=docker-ce*'}
+        return
+    fi
+    apt_preferences >"$HERE.preferences"
+    # An interrupted run leaves packages unconfigured. A new kernel is a new package.
+    DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a && apt_get -q update -o APT::Update::Error-Mode=any &&
+        apt_get -q upgrade --with-new-pkgs -o Dpkg::Options::=--force-confold -o "Dir::Etc::Preferences=$HERE.preferences"
+}
+
+upgrade_system() {
+    local told
+    say "  install the updates of the system"
+    if ! waiting_for 'the package manager' '' change_quietly upgrade_packages </dev/null; then
+        tail -n 12 <<<"$told" | sed 's/^/    /' >&2
+        die "the updates cannot be installed, so this node was not rebooted. Check its disk, and whether it reaches its package repositories"
+    fi
+    change rm -f "$HERE.preferences"
+    report_reboot_need
+}
+
+poll_job_end() { while job_is_running "$1"; do sleep 1; done; } # JOB
+
+wait_for_running_jobs() {
+    local name
+    for name in $(installed_jobs); do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
+}
+
+# The delay lets the answer leave the node. A unit of its own outlasts the connection.
+# shellcheck disable=SC2016 # the inner shell expands it
+reboot_after() { # SECONDS
+    local told
+    say "  systemctl reboot"
+    change_quietly systemd-run --description='Reboot for rancher-gen' /bin/sh -c 'touch "$0"; sleep "$1"; systemctl reboot || unlink "$0"' "$REBOOTING" "$1" ||
+        die "the reboot cannot be started: $told"
+    # The unit may not have begun yet.
+    change touch "$REBOOTING"
+}
+
+# Docker starts containers before our units, which can still replace them. A unit of another program may never finish its start.
+poll_boot() {
+    local until=$((SECONDS + PATIENCE))
+    while [[ $(systemctl is-system-running 2>/dev/null) =~ ^(initializing|starting)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
+}
+
+wait_for_installed() {
+    waiting_for 'the end of the boot' '' poll_boot
+    # shellcheck disable=SC2046
+    wait_until_healthy $(installed_servers_among $(installed_processes) $(present_containers))
+}
+
+# Containers that a unit supervises stop and start together.
+restart_in_turn() { # NAMES of containers and processes
+    local name unit restarted=''
+    for name; do
+        if is_process "$name"; then
+            run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
+        else
+            has_line "$(present_containers)" "$name" || die "$name is not installed here"
+            facts_of "$name" || die "the container $name does not exist. \`rancher-gen deploy\` creates it"
+            unit=$(supervisor_of "$name")
+            remember_addresses
+            if [ -z "$unit" ]; then
+                run docker restart "$name"
+            elif ! has_line "$restarted" "$unit"; then
+                control restart "$unit"
+                restarted+=$'\n'$unit
+            fi
+        fi
+        wait_until_healthy "$name"
+        if has_line "$(stand_ins)" "$name"; then end_stand_in "$name"; fi
+    done
+    forget_addresses
+}
+
+maintain() { # WORK
+    local names
+    if ! live || [ -n "$DRY" ]; then die "--maintain is for the running host, without --root and --dry-run"; fi
+    right_host
+    case $1 in
+    due) change touch "$REBOOT_DUE" || die "$REBOOT_DUE cannot be written" ;;
+    jobs) wait_for_running_jobs ;;
+    upgrade) upgrade_system ;;
+    reboot=[1-9] | reboot=[1-9][0-9]) reboot_after "${1#*=}" ;;
+    rebooting) is_rebooting || die "systemd has refused the reboot. To see why, run there: journalctl -e; systemd-inhibit --list" ;;
+    look) report_health || true ;;
+    wait) wait_for_installed ;;
+    restart=?*) IFS=, read -ra names <<<"${1#*=}" && restart_in_turn "${names[@]}" ;; # never empty
+    *) usage ;;
+    esac
 }
 
 # --- uninstalling ---------------------------------------------------------------------------------------------------
@@ -6799,6 +7364,8 @@ uninstall_all() {
         run systemctl daemon-reload
         forget_addresses
         remove_account_key
+        change rm -rf "$BACKUPS"/*/cache
+        forget_alerts
         drop_builds ''
         change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS"
         change rm -f "$STATE/node" "$STATE/environment" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"
@@ -6869,8 +7436,12 @@ run_action() { # OPERANDS
     load) load_build "$1" "$2" ;;
     acme) acme_action "$1" ;;
     stand-in) start_stand_in "$1" ;;
+    backup) backup_action "$@" ;;
     data) list_data ;;
     health) health_all ;;
+    problems) list_problems ;;
+    test-alert) test_alert ;;
+    maintain) maintain "$1" ;;
     uninstall) uninstall_all ;;
     hand-back) hand_back ;;
     job) job_all "$1" ;;
@@ -6883,6 +7454,7 @@ run_action() { # OPERANDS
         report_details
         report_installed_secrets
         report_acme
+        run_checks
         report_kubernetes
         ;;
     inspect) inspect_all ;;

@@ -1,0 +1,1 @@
+../db-1/backup.sh
