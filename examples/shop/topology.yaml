@@ -50,12 +50,7 @@ services:
     command: /app/worker
     requires: [db, redis]
     after: migrate
-  nightly:
-    <<: *app
-    placement: app-2
-    command: /app/nightly
-    after: migrate
-    schedule: "30 2 * * *"
+  nightly: {<<: *app, placement: app-2, command: /app/nightly, after: migrate, schedule: "30 2 * * *"}
   db:
     image: postgres:17.6
     placement: data

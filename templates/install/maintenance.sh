@@ -11,7 +11,7 @@ is_rebooting() { [ -e "$REBOOTING" ]; }
 needs_reboot() {
     if [ -e "$REBOOT_DUE" ] || [ -e /run/reboot-required ]; then return 0; fi
     if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
-    [[ $(needs-restarting -r 2>/dev/null; dnf -C needs-restarting -r 2>/dev/null) == *'Reboot is required'* ]]
+    [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
 
 report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }

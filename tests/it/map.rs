@@ -100,8 +100,7 @@ fn a_page_of_ten_nodes_stays_below_300_kb() {
 #[test]
 fn the_rows_follow_the_traffic_and_the_page_does_not_depend_on_the_selection() {
     let [page, svg] = rendered(SHOP, &["docs"]);
-    let rows =
-        "internet, proxy, web, migrate, worker, nightly, db, redis, office, pool app, pool data, internet";
+    let rows = "internet, proxy, web, migrate, worker, nightly, db, redis, backup-db, check-backup-db, backup-redis, check-backup-redis, office, pool app, pool data, backup-storage, internet";
     assert_eq!(texts(&svg, "name").join(", "), rows);
     assert_eq!(texts(&svg, "ports end"), ["80", "3000", "5432", "6379", "22", "22", "80, 443, 123/udp"]);
     assert!(page == rendered(SHOP, &[])[0]);
@@ -114,8 +113,10 @@ fn a_large_pool_has_one_column_in_each_zone() {
 
 #[test]
 fn a_finding_is_on_the_row_that_it_concerns() {
-    let [_, svg] =
-        rendered(&SHOP.replace("    volumes: [\"pgdata:/var/lib/postgresql/data\"]\n", ""), &["docs"]);
+    let [_, svg] = rendered(
+        &SHOP.replace("    volumes: [\"pgdata:/var/lib/postgresql/data\"]\n    backup: \"0 * * * *\"\n", ""),
+        &["docs"],
+    );
     let rows = between(&svg, "<text class=\"name\"", "</g>");
     let marked: Vec<&str> =
         rows.into_iter().filter(|row| row.contains("#warning") || row.contains("#error")).collect();

@@ -165,7 +165,7 @@ pub struct ProductSizes {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductData {
-    /// The absolute path, as the server sees it.
+    /// The absolute path, as the server sees it: `/var/lib/queue`.
     pub folder: Spanned<Text>,
     /// The roles that store data there. Default: all roles.
     #[serde(default)]

@@ -23,6 +23,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
         "the user decides how the cluster is built, and where its copies are",
         &[
             "acme-rate-limit",
+            "backup-on-node",
             "kubernetes-by-hand",
             "kubernetes-charts-tainted",
             "kubernetes-ingress-tainted",

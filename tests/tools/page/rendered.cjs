@@ -49,7 +49,7 @@ const checks = {
     await page.reload();
     await answerTo(page, "about=service:web");
     assert.equal(await page.textContent("#announcement"), "web");
-    assert.deepEqual(await page.locator(".row.lost .name").allTextContents(), ["db", "redis"]);
+    assert.deepEqual(await page.locator(".row.lost .name").allTextContents(), ["proxy", "web", "worker", "db", "redis"]);
 
     await page.fill("[name=to]", "db");
     await page.press("[name=to]", "Enter");

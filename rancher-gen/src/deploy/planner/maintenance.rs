@@ -203,7 +203,7 @@ fn moved_tag(topology: &Topology, Machine { host, reply, .. }: &Machine, names: 
     )
 }
 
-/// Former nodes come first, because only the records of the others name them. Then clients stop before their servers.
+/// Former nodes come first, because only the records of the others name them.
 fn removals(Context { topology, survey, .. }: Context<'_>, plan: &mut Plan) {
     plan.steps.extend(sequence::removals(survey));
     let machines = rollout::order(topology).into_iter().rev().map(|node| survey.of(node));

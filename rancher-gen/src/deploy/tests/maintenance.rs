@@ -107,8 +107,8 @@ fn the_steps_and_the_refusals_follow_from_the_state() {
         ("retagged", "reboot", "other-build --accept other-build"),
         ("off", "uninstall", "unreachable --skip n-2"),
         ("", "restart queue", "out, n-1 restart=queue, in"),
-        ("active", "restart store", "out, n-1 restart=store, in, n-3 restart=store, n-2 restart=store"),
-        ("unfinished", "uninstall", "-lb, -n-3, -n-2, -n-1"),
+        ("active", "restart store", "n-3 restart=store, out, n-1 restart=store, in, n-2 restart=store"),
+        ("unfinished", "uninstall", "-n-1, -n-3, -n-2, -lb"),
     ] {
         let found = course(SITE, SITE, state, command);
         wrong.extend((found != expected).then_some((state, command, found)));

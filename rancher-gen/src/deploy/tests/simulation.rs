@@ -279,7 +279,7 @@ impl Cluster {
         let node = self.node(host);
         assert!(node.is_locked, "{action:?} on {} without the lock", host.name);
         if let Action::Install(jobs, kept) = action {
-            (node.after, node.kept) = (jobs.unwrap_or_default().to_vec(), kept.to_vec());
+            (node.after, node.kept) = (jobs.unwrap_or(&node.after).to_vec(), kept.to_vec());
         }
         match action {
             Action::Job(job, _) => {
