@@ -7,7 +7,7 @@ BACKUPS=$STATE/backups
 
 # Prints a variable of a service's backup.conf, with a line for each value.
 # shellcheck disable=SC2016 # the inner bash expands it
-backup_setting() { bash -c 'declare -A SCRIPTS && . "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
+backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
 
 # Sets `told` of the caller to the output.
 call_backup() { # SUBJECT [NAME=VALUE...] bash SCRIPT WORDS

@@ -11,12 +11,16 @@ use crate::support::tools::run;
 fn every_rendered_script_passes_shellcheck() {
     let folder = tempfile::tempdir().unwrap();
     let (mut scripts, mut confs) = (BTreeSet::new(), BTreeSet::new());
-    for text in [AS_WRITTEN, HARDENED, &fleet(2)] {
+    for text in [AS_WRITTEN, HARDENED, &fleet(2), include_str!("../../examples/shop/topology.yaml")] {
         for (path, file) in rendered(text).tree.iter() {
             let path = path.to_string();
             if path.ends_with(".sh") {
                 scripts.insert(file.contents.to_string());
-            } else if path.starts_with("nodes/") && path.ends_with(".conf") && !path.contains("/systemd/") {
+            } else if path.starts_with("nodes/")
+                && path.ends_with(".conf")
+                && !path.contains("/systemd/")
+                && !path.contains("/files/")
+            {
                 confs.insert(file.contents.to_string());
             }
         }

@@ -77,8 +77,8 @@ const CHANGES: &str = "rm, mv, cp, ln, mkdir, rmdir, install -, touch, chown, ch
     docker network rm, docker network create, docker network connect, docker network disconnect, \
     systemctl start, systemctl stop, systemctl restart, systemctl reload, systemctl enable, systemctl disable, systemctl daemon-reload";
 
-/// These write only to files in /run that last as long as the run.
-const EXEMPT: [&str; 3] = ["on_exit", "fill_process_files", "lock_installer"];
+/// These write only to files in /run that last as long as the run. `needs_reboot` only asks dnf.
+const EXEMPT: [&str; 4] = ["needs_reboot", "on_exit", "fill_process_files", "lock_installer"];
 
 /// Returns whether a line has these words at the start of a command.
 fn starts_command(line: &str, words: &str) -> bool {

@@ -261,7 +261,7 @@ impl<'a> Cluster<'a> {
             }
             match changes.get_mut(&node) {
                 Some(change) if self.has_room_without(node) => {
-                    change.kubernetes.drained_by = Some(self.server_for(node))
+                    change.kubernetes.drained_by = Some(self.server_for(node));
                 }
                 Some(_) => plan.doubt(format!(
                     "the pods of {name} stop with it, because no other node is known to be ready"

@@ -16,7 +16,7 @@ use crate::deploy::obstacle::Obstacle;
 use crate::deploy::options::{Consent, OTHER_BUILD, Options};
 use crate::deploy::plan::Plan;
 use crate::deploy::risk::{at_risk, refusal};
-use crate::deploy::steps::{Change, Effect, ServiceChange, Step};
+use crate::deploy::steps::{Change, Effect, ServiceChange, Step, place};
 use crate::deploy::tasks::tasks;
 use crate::deploy::version::Record;
 use crate::output::compose;
@@ -215,8 +215,7 @@ fn removals(Context { topology, survey, .. }: Context<'_>, plan: &mut Plan) {
         for (name, _) in &reply.health {
             plan.interrupt(service_of(name), None, "it is removed".to_owned());
         }
-        let places =
-            BTreeSet::from_iter(reply.data.iter().map(|[.., path]| crate::deploy::steps::place(path)));
+        let places: BTreeSet<_> = reply.data.iter().map(|[.., path]| place(path)).collect();
         plan.notes.extend(
             (!places.is_empty())
                 .then(|| format!("{} keeps {}", host.name, Vec::from_iter(places).join(", "))),
