@@ -30,7 +30,7 @@ fn a_destroyed_node_gives_one_message_and_one_at_its_return() {
     fs::write(cluster.desk().join("secrets"), hook.secrets()).unwrap();
     cluster.deploy_fails(&text, "", "HOOK");
     assert_says(&cluster.deploy(&text, "--secrets secrets"), "alerts will come from n-1, n-2, n-3");
-    assert_says(&cluster.deploy(&text, ""), "nothing to do");
+    assert!(cluster.deploy(&text, "").starts_with("nothing to do"));
     eventually("a heartbeat from the timers", || hook.beats() > 0);
     cluster.watch(&all, 3);
     cluster.ends_with(0, "status --audit");

@@ -57,7 +57,7 @@ fn alerts(Context { topology, survey, .. }: Context<'_>) -> Option<String> {
         Some(listed(&nodes.map(|node| own[*node].name.as_str()).collect::<Vec<_>>()))
     };
     match (survey.earlier.iter().find_map(reporters), reporters(topology)) {
-        (old, new) if old == new => None,
+        (old, new) if old == new || survey.earlier.is_empty() && !survey.is_new() => None,
         (_, Some(names)) => Some(format!(
             "alerts will come from {names}. To try them afterwards: rancher-gen test-alert FILE"
         )),
