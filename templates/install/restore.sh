@@ -23,7 +23,8 @@ list_backups() { # SERVICE
         if [ -n "$DRY" ]; then report pull true && return; fi
         install_packages
     fi
-    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")"
+    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")
+Check the server, its login and BACKUP_PASSWORD"
     while read -r time id data bytes _; do
         report_item snapshots "{\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes}"
     done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")

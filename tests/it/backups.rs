@@ -78,6 +78,7 @@ fn simulate_says_which_data_is_lost() {
     };
     assert_eq!(losses("s3://shop-backups", "n-1"), [r#""db" 6"#, r#""/srv/exports" null"#]);
     assert_eq!(losses("/backups", "n-1"), [r#""db" null"#, r#""/srv/exports" null"#]);
+    assert_eq!(losses("sftp:a@10.0.0.1:b', traffic-to: 'n:22", "n-1")[0], r#""db" null"#);
     assert_eq!(losses("/backups", "n-2"), [""; 0]);
 }
 

@@ -115,6 +115,25 @@ fn a_failed_release_is_rolled_back_and_its_image_is_removed() {
 }
 
 #[test]
+fn a_failed_release_does_not_return_with_a_restore() {
+    let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
+    let file = file + "  store: {image: 'lab/idle:1', placement: n, volumes: '/srv/runs:/runs', backup: {schedule: '@yearly', copy: stopped}}
+backups: {to: /var/backups}";
+    cluster.offer("n-1", "restic");
+    fs::write(cluster.desk().join("secrets"), "BACKUP_PASSWORD=words").unwrap();
+    cluster.write_source("version", "1");
+    cluster.deploy(&file, "--secrets secrets");
+    cluster.ends_with(0, "run backup-store");
+    cluster.write_source("version", "2");
+    cluster.ends_with(0, "restore store --yes");
+    assert_runs(&cluster, "1");
+    assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "11");
+    assert_says(&cluster.ends_with(0, "history"), "restore of store done");
+    cluster.write(&file.replace("lab/idle", "lab/volume"));
+    assert_says(&cluster.ends_with(1, "restore store --yes"), "--accept other-image");
+}
+
+#[test]
 fn an_image_with_a_host_travels_through_its_registry() {
     let (Pair { mut cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
     let file = file.replace("{build:", "{image: '10.50.1.71:5000/app', build:");

@@ -67,6 +67,9 @@ fn human(deployments: &[Deployment]) -> String {
         let result = match (one.is_rollback, one.version) {
             (true, Some(version)) if version != one.number => format!("back to {version}"),
             (true, _) => format!("rollback {}", one.result),
+            (false, _) if !one.restores.is_empty() => {
+                format!("restore of {} {}", one.restores.join(", "), one.result)
+            }
             (false, _) => one.result.to_string(),
         };
         [number, time, who, commit, result, changed_images(one, deployments.get(position + 1), deployments)]

@@ -102,7 +102,7 @@ pub(super) fn table(all: &[Backup]) -> String {
         ]
     };
     narrow_table(
-        ["SERVICE", "BACKUP", "MADE", "SIZE", "DATA", "CHOSEN"],
+        ["SERVICE", "BACKUP", "MADE", "SIZE", "SERIES", "CHOSEN"],
         &all.iter().map(row).collect::<Vec<_>>(),
     )
 }

@@ -63,6 +63,9 @@ pub struct Deployment {
     pub builds: BTreeMap<String, String>,
     /// True for a rollback.
     pub is_rollback: bool,
+    /// For a restore, its services.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restores: Vec<String>,
     /// The way in which it ended.
     pub result: DeploymentResult,
     /// The number of the deployment that first installed its version. It is set while a rollback can reach that version.

@@ -107,8 +107,9 @@ impl serde::Serialize for Consent {
     }
 }
 
-/// The only id of [`Options::accept`] that the planner reads. The nodes read the others.
+/// The ids of [`Options::accept`] that the planner reads. The nodes read the others.
 pub(super) const OTHER_BUILD: &str = "other-build";
+pub(super) const OTHER_IMAGE: &str = "other-image";
 
 impl Options {
     /// Adds the option that an obstacle names.
@@ -175,7 +176,12 @@ impl Options {
     pub(super) fn for_installer(&self) -> Vec<String> {
         let mode = self.mode.iter().flat_map(|mode| ["--mode", mode]);
         mode.chain(self.leave.iter().chain(&self.restore).flat_map(|name| ["--leave", name]))
-            .chain(self.accept.iter().filter(|id| *id != OTHER_BUILD).flat_map(|id| ["--accept", id]))
+            .chain(
+                self.accept
+                    .iter()
+                    .filter(|id| *id != OTHER_BUILD && *id != OTHER_IMAGE)
+                    .flat_map(|id| ["--accept", id]),
+            )
             .chain(
                 matches!(&self.maintenance, Some(Maintenance::Reboot(own)) if own.if_needed)
                     .then_some("--reboot-need"),

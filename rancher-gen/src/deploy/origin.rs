@@ -25,6 +25,7 @@ pub(super) fn deployment(topology: &Topology, options: &Options) -> Deployment {
         time: Some(humantime::format_rfc3339_seconds(SystemTime::now()).to_string()),
         commit: options.repository.as_deref().and_then(commit),
         is_rollback: options.rolls_back(),
+        restores: options.restore.clone(),
         ..Deployment::of(topology)
     }
 }

@@ -127,7 +127,7 @@ impl FromStr for Days {
 
     fn from_str(text: &str) -> Result<Self, InvalidBackups> {
         let count = text.strip_suffix('d').and_then(|count| count.parse().ok()).filter(|count| *count > 0);
-        count.map(Self).ok_or(InvalidBackups("this is no number of days"))
+        count.map(Self).ok_or(InvalidBackups("expected a number and the letter `d`"))
     }
 }
 

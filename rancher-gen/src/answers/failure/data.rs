@@ -4,7 +4,7 @@ use rancher_topology::Topology;
 use rancher_topology::failure::{Failure, Outcome, Thing};
 use rancher_topology::rollout::planning::is_on_data_disk;
 use rancher_topology::rollout::{DataNeed, data_need, stored_data};
-use rancher_topology::topology::{NodeId, ServiceId};
+use rancher_topology::topology::{NodeId, ServiceId, Traffic, TrafficTarget};
 use serde::Serialize;
 
 use super::words::listed;
@@ -37,7 +37,7 @@ pub(super) fn losses(topology: &Topology, outcome: &Outcome) -> Vec<DataLoss> {
         }
         folders.retain(|path| !keeps_disks || !is_on_data_disk(topology, *node, path));
         let fates: Vec<_> =
-            folders.into_iter().map(|path| (path, extent(topology, id, *node, path))).collect();
+            folders.into_iter().map(|path| (path, extent(topology, id, *node, path, &is_lost))).collect();
         for same in fates.chunk_by(|one, other| one.1 == other.1) {
             let (folders, (hours, extent)) =
                 (Vec::from_iter(same.iter().map(|one| one.0.to_owned())), &same[0].1);
@@ -49,7 +49,13 @@ pub(super) fn losses(topology: &Topology, outcome: &Outcome) -> Vec<DataLoss> {
     all
 }
 
-fn extent(topology: &Topology, id: ServiceId, node: NodeId, path: &str) -> (Option<u32>, String) {
+fn extent(
+    topology: &Topology,
+    id: ServiceId,
+    node: NodeId,
+    path: &str,
+    is_lost: &dyn Fn(&NodeId) -> bool,
+) -> (Option<u32>, String) {
     // Services can share a folder.
     let backup = topology.all_backups().iter().find(|own| {
         (own.service == id || topology[own.service].placement.contains(&node))
@@ -60,15 +66,21 @@ fn extent(topology: &Topology, id: ServiceId, node: NodeId, path: &str) -> (Opti
         .data_disk
         .as_ref()
         .is_some_and(|disk| is_on_data_disk(topology, node, path) && *disk.snapshots > 0);
+    let has_failed = |storage: &Traffic| match &storage.to {
+        TrafficTarget::Pool(pool) => topology[*pool].nodes.iter().any(is_lost),
+        TrafficTarget::Services(ids) => ids.iter().flat_map(|id| &topology[*id].placement).all(is_lost),
+        _ => false,
+    };
     match backup {
-        Some(backup) if topology.backups.as_ref().is_some_and(|own| !own.to.is_folder()) => {
+        Some(backup)
+            if topology.backups.as_ref().is_some_and(|own| !own.to.is_folder())
+                && !topology[backup.jobs[0]].traffic_to.iter().any(has_failed) =>
+        {
             let hours = backup.schedule.longest_gap().div_ceil(60);
             (Some(hours), format!("up to {hours} h of writes, those since its last backup"))
         }
         _ if has_snapshots => (Some(24), "up to 24 h of writes, those since the last snapshot".to_owned()),
-        Some(_) => {
-            (None, "that data for good, unless the folder of the backups is on another machine".to_owned())
-        }
+        Some(_) => (None, "that data for good, unless its backups are on another machine".to_owned()),
         None => (None, "that data for good: it has no `backup`".to_owned()),
     }
 }

@@ -109,7 +109,7 @@ pub(in crate::cli) struct CommonArgs {
 }
 
 /// The ids that `--accept` takes, each with the risk that it accepts.
-const RISKS: [[&str; 2]; 11] = [
+const RISKS: [[&str; 2]; 12] = [
     ["edited-files", "installed files that were edited on a node are replaced"],
     ["firewall-removal", "a node loses its firewall"],
     ["other-authority", "running members do not trust a new certificate"],
@@ -120,6 +120,7 @@ const RISKS: [[&str; 2]; 11] = [
     ["leased-address", "flannel can take the virtual address of Kubernetes"],
     ["backup-differs", "restored data differs from the facts of its dump"],
     ["backup-password", "the nodes get a password that does not open the backups"],
+    ["other-image", "a restore also deploys images that have not been healthy here"],
     ["other-build", "each node runs the build that its own tag names"],
 ];
 

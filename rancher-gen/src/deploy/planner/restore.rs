@@ -10,8 +10,9 @@ use rancher_topology::topology::{self, Backups, NodeId, ServiceId, ServiceKind};
 use super::Context;
 use crate::answers::failure::words::listed;
 use crate::deploy::backups::{Backup, Errand, Phase, choose, time_of};
+use crate::deploy::history::DeploymentResult;
 use crate::deploy::obstacle::Obstacle;
-use crate::deploy::options::Consent;
+use crate::deploy::options::{Consent, OTHER_IMAGE};
 use crate::deploy::plan::Plan;
 use crate::deploy::steps::{Change, Effect, ServiceChange, Step};
 use crate::remote::{Reply, Snapshot, service_of};
@@ -50,8 +51,11 @@ impl<'a> Restore<'a> {
         } else if let Some(id) =
             options.backups.iter().find(|id| plan.backups.iter().all(|one| one.id != **id))
         {
-            plan.refuse(Obstacle::new("backup-choice", format!("There is no backup {id}")));
+            plan.refuse(Obstacle::new("backup-choice", format!("The list has no backup {id}")));
+            plan.backups.iter_mut().for_each(|one| one.is_chosen = false);
+            chosen.iter_mut().for_each(|(_, snapshot)| *snapshot = None);
         }
+        plan.obstacles.extend(other_images(context));
         // The members of a quorum could not start again one after another.
         users.retain(|id| {
             topology[*id].kind == ServiceKind::Declared
@@ -223,8 +227,7 @@ impl<'a> Restore<'a> {
             plan.interrupt(
                 name,
                 None,
-                "its data goes back to the backup; later writes are only in the data that is set aside"
-                    .to_owned(),
+                "its data goes back to the backup, without any later write".to_owned(),
             );
             if self.lacks_server(backup) {
                 plan.doubt(format!("{name} has to run before it can load the backup, so clients outside this file can find it empty"));
@@ -234,6 +237,27 @@ impl<'a> Restore<'a> {
             plan.interrupt(&user.name, None, "it is stopped, because it uses that data".to_owned());
         }
     }
+}
+
+/// After a rollback, the file still has the release that can have damaged the data.
+fn other_images(Context { topology, survey, options }: Context<'_>) -> Option<Obstacle> {
+    if options.restore.is_empty() || options.accept.iter().any(|id| id == OTHER_IMAGE) {
+        return None;
+    }
+    let healthy = survey.history.deployments.iter().find(|one| one.result == DeploymentResult::Done)?;
+    let lines = topology.services.iter().filter_map(|own| {
+        let old = healthy.images.get(own.name.as_str()).filter(|old| **old != own.image)?;
+        Some(format!(
+            "{} has {} in this file, and had {old} in the last healthy deployment.\n",
+            own.name, own.image
+        ))
+    });
+    let reason = lines.reduce(|all, line| all + &line)?
+        + "A restore deploys the file, and runs its migrations. Use the file of that deployment.";
+    Some(
+        Obstacle::new(OTHER_IMAGE, reason)
+            .unless("To deploy these images", Consent::Accept(vec![OTHER_IMAGE.to_owned()])),
+    )
 }
 
 fn runs(reply: &Reply, service: &str) -> bool {

@@ -42,6 +42,10 @@ pub(super) fn build(
         return images;
     }
     let result = sources.iter().try_for_each(|((spec, platform), users)| {
+        if let Some(deployed) = deployed(users, survey).filter(|_| !options.restore.is_empty()) {
+            builds.extend(deployed);
+            return Ok(());
+        }
         let digest = || build_context::digest(spec, platform, &options.folder).ok().flatten();
         let pulls = users.keys().any(|(name, _)| options.pull.iter().any(|own| own == name));
         let source = digest();
@@ -111,6 +115,22 @@ fn platform(architecture: &str) -> String {
         other => other,
     };
     format!("linux/{name}")
+}
+
+/// Returns the builds of the last healthy deployment, if all users can still get them. A restore releases no new source.
+fn deployed(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
+    let of_user = |((_, architecture), service): (&(&str, &str), &&Service)| {
+        let build = survey
+            .history
+            .versions
+            .first()?
+            .builds
+            .iter()
+            .find(|one| one.is_of(&service.image, architecture))?;
+        (build.digest.is_some() && !service.is_sent_directly() || survey.holder_of(&build.id).is_some())
+            .then(|| build.clone())
+    };
+    users.iter().map(of_user).collect()
 }
 
 /// Returns the recorded builds of a source, if all its users can still get them. Without Docker's cache, as in CI,

@@ -26,7 +26,7 @@ impl Forms<'_> {
         if let Some((_, build)) = self.find(service, &["build"]) {
             self.each(build, &["args"], |forms, value| forms.pairs(value, true));
         }
-        self.each(service, &["backup"], |forms, value| {
+        self.each(service, &["backup", "backups"], |forms, value| {
             forms.text(value)?;
             Some(Kind::Mapping(vec![(forms.part(value, None, "schedule"), value)]))
         });
