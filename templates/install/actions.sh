@@ -133,8 +133,8 @@ is_enabled() {
 # Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
 tell_log_driver() {
     local driver
-    # A deployment shows this with its plan.
-    if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
+    # A deployment shows this with the plan that first brings such containers.
+    if [ -n "$HOLDER" ] && { [ -z "$DRY" ] || grep -qs 'driver: "json-file"' "$ETC"/compose*.yaml; }; then return; fi
     driver=$(docker info -f '{{.LoggingDriver}}' 2>/dev/null)
     case $driver in '' | json-file) return ;; esac
     if grep -qs 'driver: "json-file"' "$HERE"/compose*.yaml; then

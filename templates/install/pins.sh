@@ -11,7 +11,7 @@ BORROWED_TAG=()
 record_pin() { # "IMAGE BUILD [REGISTRY_DIGEST]"
     local pattern='^[[:alnum:]][^ ]* [0-9a-f]+( [[:alnum:]][^ ]*@[^ ]+)?$'
     [[ $1 =~ $pattern ]] || die "expected \`build IMAGE BUILD [REGISTRY-DIGEST]\`, and not: build $1"
-    write_file "$PINS" "$(awk -v image="${1%% *}" '$1 != image' "$PINS" 2>/dev/null; echo "$1")"
+    write_file "$PINS" "$([ ! -e "$PINS" ] || awk -v image="${1%% *}" '$1 != image' "$PINS"; echo "$1")"
 }
 
 # Prints STACK, CONTAINER and the pin of each container or job that has one. A name with a digest cannot move, and needs none.

@@ -8,6 +8,7 @@ use super::history::{DeploymentResult, History, Place};
 use super::machine::Machine;
 use super::options::Options;
 use super::plan::Plan;
+use super::steps::Step;
 use super::survey::{Survey, folders};
 use super::version::{Build, Record, Version, short};
 use super::{builds, origin};
@@ -71,7 +72,7 @@ impl<'a> Records<'a> {
     }
 
     /// Records the deployment, with the nodes and the data of both versions, because the next one can lack some of them.
-    pub(super) fn started(&mut self, builds: Option<&[Build]>) -> Lines<'a> {
+    pub(super) fn started(&mut self, plan: &Plan, builds: Option<&[Build]>) -> Lines<'a> {
         let Self { version: Version { topology, record, .. }, survey, options, .. } = *self;
         self.history = self.history.started(options.rolls_back().then_some(record));
         self.add_deployment(builds);
@@ -82,7 +83,17 @@ impl<'a> Records<'a> {
             (!is_filled).then_some((host.address, folder.service, folder.path))
         });
         self.history.unfilled = unfilled.collect();
-        self.on_members(&format!("cluster {}\n", json(&survey.cluster_record(topology, false))), |_| true)
+        let mut all = self
+            .on_members(&format!("cluster {}\n", json(&survey.cluster_record(topology, false))), |_| true);
+        // Only a pull needs the pins earlier, so they usually get no round of their own.
+        if !matches!(plan.steps.first(), Some(Step::Pull(_))) {
+            let mut pins: BTreeMap<_, _> =
+                self.pins(plan).into_iter().map(|(host, lines)| (host.address, lines)).collect();
+            for (host, lines) in &mut all {
+                lines.extend(pins.remove(&host.address));
+            }
+        }
+        all
     }
 
     /// Records the folders that have got their first data on these nodes. A later step may never end.

@@ -86,7 +86,7 @@ impl<'a> Driver<'a> {
             return builds.map(drop);
         }
         let builds = builds.and_then(|builds| self.record(&records.resets(plan)).map(|()| builds));
-        let started = self.record(&records.started(builds.as_deref().ok()));
+        let started = self.record(&records.started(plan, builds.as_deref().ok()));
         match builds.and_then(|builds| started.and_then(|()| self.change(steps, records)).map(|()| builds)) {
             Ok(builds) => self.record(&records.finished(true, builds)),
             Err(reasons) => {
@@ -99,10 +99,8 @@ impl<'a> Driver<'a> {
 
     /// Runs the step that fetches the images, and returns their builds.
     fn pull(&self, plan: &Plan, records: &Records<'_>) -> Result<Vec<Build>, Stop> {
-        if !plan.steps.is_empty() {
-            self.record(&records.pins(plan))?;
-        }
         if let Some(step @ Step::Pull(_)) = plan.steps.first() {
+            self.record(&records.pins(plan))?;
             self.step(0, step, None)?;
         }
         let builds = plan.builds.after_pulls(self.topology, self.survey, self.options, &locked(&self.pulled));

@@ -2303,7 +2303,7 @@ BORROWED_TAG=()
 record_pin() { # "IMAGE BUILD [REGISTRY_DIGEST]"
     local pattern='^[[:alnum:]][^ ]* [0-9a-f]+( [[:alnum:]][^ ]*@[^ ]+)?$'
     [[ $1 =~ $pattern ]] || die "expected \`build IMAGE BUILD [REGISTRY-DIGEST]\`, and not: build $1"
-    write_file "$PINS" "$(awk -v image="${1%% *}" '$1 != image' "$PINS" 2>/dev/null; echo "$1")"
+    write_file "$PINS" "$([ ! -e "$PINS" ] || awk -v image="${1%% *}" '$1 != image' "$PINS"; echo "$1")"
 }
 
 # Prints STACK, CONTAINER and the pin of each container or job that has one. A name with a digest cannot move, and needs none.
@@ -6698,7 +6698,7 @@ BACKUPS=$STATE/backups
 
 # Prints a variable of a service's backup.conf, with a line for each value.
 # shellcheck disable=SC2016 # the inner bash expands it
-backup_setting() { bash -c 'declare -A SCRIPTS && . "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
+backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
 
 # Sets `told` of the caller to the output.
 call_backup() { # SUBJECT [NAME=VALUE...] bash SCRIPT WORDS
@@ -6714,7 +6714,8 @@ list_backups() { # SERVICE
         if [ -n "$DRY" ]; then report pull true && return; fi
         install_packages
     fi
-    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")"
+    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")
+Check the server, its login and BACKUP_PASSWORD"
     while read -r time id data bytes _; do
         report_item snapshots "{\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes}"
     done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
@@ -7031,8 +7032,8 @@ is_enabled() {
 # Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
 tell_log_driver() {
     local driver
-    # A deployment shows this with its plan.
-    if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
+    # A deployment shows this with the plan that first brings such containers.
+    if [ -n "$HOLDER" ] && { [ -z "$DRY" ] || grep -qs 'driver: "json-file"' "$ETC"/compose*.yaml; }; then return; fi
     driver=$(docker info -f '{{.LoggingDriver}}' 2>/dev/null)
     case $driver in '' | json-file) return ;; esac
     if grep -qs 'driver: "json-file"' "$HERE"/compose*.yaml; then
@@ -7187,7 +7188,7 @@ is_rebooting() { [ -e "$REBOOTING" ]; }
 needs_reboot() {
     if [ -e "$REBOOT_DUE" ] || [ -e /run/reboot-required ]; then return 0; fi
     if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
-    [[ $(needs-restarting -r 2>/dev/null; dnf -C needs-restarting -r 2>/dev/null) == *'Reboot is required'* ]]
+    [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
 
 report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }
