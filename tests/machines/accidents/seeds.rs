@@ -106,7 +106,7 @@ fn point(plan: &Plan, old: &Site, new: &Site, random: &mut Rng) -> Point {
         actions.extend([(from, "send", 5), (from, "moved", 13), (to, "receive", 8), (to, "received", 6)]);
         actions.push((if random.bool() { from } else { to }, "checksum", 1));
     }
-    // A deployment records its builds, its start and its end.
+    // A deployment records its start and its end. The third record is of pulled builds, new data or a rollback.
     let witness =
         random.choice(new.nodes.iter().filter(|node| old.nodes.contains(node)).collect::<Vec<_>>()).unwrap();
     actions.push((witness, "record", 10));

@@ -12,6 +12,7 @@ use rancher_topology::topology::{NodeId, Service};
 use super::backups::Phase;
 use super::balancers::Balancer;
 use super::copies::Copies;
+use super::history::History;
 use super::kubernetes::{self, Errand, Work};
 use super::options::Options;
 use super::pause::Pauses;
@@ -88,7 +89,16 @@ impl<'a> Driver<'a> {
         let builds = builds.and_then(|builds| self.record(&records.resets(plan)).map(|()| builds));
         let started = self.record(&records.started(plan, builds.as_deref().ok()));
         match builds.and_then(|builds| started.and_then(|()| self.change(steps, records)).map(|()| builds)) {
-            Ok(builds) => self.record(&records.finished(true, builds)),
+            Ok(builds) => {
+                let unfinished = records.history.clone();
+                let result = self.record(&records.finished(true, builds));
+                // Otherwise the advised second attempt would go back one more version.
+                if result.is_err() && self.options.rolls_back() {
+                    records.history = History { serial: records.history.serial, ..unfinished };
+                    let _ = self.record(&records.failed());
+                }
+                result
+            }
             Err(reasons) => {
                 // The failed node may not answer. Without this record, the deployment counts as unfinished.
                 let _ = self.record(&records.failed());

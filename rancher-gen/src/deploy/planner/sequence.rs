@@ -40,6 +40,8 @@ pub(super) fn installations_and_jobs(
             topology.jobs_on(node).iter().any(|one| topology.container_name(*one).as_str() == name)
         };
         moves.iter().any(|one| one.to == node && is_job(&one.folder.service))
+            // A job that shares a restored folder cannot start before the next installation.
+            || options.restored(topology).any(|own| topology[own.service].placement.contains(&node))
     };
     let (stages, mut steps) = (stages(topology, changes, due, survey.is_new(), &brings_data), Vec::new());
     for (changes, job) in stages {
