@@ -68,13 +68,12 @@ fn simulate_says_which_data_is_lost() {
         let output =
             command.arg("simulate").arg(path).args(["--fail", node, "--format=json"]).output().unwrap();
         let answer: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
-        Vec::from_iter(
-            answer["data"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .map(|one| format!("{} {}", one["folders"][0], one["hours"])),
-        )
+        answer["data"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|one| format!("{} {}", one["folders"][0], one["hours"]))
+            .collect::<Vec<_>>()
     };
     assert_eq!(losses("s3://shop-backups", "n-1"), [r#""db" 6"#, r#""/srv/exports" null"#]);
     assert_eq!(losses("/backups", "n-1"), [r#""db" null"#, r#""/srv/exports" null"#]);
@@ -99,7 +98,7 @@ services: {{db: {{{DB}, backup: '@daily'}}}}"
             own.actions.contains(&"s3:DeleteObject") && own.resources == ["arn:aws:s3:::shop-backups/*"]
         })
     };
-    assert_eq!(Vec::from_iter(cluster.pool_ids().map(may_write)), [true, false]);
+    assert_eq!(cluster.pool_ids().map(may_write).collect::<Vec<_>>(), [true, false]);
     let backup = &cluster.all_backups()[0];
     assert_eq!(backup.repository, "s3:s3.eu-west-1.amazonaws.com/shop-backups/all/shop/db");
     assert_eq!(cluster[backup.jobs[0]].secrets().count(), 1);

@@ -117,7 +117,7 @@ fn the_newest_backup_is_chosen_unless_it_can_be_empty() {
             bytes: *bytes,
         };
         let all: Vec<_> = (0..).zip(all).map(snapshot).collect();
-        choose("db", &all, &Vec::from_iter(named.iter().map(ToString::to_string)))
+        choose("db", &all, &named.iter().map(ToString::to_string).collect::<Vec<_>>())
             .ok()
             .map(|one| one.id.clone())
     };

@@ -40,7 +40,7 @@ pub(super) fn losses(topology: &Topology, outcome: &Outcome) -> Vec<DataLoss> {
             folders.into_iter().map(|path| (path, extent(topology, id, *node, path, &is_lost))).collect();
         for same in fates.chunk_by(|one, other| one.1 == other.1) {
             let (folders, (hours, extent)) =
-                (Vec::from_iter(same.iter().map(|one| one.0.to_owned())), &same[0].1);
+                (same.iter().map(|one| one.0.to_owned()).collect::<Vec<_>>(), &same[0].1);
             let text =
                 format!("if the disk with {} is gone, {} loses {extent}", listed(&folders), service.name);
             all.push(DataLoss { service: service.name.to_string(), folders, hours: *hours, text });

@@ -272,7 +272,7 @@ pub(super) fn unfinished(Context { topology, survey, options }: Context<'_>) -> 
             && !options.restore.contains(name)
             && !options.leave.contains(name)
     };
-    let all = Vec::from_iter(names.iter().map(|name| name.as_str())).join(" ");
+    let all = names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" ");
     let obstacle = |name: &String| {
         let reason = format!(
             "A restore of {name} was interrupted, so its data can be incomplete.\nTo finish it: rancher-gen restore FILE {all}"

@@ -145,7 +145,7 @@ impl Mistake {
                     .here(format!("needs {}", list(&keys)))
                     .help(format!(
                         "write {}",
-                        Vec::from_iter(keys.iter().map(|key| example(of, key))).join(", ")
+                        keys.iter().map(|key| example(of, key)).collect::<Vec<_>>().join(", ")
                     ))
             }
             Mistaken::Word { refused, expected } => {

@@ -140,8 +140,9 @@ impl Resolver<'_> {
             };
             let [Some(save), Some(check)] = JOBS.map(job) else { continue };
             // `scale` can choose among the nodes.
+            let nodes = topology[service].placement.clone();
             for job in [save, check] {
-                topology.services[job].placement = topology[service].placement.clone();
+                topology.services[job].placement.clone_from(&nodes);
             }
             match method(topology, service, backup.copy) {
                 Ok(method) => services.push(Backup {
@@ -219,7 +220,7 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
         EnvironmentValue::Literal(text) if text.starts_with('-') => text.clone(),
         _ => name.to_string(),
     });
-    let settings = Vec::from_iter(variables.chain(service.arguments()).chain([service.image.clone()]));
+    let settings = variables.chain(service.arguments()).chain([service.image.clone()]).collect::<Vec<_>>();
     let settings = settings.join(" ").to_lowercase().replace('-', "_");
     if let Some(word) = scripts.iter().flat_map(|own| &own.unless).find(|word| settings.contains(*word)) {
         return refuse(&format!("uses `{word}`, so its dump would not restore completely"), STOPPED);
