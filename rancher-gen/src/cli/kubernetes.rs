@@ -92,7 +92,7 @@ pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
             deploy::operate(common, secrets, |options| options.operation = Some(Operation::Restore(snapshot)))
         }
         Command::RotateCertificates { common } => deploy::operate(common, Vec::new(), |options| {
-            options.operation = Some(Operation::RotateCertificates)
+            options.operation = Some(Operation::RotateCertificates);
         }),
         Command::Remove { common, node } => {
             deploy::operate(common, Vec::new(), |options| options.operation = Some(Operation::Remove(node)))

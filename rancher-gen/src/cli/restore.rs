@@ -45,6 +45,6 @@ pub(super) struct Args {
 
 pub(super) fn run(Args { common, services, backup, secrets, leave }: Args) -> Result<Exit, Failure> {
     operate(common, secrets, |options| {
-        (options.restore, options.backups, options.leave) = (services, backup, leave)
+        (options.restore, options.backups, options.leave) = (services, backup, leave);
     })
 }

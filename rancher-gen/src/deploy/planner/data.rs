@@ -53,7 +53,7 @@ impl Data {
             };
             match fate.stops().or_else(successor) {
                 Some(user) if !is_restored(context, user.1, &folder.path) => {
-                    data.follow(context, folder, fate, user)
+                    data.follow(context, folder, fate, user);
                 }
                 _ => data.leave_behind(context, &folder, fate),
             }

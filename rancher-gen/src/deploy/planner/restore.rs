@@ -53,7 +53,9 @@ impl<'a> Restore<'a> {
         {
             plan.refuse(Obstacle::new("backup-choice", format!("The list has no backup {id}")));
             plan.backups.iter_mut().for_each(|one| one.is_chosen = false);
-            chosen.iter_mut().for_each(|(_, snapshot)| *snapshot = None);
+            for (_, snapshot) in &mut chosen {
+                *snapshot = None;
+            }
         }
         plan.obstacles.extend(other_images(context));
         // The members of a quorum could not start again one after another.
