@@ -102,7 +102,10 @@ fn the_rows_follow_the_traffic_and_the_page_does_not_depend_on_the_selection() {
     let [page, svg] = rendered(SHOP, &["docs"]);
     let rows = "internet, proxy, web, migrate, worker, nightly, db, redis, backup-db, check-backup-db, backup-redis, check-backup-redis, office, pool app, pool data, backup-storage, internet";
     assert_eq!(texts(&svg, "name").join(", "), rows);
-    assert_eq!(texts(&svg, "ports end"), ["80", "3000", "5432", "6379", "22", "22", "80, 443, 123/udp"]);
+    assert_eq!(
+        texts(&svg, "ports end"),
+        ["80", "3000", "5432", "6379", "22", "22", "443", "80, 443, 123/udp"]
+    );
     assert!(page == rendered(SHOP, &[])[0]);
 }
 

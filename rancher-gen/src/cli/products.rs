@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use rancher_gen::exit::Exit;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
-    FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductFile, ProductLimit, ProductPeers,
-    ProductPort, ProductReady, ProductSizes, Quorum, Spanned,
+    FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
+    ProductPeers, ProductPort, ProductReady, ProductSizes, Quorum, Spanned,
 };
 use rancher_topology::scalar::{Duration, FileOwner, Name, Text};
 use schemars::JsonSchema;
@@ -65,8 +65,7 @@ struct Entry<'p> {
     active: Option<&'p ProductActive>,
     restart_warning: Option<&'p str>,
     cold_start: &'p [Text],
-    /// True if `backup` can dump it.
-    has_dump: bool,
+    backup: Option<&'p ProductBackup>,
     notes: Vec<&'p str>,
     unchecked: Vec<&'p str>,
     sources: Vec<&'p str>,
@@ -170,7 +169,7 @@ fn entry(product: &Product) -> Entry<'_> {
         active: product.active.as_ref(),
         restart_warning: product.restart_warning.as_ref().map(Text::as_str),
         cold_start: &product.cold_start,
-        has_dump: product.backup.is_some(),
+        backup: product.backup.as_ref(),
         notes: product.notes.iter().map(Text::as_str).collect(),
         unchecked: product.unchecked.iter().map(Text::as_str).collect(),
         sources: product.sources.iter().map(Text::as_str).collect(),
@@ -218,7 +217,7 @@ fn described(name: &str, entry: &Entry<'_>) -> String {
     lines.extend(needs(entry));
     lines.extend(entry.restart_warning.map(|warning| ("restart", warning.to_owned())));
     lines.extend(entry.cold_start.iter().map(|step| ("cold start", step.to_string())));
-    lines.extend(entry.has_dump.then(|| ("backup", "a dump of the running server".to_owned())));
+    lines.extend(entry.backup.map(|_| ("backup", "a dump of the running server".to_owned())));
     lines.extend(entry.notes.iter().map(|note| ("note", (*note).to_owned())));
     lines.push(("unchecked", entry.unchecked.join(", ")));
     lines.extend(entry.sources.iter().map(|source| ("source", (*source).to_owned())));
