@@ -7195,10 +7195,10 @@ report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report nee
 
 # The topology names the version of Docker, and the rendered files depend on it. Source: apt_preferences(5).
 apt_preferences() {
-    local packages='Package: docker-ce docker-ce-cli docker.io docker-cli'
+    local of_docker='Package: docker-ce docker-ce-cli docker.io docker-cli'
     cat /etc/apt/preferences 2>/dev/null
     if [ -z "$COMPOSE" ]; then return; fi
-    printf '\n%s\nPin: version /%s/\nPin-Priority: %s\n' "$packages" "^([0-9]+:)?${ENGINE//./[.]}([^0-9]|\$)" 500 "$packages" . 1
+    printf '\n%s\nPin: version /%s/\nPin-Priority: %s\n' "$of_docker" "^([0-9]+:)?${ENGINE//./[.]}([^0-9]|\$)" 500 "$of_docker" . 1
 }
 
 upgrade_packages() {
