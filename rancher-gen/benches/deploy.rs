@@ -18,8 +18,8 @@ mod support {
 
 use std::time::Instant;
 
-use support::cluster::{Cluster, People};
-use support::tools::{feed, installed, run};
+use support::cluster::{Cluster, People, on_machines};
+use support::tools::{feed, run};
 
 const MACHINES: [(&str, &str); 3] =
     [("n-1", "10.50.1.11/24"), ("n-2", "10.50.1.12/24"), ("n-3", "10.50.1.13/24")];
@@ -54,11 +54,10 @@ const ROUNDS: usize = 7;
 
 fn main() {
     let cluster = Cluster::new(&People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" }, &MACHINES);
-    let recipe = std::fs::canonicalize(installed("docker")).unwrap();
     let prepare = format!(
-        "cat >/root/compose.yaml && mkdir /tmp/image && cd /tmp/image && cp /tools/{}/bin/busybox . && for tag in $(seq 0 {ROUNDS}); do \
+        "cat >/root/compose.yaml && mkdir /tmp/image && cd /tmp/image && cp {}/bin/busybox . && for tag in $(seq 0 {ROUNDS}); do \
          echo $tag >index.html && tar --mtime=@1 --sort=name -c . | docker import - lab/web:$tag; done",
-        recipe.file_name().unwrap().display()
+        on_machines("docker")
     );
     for (node, _) in MACHINES {
         feed(&mut cluster.machines[node].command(&prepare), COMPOSE);

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use crate::support::cli::assert_says;
-use crate::support::cluster::{Cluster, People, System};
+use crate::support::cluster::{Cluster, People, System, on_machines};
 use crate::support::examples::top;
 use crate::support::netns::Namespace;
 use crate::support::tools::{installed, program, run};
@@ -40,9 +40,8 @@ impl Lab {
     fn prepare(&self, machine: &str) {
         let folder = self.0.desk().join(machine).join("docker/kubernetes");
         run(program("cp").arg("-rT").arg(top().join("tests/data/kubernetes")).arg(&folder));
-        let programs = installed("kubernetes").canonicalize().unwrap();
-        let programs = programs.file_name().unwrap().display();
-        let prepare = format!("ln -s /tools/{programs}/* . && ./prepare.sh rke2 v1.34.{{3,4}}+rke2r1");
+        let programs = on_machines("kubernetes");
+        let prepare = format!("ln -s {programs}/* . && ./prepare.sh rke2 v1.34.{{3,4}}+rke2r1");
         self.0.run(machine, &format!("cd /var/lib/docker/kubernetes && {prepare}"));
     }
 

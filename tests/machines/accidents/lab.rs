@@ -13,8 +13,8 @@ use super::judge::{self, Excuses};
 use super::plan::Plan;
 use super::points::{Point, Points};
 use super::site::{IMAGE, NODES, Site};
-use crate::support::cluster::{Cluster, People};
-use crate::support::tools::{feed, installed};
+use crate::support::cluster::{Cluster, People, on_machines};
+use crate::support::tools::feed;
 use crate::support::wait::eventually;
 
 pub(super) struct Lab {
@@ -72,12 +72,10 @@ pub(super) fn chosen_program() -> PathBuf {
 
 /// Gives a new machine the image and the shims.
 fn prepare(cluster: &Cluster, node: &str) {
-    // The machines have all recipes below /tools, under the names that the links lead to.
-    let recipe = fs::canonicalize(installed("docker")).unwrap();
     let build = format!(
-        "mkdir -p /tmp/image/bin && cd /tmp/image && install /dev/stdin server && cp /tools/{}/bin/busybox bin && \
+        "mkdir -p /tmp/image/bin && cd /tmp/image && install /dev/stdin server && cp {}/bin/busybox bin && \
              for name in sh nc sleep cat wc; do ln -s busybox bin/$name; done && tar --mtime=@1 --sort=name -c . | docker import - {IMAGE}",
-        recipe.file_name().unwrap().display()
+        on_machines("docker")
     );
     feed(&mut cluster.machines[node].command(&build), include_str!("scripts/server"));
     cluster.offer(node, "restic");

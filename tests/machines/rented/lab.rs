@@ -71,11 +71,8 @@ impl Lab {
         let private = Namespace::new("private");
         private.ip("link add br0 up type bridge");
         let mut ssh = fs::read_to_string(cluster.desk().join("ssh_config")).unwrap();
-        let tools = installed("acme").canonicalize().unwrap();
         let setup = format!(
-            "systemctl unmask haproxy && rm -f /etc/resolv.conf && echo nameserver {INTERNET} >/etc/resolv.conf &&
-             echo 'deb [trusted=yes] file:/tools/{} ./' >>/etc/apt/sources.list",
-            tools.file_name().unwrap().display()
+            "systemctl unmask haproxy && rm -f /etc/resolv.conf && echo nameserver {INTERNET} >/etc/resolv.conf"
         );
         for Server { name, private: address, public: [v4, v6] } in SERVERS {
             cluster.add(name, &format!("{v4}/4"));
@@ -85,6 +82,7 @@ impl Lab {
             network.address("eth1", address);
             private.ip(&format!("link set {name} master br0"));
             cluster.run(name, &setup);
+            cluster.offer(name, "acme");
             writeln!(ssh, "Host {name}\nHostName {v4}").unwrap();
         }
         fs::write(cluster.desk().join("ssh_config"), ssh).unwrap();
