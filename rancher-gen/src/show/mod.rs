@@ -5,7 +5,14 @@
 //!
 //! **Not stable:** this module exists for `rancher-gen show`. See [Stability](crate#stability).
 
+mod databases;
+mod kubernetes;
+mod load_balancers;
+mod network;
+mod nodes;
 mod resolved;
+mod services;
+mod values;
 mod yaml;
 
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};

@@ -1,0 +1,46 @@
+//! A managed database.
+
+use rancher_topology::Topology;
+use rancher_topology::document::Provider;
+use rancher_topology::topology::Database;
+
+use super::Shown;
+use super::values::{Fields, from, known, number, places, subnets, text};
+
+pub(super) fn database(topology: &Topology, database: &Database) -> Shown {
+    let mut own = Fields::default();
+    own.maybe("title", database.title.as_ref().map(text));
+    own.list("renamed-from", database.renamed_from.iter().map(text));
+    own.add("engine", text(&database.engine));
+    own.add("create-as", known(&database.create_as, text));
+    own.add("port", from(database.port_origin, number(&database.port)));
+    own.add("host", text(&database.host_name(&topology.network)));
+    own.maybe("observed-address", database.observed_address.as_ref().map(text));
+    own.add("subnets", subnets(topology, &database.subnets));
+    own.list("groups", database.groups.iter().map(|id| text(&topology[*id].name)));
+    own.list("attached-groups", database.attached_groups.iter().map(text));
+    own.add("instance-type", known(&database.instance_type, text));
+    own.maybe("storage", database.disk().map(|size| known(size, number)));
+    own.maybe("max-connections", database.connection_limit().map(|limit| known(limit, number)));
+    own.maybe("character-set", database.server_character_set().map(|set| known(set, text)));
+    own.add("standby", known(&database.standby, |standby| Shown::Truth(*standby)));
+    if *topology.network.provider == Provider::Aws {
+        own.add("tls", known(&database.tls, |tls| Shown::Truth(*tls)));
+        own.add("backup-days", known(&database.backup_days, number));
+    }
+    own.maybe("endpoint-in-secret", database.host_secret.as_ref().map(text));
+    own.maybe("password-in-secret", database.password.as_ref().map(text));
+    own.maybe("maintenance-window", database.maintenance_window.as_ref().map(text));
+    own.list(
+        "users",
+        database.users.iter().map(|user| {
+            let mut own = Fields::default();
+            own.add("name", text(&user.name));
+            own.add("database", known(&user.database, text));
+            own.add("password-in-secret", text(&user.password));
+            own.add("created-by", places(topology, &user.created_by));
+            own.done()
+        }),
+    );
+    own.done()
+}
