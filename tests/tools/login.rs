@@ -112,3 +112,21 @@ fn a_node_without_tar_unpacks_its_files_with_python() {
     symlink("/usr/bin/python3", desk.0.path().join("bin/python3")).unwrap();
     assert_eq!(unpack(), "out/bin/id\n");
 }
+
+#[test]
+fn status_shows_the_services_of_a_silent_node_as_unknown() {
+    let desk = Desk::new();
+    desk.write("bin/ssh", "#!/bin/sh\necho 'No route to host' >&2; exit 255\n");
+    let status = |format| {
+        let (mut command, home) = (Command::new(env!("CARGO_BIN_EXE_rancher-gen")), desk.0.path());
+        command.args(["status", "site.yaml", "--format", format]).current_dir(home);
+        let output = command.env("PATH", home.join("bin")).output().unwrap();
+        assert_eq!(output.status.code(), Some(1));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let text = status("human");
+    assert!(text.lines().any(|line| line.starts_with("web ") && line.ends_with("UNKNOWN")), "{text}");
+    let json: serde_json::Value = serde_json::from_str(&status("json")).unwrap();
+    assert_eq!(json["services"], serde_json::json!([]));
+    assert_eq!(json["unreported"][0]["state"], "unknown");
+}

@@ -8,7 +8,7 @@ use rancher_gen::deploy::{
 use rancher_gen::exit::Exit;
 use rancher_gen::output::map::{Health, Live};
 use rancher_topology::Topology;
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{NodeId, Process, StartedBy};
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
 
@@ -54,6 +54,8 @@ pub(super) struct Args {
 #[serde(rename_all = "kebab-case")]
 struct Status<'a> {
     services: Vec<Row>,
+    /// The services that the file places on nodes that do not answer, or have nothing installed.
+    unreported: Vec<Unreported>,
     /// The certificates that the proxies order.
     certificates: Vec<Certificate>,
     /// The nodes that do not answer or have nothing installed, and other problems that belong to no row.
@@ -98,6 +100,15 @@ struct Row {
     exit_code: Option<u16>,
 }
 
+/// A container, a host process or a job that its node has not reported.
+#[derive(Serialize, JsonSchema)]
+struct Unreported {
+    name: String,
+    node: String,
+    /// `unknown`, or `missing` if the node has nothing installed.
+    state: &'static str,
+}
+
 pub(super) fn schema() -> Schema {
     schemars::schema_for!(Status<'_>)
 }
@@ -136,10 +147,21 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
     (status.last_deployment, status.problems) = last_deployment(topology, answers.clone());
     status.problems.extend(split_cluster(replies.into_iter()));
     for (node, (host, answer)) in topology.node_ids().zip(answers) {
+        let unreported = |state| {
+            expected(topology, node).map(move |name| Unreported {
+                name,
+                node: topology[node].name.to_string(),
+                state,
+            })
+        };
         match answer {
-            Err(problem) => status.problems.push(problem.of(&host.name)),
+            Err(problem) => {
+                status.problems.push(problem.of(&host.name));
+                status.unreported.extend(unreported("unknown"));
+            }
             Ok(reply) if !reply.installed => {
                 status.problems.push(format!("{}: nothing is installed", host.name));
+                status.unreported.extend(unreported("missing"));
             }
             Ok(reply) => {
                 status.services.extend(rows(topology, node, &reply));
@@ -232,15 +254,21 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
             Some(format!("{own}it has the stand-in of an unfinished update: run `rancher-gen deploy`")),
         ));
     }
-    for instance in topology.instances_on(node) {
-        let (service, name) = (&topology[topology[*instance].service], topology.container_name(*instance));
-        let is_ours = service.started_by == rancher_topology::topology::StartedBy::Person
-            && service.process.as_ref().is_none_or(rancher_topology::topology::Process::is_installed);
-        if is_ours && !all.iter().any(|one| one.name == name.as_str()) {
-            all.push(row(name.as_str(), Some("it is in the file, and not installed".to_owned())));
+    for name in expected(topology, node) {
+        if !all.iter().any(|one| one.name == name) {
+            all.push(row(&name, Some("it is in the file, and not installed".to_owned())));
         }
     }
     all
+}
+
+/// Returns the names that a node has to report in any mode.
+fn expected(topology: &Topology, node: NodeId) -> impl Iterator<Item = String> {
+    let ours = topology.instances_on(node).iter().filter(|one| {
+        let service = &topology[topology[**one].service];
+        service.started_by == StartedBy::Person && service.process.as_ref().is_none_or(Process::is_installed)
+    });
+    ours.map(|one| topology.container_name(*one).to_string())
 }
 
 const fn last_run(job: &JobState) -> &'static str {
@@ -304,7 +332,11 @@ impl Status<'_> {
             let (image, started) = (row.version().unwrap_or("-"), row.started.as_deref().unwrap_or("-"));
             [row.name.clone(), row.node.clone(), image.to_owned(), started.to_owned(), row.state()]
         };
-        let rows: Vec<_> = self.services.iter().map(line).collect();
+        let mut rows: Vec<_> = self.services.iter().map(line).collect();
+        for Unreported { name, node, state } in &self.unreported {
+            let position = rows.partition_point(|[own, ..]| own <= name);
+            rows.insert(position, [name, node, "-", "-", &state.to_uppercase()].map(str::to_owned));
+        }
         let mut text = table(["SERVICE", "NODE", "VERSION", "STARTED", "STATE"], &rows);
         text += &Certificate::tables(&self.certificates);
         text.extend(
