@@ -170,7 +170,7 @@ fn version(ServiceChange { effect, old, new, build, .. }: &ServiceChange) -> Str
             format!(" ({} -> {})", split_image(old).1, split_image(new).1)
         }
         (Some(old), Some(new)) if old != new => format!(" ({old} -> {new})"),
-        (_, Some(new)) if *effect == Effect::Start => format!(" ({})", split_image(new).1),
+        (_, Some(new)) if *effect == Effect::Start && build.is_none() => format!(" ({})", split_image(new).1),
         _ => build.as_deref().map(|id| format!(" (build {})", short(id))).unwrap_or_default(),
     }
 }

@@ -348,6 +348,11 @@ impl Reply {
         self.health.iter().any(|(own, why)| own == name && why.is_none())
     }
 
+    /// Returns true if an instance of a service is healthy.
+    pub(crate) fn runs(&self, service: &str) -> bool {
+        self.health.iter().any(|(name, why)| why.is_none() && service_of(name) == service)
+    }
+
     pub(super) fn read(output: &Output) -> Result<Self, Problem> {
         let lines = output.stderr.lines().map(|line| line.strip_prefix("install.sh: ").unwrap_or(line));
         let message = lines.collect::<Vec<_>>().join("\n");

@@ -44,14 +44,26 @@ pub struct Schedule {
     written: String,
     events: Vec<String>,
     time_zone: Option<String>,
-    longest_gap: u32,
+    times: Box<Times>,
+}
+
+/// The values of the five fields.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Times {
+    minutes: Vec<u8>,
+    hours: Vec<u8>,
+    days: Vec<u8>,
+    months: Vec<u8>,
+    weekdays: Vec<u8>,
+    /// False if it is enough that the day or the day of the week matches.
+    needs_both: bool,
 }
 
 impl Schedule {
     /// Returns the most minutes between two runs, without the effect of daylight saving time.
     #[must_use]
-    pub const fn longest_gap(&self) -> u32 {
-        self.longest_gap
+    pub fn longest_gap(&self) -> u32 {
+        longest_gap(&self.times)
     }
 
     /// Returns the time zone that the schedule names. Without one, that of the node applies.
@@ -156,8 +168,11 @@ fn split_zone(text: &str) -> Result<(Option<&str>, &str), InvalidSchedule> {
     })
 }
 
-/// Returns the most minutes between two runs. `is_chosen` gets a month, a day and a day of the week.
-fn longest_gap(hours: &[u8], minutes: &[u8], is_chosen: &dyn Fn(u8, u8, u8) -> bool) -> u32 {
+fn longest_gap(Times { minutes, hours, days, months, weekdays, needs_both }: &Times) -> u32 {
+    let is_chosen = |month: u8, day: u8, weekday: u8| {
+        let found = [days.contains(&day), weekdays.iter().any(|own| own % 7 == weekday)];
+        months.contains(&month) && if *needs_both { found == [true; 2] } else { found.contains(&true) }
+    };
     // Dates and days of the week repeat after 28 years.
     let (mut dates, mut count) = (Vec::new(), 0);
     for year in 0..28 {
@@ -217,11 +232,8 @@ impl FromStr for Schedule {
                 ..refused("never occurs")
             });
         }
-        let longest_gap = longest_gap(&hours, &minutes, &|month, day, weekday| {
-            let found = [days.contains(&day), weekdays.iter().any(|own| own % 7 == weekday)];
-            months.contains(&month) && if needs_both { found == [true; 2] } else { found.contains(&true) }
-        });
-        Ok(Self { time_zone: zone.map(str::to_owned), written, events, longest_gap })
+        let times = Box::new(Times { minutes, hours, days, months, weekdays, needs_both });
+        Ok(Self { time_zone: zone.map(str::to_owned), written, events, times })
     }
 }
 

@@ -52,6 +52,12 @@ impl Backups {
 }
 
 impl Backup {
+    /// Returns the position of the entry of `folders` that is `path`, or contains it.
+    #[must_use]
+    pub fn folder_with(&self, path: &str) -> Option<usize> {
+        self.folders.iter().position(|folder| crate::product::contains(folder, path))
+    }
+
     /// Returns true if a restore needs the running server.
     #[must_use]
     pub const fn is_in_place(&self) -> bool {

@@ -59,7 +59,7 @@ fn extent(
     // Services can share a folder.
     let backup = topology.all_backups().iter().find(|own| {
         (own.service == id || topology[own.service].placement.contains(&node))
-            && own.folders.iter().any(|folder| std::path::Path::new(path).starts_with(folder))
+            && own.folder_with(path).is_some()
     });
     let has_snapshots = topology
         .pool_of(node)

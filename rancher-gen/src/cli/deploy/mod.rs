@@ -130,7 +130,9 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
         }
         Ok(starts)
     })?;
-    run.finish(&report)
+    run.finish_with(&report, |report, file, seconds| {
+        printer::with_secrets(&printer::summary(report, file, seconds), &args.secrets)
+    })
 }
 
 fn open_firewalls(run: &Run<'_>, version: &Version, options: &Options) -> Result<Exit, Failure> {

@@ -1,6 +1,7 @@
 //! The text of a deployment: its plan, a line for each finished task, on a terminal one for the running tasks, and its end.
 
 use std::io::{IsTerminal as _, Write as _};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -10,13 +11,16 @@ use rancher_topology::Topology;
 
 use super::options::CommonArgs;
 use super::terminal;
-use crate::cli::remote::locked;
+use crate::cli::remote::{locked, quoted};
 use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
 use crate::cli::{Failure, Format, json, print, tell};
 
 /// The width of the line that is overwritten. It must not wrap.
 const WIDTH: usize = 79;
+
+/// The words in an advice to run `restore` or `kubernetes restore`.
+const RESTORE: &str = " restore FILE";
 
 /// A cluster whose events go to the terminal.
 pub(in crate::cli) struct Run<'a> {
@@ -78,8 +82,7 @@ impl<'a> Run<'a> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.file(), printer.start.elapsed().as_secs());
         // The planner does not know the name of the file.
-        let summary =
-            summary.replace("rancher-gen restore FILE", &format!("rancher-gen restore {}", self.args.file()));
+        let summary = summary.replace(RESTORE, &format!(" restore {}", self.args.file()));
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));
@@ -224,6 +227,12 @@ pub(super) fn summary(report: &Report, file: &str, seconds: u64) -> String {
             )
         }
     }
+}
+
+/// Repeats `--secrets` in an advice to restore, because a refused deployment leaves no secret on an empty machine.
+pub(super) fn with_secrets(summary: &str, files: &[PathBuf]) -> String {
+    let add = |words: String, path: &PathBuf| words + " --secrets " + &quoted(&path.to_string_lossy());
+    summary.replace(RESTORE, &files.iter().fold(RESTORE.to_owned(), add))
 }
 
 fn healthy(Report { nodes, certificates, .. }: &Report) -> String {

@@ -17,7 +17,7 @@ use crate::deploy::options::Consent;
 use crate::deploy::plan::Plan;
 use crate::deploy::steps::{Move, place};
 use crate::deploy::survey::Survey;
-use crate::remote::{CopyState, Reply, service_of};
+use crate::remote::{CopyState, Reply};
 
 const NO_COPY: &str = "To go on without a copy";
 
@@ -81,7 +81,6 @@ impl Data {
                 data.emptied.insert(id);
             }
         }
-        data.emptied.extend(options.restored(topology).map(|own| own.service));
         // The same command has to finish an interrupted deployment, so this is no obstacle.
         for name in options.moves.iter().filter(|name| !data.moving.contains(*name)) {
             data.notes.push(format!("no data of {name} has to move, or an earlier run has copied it"));
@@ -263,8 +262,9 @@ impl Data {
 }
 
 fn is_restored(Context { topology, options, .. }: Context<'_>, node: NodeId, path: &str) -> bool {
-    let here = options.restored(topology).filter(|own| topology[own.service].placement.contains(&node));
-    here.flat_map(|own| &own.folders).any(|folder| std::path::Path::new(path).starts_with(folder))
+    options
+        .restored(topology)
+        .any(|own| topology[own.service].placement.contains(&node) && own.folder_with(path).is_some())
 }
 
 /// Returns the advice for a service with backups. The command names all services that lack their data.
@@ -308,11 +308,10 @@ fn excuse(
     let mut others = others.filter(|(name, one)| {
         one.reply.data.iter().any(|[_, owner, path]| owner == name && !one.reply.lost_data.contains(path))
     });
-    let runs = |(name, one): (&str, &Machine)| {
-        one.reply.health.iter().any(|(own, why)| why.is_none() && service_of(own) == name)
-    };
     match data_need(topology, id) {
-        DataNeed::AnyMember if others.any(runs) => Some("It gets a copy from the other members"),
+        DataNeed::AnyMember if others.any(|(name, one)| one.reply.runs(name)) => {
+            Some("It gets a copy from the other members")
+        }
         DataNeed::None if others.next().is_some() => Some("Its other replicas keep theirs"),
         _ => None,
     }

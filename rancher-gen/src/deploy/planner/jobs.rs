@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rancher_topology::rollout::planning::users_of;
 use rancher_topology::rollout::{servers_of_job, stored_data};
 use rancher_topology::topology::{NodeId, ServiceId, Topology};
 
@@ -11,7 +12,7 @@ use crate::deploy::obstacle::Obstacle;
 use crate::deploy::steps::{Change, Effect, Step};
 use crate::deploy::survey::Survey;
 
-/// Returns the jobs whose success no longer counts: their image is `rebuilt`, or the data that they prepared is `emptied`.
+/// Returns the jobs whose success no longer counts: their image is `rebuilt`, or the data that they prepared is `emptied` or restored.
 pub(super) fn reruns(
     Context { topology, options, .. }: Context<'_>,
     rebuilt: &BTreeSet<String>,
@@ -22,9 +23,14 @@ pub(super) fn reruns(
         servers_of_job(topology, job).contains(service)
             || stored_data(topology, job).iter().any(|path| folders.contains(path))
     };
+    let restored = || options.restored(topology).map(|own| own.service);
+    // These include the connections that the file only implies.
+    let users: Vec<ServiceId> = restored().flat_map(|id| users_of(topology, id)).collect();
     let jobs = topology.service_ids().filter(|id| topology[*id].runs_once() && !options.rolls_back());
     jobs.filter(|id| {
-        rebuilt.contains(&topology[*id].image) || emptied.iter().any(|service| prepares(*id, service))
+        rebuilt.contains(&topology[*id].image)
+            || users.contains(id)
+            || emptied.iter().copied().chain(restored()).any(|service| prepares(*id, &service))
     })
     .map(|id| topology[id].name.to_string())
     .collect()

@@ -63,7 +63,6 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
     plan.builds = builds;
     plan.obstacles.extend(restore::unfinished(context));
     let restore = Restore::of(context, &mut plan);
-    plan.reruns.extend(restore.jobs());
 
     // 3. The changes on each node.
     let mut changes = change::all(version, survey, &plan.builds);

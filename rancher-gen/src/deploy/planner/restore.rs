@@ -15,7 +15,7 @@ use crate::deploy::obstacle::Obstacle;
 use crate::deploy::options::{Consent, OTHER_IMAGE};
 use crate::deploy::plan::Plan;
 use crate::deploy::steps::{Change, Effect, ServiceChange, Step};
-use crate::remote::{Reply, Snapshot, service_of};
+use crate::remote::Snapshot;
 
 pub(super) struct Restore<'a> {
     context: Context<'a>,
@@ -68,12 +68,6 @@ impl<'a> Restore<'a> {
         Self { context, chosen, users }
     }
 
-    /// Returns the jobs that prepare the data, also over a connection that the file only implies.
-    pub(super) fn jobs(&self) -> impl Iterator<Item = String> {
-        let all = self.users.iter().map(|id| &self.context.topology[*id]);
-        all.filter(|own| own.runs_once()).map(|own| own.name.to_string())
-    }
-
     fn is_user(&self, service: &topology::Service) -> bool {
         !service.is_job() && self.users.iter().any(|id| self.context.topology[*id].name == service.name)
     }
@@ -101,7 +95,10 @@ impl<'a> Restore<'a> {
                 if is_replaced || self.is_user(service) {
                     let mut start = ServiceChange::new(&name, Effect::Start);
                     start.new = service.is_container().then(|| service.image.clone());
-                    change.services.retain(|one| one.name != start.name);
+                    if let Some(position) = change.services.iter().position(|one| one.name == start.name) {
+                        let planned = change.services.remove(position);
+                        (start.old, start.build) = (planned.old, planned.build);
+                    }
                     change.outdated.retain(|one| one.name != start.name);
                     change.services.push(start);
                 }
@@ -114,7 +111,7 @@ impl<'a> Restore<'a> {
     fn lacks_server(&self, backup: &topology::Backup) -> bool {
         let Context { topology, survey, .. } = self.context;
         backup.is_in_place()
-            && !survey.members().any(|(_, one)| runs(&one.reply, &topology[backup.service].name))
+            && !survey.members().any(|(_, one)| one.reply.runs(&topology[backup.service].name))
     }
 
     /// Returns the nodes that get a backup. A running server needs only its healthy members.
@@ -123,7 +120,7 @@ impl<'a> Restore<'a> {
         let (service, needs_all) =
             (&topology[backup.service], !backup.is_in_place() || self.lacks_server(backup));
         let takes_part = |node: &NodeId| {
-            !survey.of(*node).is_skipped && (needs_all || runs(&survey.of(*node).reply, &service.name))
+            !survey.of(*node).is_skipped && (needs_all || survey.of(*node).reply.runs(&service.name))
         };
         service.placement.iter().copied().filter(takes_part).collect()
     }
@@ -260,10 +257,6 @@ fn other_images(Context { topology, survey, options }: Context<'_>) -> Option<Ob
         Obstacle::new(OTHER_IMAGE, reason)
             .unless("To deploy these images", Consent::Accept(vec![OTHER_IMAGE.to_owned()])),
     )
-}
-
-fn runs(reply: &Reply, service: &str) -> bool {
-    reply.health.iter().any(|(name, why)| why.is_none() && service_of(name) == service)
 }
 
 /// Refuses to start a service whose restore was interrupted.

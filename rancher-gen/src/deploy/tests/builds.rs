@@ -3,8 +3,8 @@
 use super::identity::{running, shop};
 use super::simulation::Simulation;
 use super::{Options, options, refusals, run, text};
-use crate::deploy::Report;
 use crate::deploy::version::Build;
+use crate::deploy::{Report, healthy, planner};
 use crate::remote::{Action, Host, JobState, Nodes, Problem, Reply};
 
 /// Simulated nodes whose answers a function changes.
@@ -51,6 +51,29 @@ fn summary(report: &Report) -> String {
         None => tasks.collect::<Vec<_>>().join(", "),
         Some(error) if report.plan.obstacles.is_empty() => error.lines().next().unwrap().to_owned(),
         Some(_) => refusals(&report.plan),
+    }
+}
+
+#[test]
+fn a_restore_names_the_images_and_builds_that_it_changes_and_runs_the_migrations() {
+    let saved = [
+        ("services:", "backups: {to: /backups}\nservices:"),
+        ("placement: d,", "placement: d, backup: '@daily',"),
+        ("after: migrate", "after: migrate, traffic-to: db"),
+    ];
+    let old = shop(&saved);
+    let files = old.tree.iter().map(|(path, file)| (path.to_string(), file.contents.clone())).collect();
+    let new = shop(&[&saved[..], &[("17.6", "17.7")]].concat());
+    let mut survey = healthy::survey(&old.topology, &files, &new);
+    for machine in &mut survey.machines[..2] {
+        machine.reply.running_builds = vec![["web", "a"].map(str::to_owned)];
+        machine.reply.builds = vec![["b", ""].map(str::to_owned)];
+        machine.reply.tags = vec![["web:1", "b"].map(str::to_owned)];
+    }
+    let options = Options { restore: vec!["db".to_owned()], ..options() };
+    let plan = text(&planner::plan(&new, &survey, &options));
+    for words in ["starts db (17.6 -> 17.7)", "runs the job migrate", "starts web (build b)"] {
+        assert!(plan.contains(words), "{plan}");
     }
 }
 

@@ -14,6 +14,7 @@ mod recreated;
 pub(super) mod scratch;
 mod stand_in;
 mod start;
+mod twin;
 mod view;
 mod words;
 
@@ -35,6 +36,7 @@ pub(super) use recreated::on_nodes;
 pub use recreated::{Recreated, outdated, recreated};
 pub use start::Order;
 pub(super) use start::needs;
+use twin::Twin;
 pub(crate) use view::Logging;
 
 use super::{Context, Output, RenderError, Rendering};
@@ -59,12 +61,16 @@ pub struct Stack {
     pub instances: Vec<InstanceId>,
     /// The containers that share their network namespace with others in this stack.
     pub owners: Vec<InstanceId>,
+    twin: Option<Twin>,
 }
 
 impl Stack {
     /// Returns the stack of a job. No starter has its name, because names contain no `@`.
     pub(super) fn of_job(topology: &Topology, instance: InstanceId) -> Self {
-        let name = format!("job@{}", topology[topology[instance].service].name);
+        Self::of_one(format!("job@{}", topology[topology[instance].service].name), instance)
+    }
+
+    fn of_one(name: String, instance: InstanceId) -> Self {
         Self {
             file: format!("compose.{name}.yaml"),
             name,
@@ -72,6 +78,7 @@ impl Stack {
             startable: true,
             instances: vec![instance],
             owners: Vec::new(),
+            twin: None,
         }
     }
 
@@ -172,6 +179,7 @@ pub fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
                 startable: true,
                 instances,
                 owners,
+                twin: None,
             },
             StartedBy::Starter(id) => Stack {
                 name: topology[id].name.to_string(),
@@ -180,6 +188,7 @@ pub fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
                 startable: is_startable(topology, started_by),
                 instances,
                 owners,
+                twin: None,
             },
         }
     };

@@ -7,6 +7,7 @@ use rancher_topology::scalar::{FileMode, FileOwner};
 use rancher_topology::topology::{InstanceId, SecretReference, Service, Topology};
 use serde::Serialize;
 
+use super::twin::Twin;
 use super::{Stack, files, options};
 use crate::output::{Context, RenderError, Rendering, held, secrets};
 use crate::tree::digest;
@@ -93,7 +94,7 @@ impl Stack {
 
     /// The folder is on disk, because Docker restarts containers at boot before any unit of ours can fill `/run`.
     fn secrets_folder(&self) -> String {
-        if self.is_stand_in() || self.scratch_of().is_some() {
+        if self.twin.is_some() {
             self.root() + "/secrets"
         } else {
             format!("/var/lib/rancher-gen/secrets/{}", self.name)
@@ -170,9 +171,9 @@ fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
     let encoded = || stack.encoded_references(topology);
     let script = Script {
         file: &stack.file,
-        unit: match stack.scratch_of() {
-            Some(_) => "backup.sh".to_owned(),
-            None if stack.is_stand_in() => "install.sh".to_owned(),
+        unit: match stack.twin {
+            Some(Twin::Scratch(_)) => "backup.sh".to_owned(),
+            Some(Twin::StandIn(_)) => "install.sh".to_owned(),
             None => stack.unit(),
         },
         waits: stack.instances.iter().any(|one| keeps_old_files(topology, *one)),

@@ -1,15 +1,9 @@
 //! The container in which `backup.sh` restores a dump. It has no network, and mounts nothing that the service writes to.
 
-use rancher_topology::topology::{Backup, InstanceId, StartedBy, Topology};
+use rancher_topology::topology::{Backup, InstanceId, Topology};
 
-use super::{Dialect, Stack, prepare, view};
+use super::{Dialect, Stack, Twin, prepare, view};
 use crate::output::{Context, RenderError, Rendering};
-
-impl Stack {
-    pub(super) fn scratch_of(&self) -> Option<&str> {
-        self.name.strip_prefix("scratch@")
-    }
-}
 
 /// Renders the files into a folder. Returns the other writable mounts, of which the node makes copies.
 pub(in crate::output) fn render(
@@ -20,14 +14,7 @@ pub(in crate::output) fn render(
     out: &mut Rendering,
 ) -> Result<Vec<String>, RenderError> {
     let topology = cx.topology;
-    let stack = Stack {
-        name: format!("scratch@{}", topology[backup.service].name),
-        file: "compose.yaml".to_owned(),
-        started_by: StartedBy::Person,
-        startable: true,
-        instances: vec![instance],
-        owners: Vec::new(),
-    };
+    let stack = Stack::of_twin(Twin::Scratch(topology[backup.service].name.to_string()), instance);
     let dialect = Dialect::of(&topology.pool_of(topology[instance].node).engine);
     let (volumes, others) = volumes(topology, backup, &stack.root());
     let view = view::scratch(topology, instance, &stack, dialect, &volumes)?;
@@ -45,15 +32,13 @@ fn volumes(topology: &Topology, backup: &Backup, root: &str) -> (Vec<String>, Ve
         if rest.split([':', ',']).skip(1).any(|option| option == "ro") {
             return volume.clone();
         }
-        let inside = backup.folders.iter().enumerate().find_map(|(position, folder)| {
-            let below =
-                source.strip_prefix(folder).filter(|below| below.is_empty() || below.starts_with('/'));
-            Some((position, below?))
-        });
-        match inside {
+        match backup.folder_with(source) {
             // A new volume gets the owner of the image's folder.
             Some(_) if !source.starts_with('/') => format!("{source}.rancher-gen-scratch:{rest}"),
-            Some((position, below)) => format!("{root}/data/{position}{below}:{rest}"),
+            Some(position) => {
+                let below = source.strip_prefix(&backup.folders[position]).unwrap_or_default();
+                format!("{root}/data/{position}{below}:{rest}")
+            }
             None => {
                 others.push(source.to_owned());
                 format!("{root}/mounts/{}:{rest}", others.len() - 1)

@@ -5,40 +5,14 @@
 use std::fmt::Write as _;
 
 use rancher_topology::rollout::planning::{is_switched, switched_ports};
-use rancher_topology::topology::{InstanceId, NodeId, Service, StartedBy, Topology};
+use rancher_topology::topology::{NodeId, Service, Topology};
 
-use super::{Dialect, Stack, grace_seconds, prepare, view};
+use super::{Dialect, Stack, Twin, grace_seconds, prepare, view};
 use crate::output::{Context, RenderError, Rendering};
 use crate::tree::Mode;
 
 /// The seconds for open connections, if no load balancer sets them.
 const DRAIN_TIME: u64 = 30;
-
-impl Stack {
-    fn stands_in_for(&self) -> Option<&str> {
-        self.name.strip_prefix("stand-in@")
-    }
-
-    pub(super) fn is_stand_in(&self) -> bool {
-        self.stands_in_for().is_some()
-    }
-
-    /// Returns the folder below which the node has the files of the containers. It is empty for installed files.
-    pub(super) fn root(&self) -> String {
-        if let Some(service) = self.scratch_of() {
-            return format!("/var/lib/rancher-gen/backups/{service}/scratch");
-        }
-        self.stands_in_for().map(|name| format!("/var/lib/rancher-gen/stand-ins/{name}")).unwrap_or_default()
-    }
-
-    pub(super) fn container(&self, topology: &Topology, instance: InstanceId) -> String {
-        if let Some(service) = self.scratch_of() {
-            return format!("rancher-gen-scratch.{service}");
-        }
-        let prefix = if self.is_stand_in() { "rancher-gen-stand-in." } else { "" };
-        format!("{prefix}{}", topology.container_name(instance))
-    }
-}
 
 pub(super) fn render(
     cx: &Context<'_>,
@@ -51,14 +25,7 @@ pub(super) fn render(
     {
         let name = topology.container_name(instance);
         let folder = format!("nodes/{}/stand-ins/{name}", topology[node].name);
-        let stack = Stack {
-            name: format!("stand-in@{name}"),
-            file: "compose.yaml".to_owned(),
-            started_by: StartedBy::Person,
-            startable: true,
-            instances: vec![instance],
-            owners: Vec::new(),
-        };
+        let stack = Stack::of_twin(Twin::StandIn(name.to_string()), instance);
         let view = view::stand_in(topology, instance, &stack, dialect)?;
         out.template(cx, &format!("{folder}/compose.yaml"), "compose/compose.yaml.j2", &view)?;
         prepare::render(cx, &format!("{folder}/prepare.sh"), &stack, out)?;

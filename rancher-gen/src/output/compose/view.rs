@@ -9,6 +9,7 @@ use rancher_topology::topology::{
 };
 use serde::Serialize;
 
+use super::twin::Twin;
 use super::{Dialect, Stack, files, health, network, options, prepare, start, words};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
@@ -145,8 +146,8 @@ pub(super) fn stack(
         startable: stack.startable,
         supervised: stack.supervised(),
         job: job.is_some(),
-        stand_in: stack.is_stand_in(),
-        scratch: stack.scratch_of().is_some(),
+        stand_in: matches!(stack.twin, Some(Twin::StandIn(_))),
+        scratch: matches!(stack.twin, Some(Twin::Scratch(_))),
         unit: stack.unit(),
         file: stack.file.clone(),
         program: dialect.program().rsplit('/').next().unwrap_or_default(),
