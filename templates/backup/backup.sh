@@ -13,7 +13,7 @@
 set -uo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
-# From backups/SERVICE/backup.conf.
+# From backups/SERVICE/backup.conf, which names at least one folder.
 REPOSITORY='' KEEP_DAYS='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=()
 declare -A SCRIPTS=()
 
@@ -21,6 +21,10 @@ die() {
     echo "backup.sh: $*" >&2
     exit 1
 }
+
+. install/folders.sh
+
+. install/twin.sh
 
 . backup/repository.sh
 
@@ -41,8 +45,10 @@ lock() { # DESCRIPTOR SUBJECT
 }
 
 clean_up() {
+    local code=$?
     trap '' HUP INT PIPE TERM
     end_guarded
+    [ "$code" = 0 ] || end_scripts
     resume_service
     rm -rf "$WORK/new"
     [ -e "$WORK/staged" ] || remove_scratch

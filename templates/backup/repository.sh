@@ -33,19 +33,19 @@ read_repository() { with_restic --no-lock --no-cache --quiet "$@"; } # WORDS
 
 snapshots() { read_repository snapshots --json | sed 's/{"time"/\n/g'; }
 
-list_backups() {
-    snapshots | sed -nE 's/.*"backup=([0-9]+):([0-9a-f]+):([0-9]+):([0-9]+):([a-z]+)".*"short_id":"([0-9a-f]+)".*/\1 \6 \2 \3 \4 \5/p' | sort -rn
+# Reads snapshots, and prints the list of the backups among them.
+finished() {
+    sed -nE 's/.*"backup=([0-9]+):([0-9a-f]+):([0-9]+):([0-9]+):([a-z]+)".*"short_id":"([0-9a-f]+)".*/\1 \6 \2 \3 \4 \5/p' | sort -rn
 }
+
+list_backups() { snapshots | finished; }
 
 # The time of the `last` backup, or of the last `proven` one. It is void for another repository.
 record() { echo "$2 $REPOSITORY" >"$WORK/$1.new" && mv -f "$WORK/$1.new" "$WORK/$1"; } # NAME TIME
 
 knows_backups() { [ "$(cut -d' ' -f2- "$WORK/last" 2>/dev/null)" = "$REPOSITORY" ]; }
 
-record_newest() {
-    local all
-    if all=$(list_backups 2>/dev/null) && [ -n "$all" ]; then record last "${all%% *}"; fi
-}
+record_newest() { [ -z "$1" ] || record last "${1%% *}"; } # LIST
 
 # restic 0.14 has one exit code for a wrong password and for no repository. `init` refuses a repository that exists.
 open_repository() {
@@ -68,9 +68,9 @@ expired() {
         NR > 2 && $3 "" == data "" && $1 < time - days * 86400 && $4 <= 10 * bytes { print $2 }'
 }
 
-remove_expired() {
+remove_expired() { # SNAPSHOTS
     local ids
-    ids=$(list_backups | expired && snapshots | sed -nE 's/.*"unfinished=.*"short_id":"([0-9a-f]+)".*/\1/p') || return
+    ids=$(finished <<<"$1" | expired && sed -nE 's/.*"unfinished=.*"short_id":"([0-9a-f]+)".*/\1/p' <<<"$1") || return
     # shellcheck disable=SC2086
     [ -z "$ids" ] || with_restic --quiet forget --prune $ids >/dev/null
 }

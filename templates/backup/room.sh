@@ -8,21 +8,23 @@ GUARDED=''
 short_of_room() { # KIB PATH...
     local sizes=() paths=()
     while [ "$#" -gt 0 ]; do sizes+=("$1") paths+=("$2") && shift 2; done
-    df -k --output=size,avail,target "${paths[@]}" | awk -v sizes="${sizes[*]}" 'NR > 1 {
+    set -- "${paths[@]}" # never empty
+    df -k --output=size,avail,target "$@" | awk -v sizes="${sizes[*]}" 'NR > 1 {
         split(sizes, all, " "); needed[$3] += all[NR - 1]; reserve = $1 / 20 > 1048576 ? 1048576 : $1 / 20
         if ($2 - needed[$3] < reserve) text = sprintf("%s has %d MiB free, and needs %d MiB", $3, $2 / 1024, (needed[$3] + reserve) / 1024 + 1)
     } END { printf "%s", text }'
 }
 
 # Runs a command, and stops it before it fills the disk of the working folder or of a path.
-guarded() { # PATH COMMAND...
-    local problem code
+guarded() { # [PATHS] -- COMMAND...
+    local problem code watched=(0 "$WORK")
+    while [ "$1" != -- ]; do watched+=(0 "$1") && shift; done
     set -m
     "${@:2}" </dev/null &
     GUARDED=$!
     set +m
     while kill -0 "$GUARDED" 2>/dev/null; do
-        problem=$(short_of_room 0 "$WORK" 0 "$1")
+        problem=$(short_of_room "${watched[@]}") # never empty
         [ -z "$problem" ] || die "the work was stopped, so that the services keep room on the disk: $problem"
         sleep 0.3
     done

@@ -3,14 +3,14 @@
 
 SUFFIX=.rancher-gen-scratch
 
-scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
+scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else real_path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
 
 remove_scratch() {
     local folder
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
     if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
-    for folder in "${FOLDERS[@]}"; do
+    for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
             rm -rf "$(scratch_of "$folder")"{,.unpacking}
         else
@@ -35,11 +35,18 @@ create_scratch_folders() {
     done
 }
 
+# Prints FOLDER<tab>PATH<tab>KIB for each folder at the time of a backup.
+saved_folders() { # ID
+    if [ "$(kind_of_backup)" = copy ]; then read_repository dump "$1" "$WORK/new/folders"; else read_repository dump "$1" /folders; fi
+}
+
+saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }'; } # FOLDER NUMBER
+
 unpack_folders() { # ID
     local folder list source target pattern
-    list=$(read_repository dump "$1" "$WORK/new/folders") || return
-    for folder in "${FOLDERS[@]}"; do
-        source=$(folder=$folder awk -F'\t' '$1 == ENVIRON["folder"] { print $2 }' <<<"$list")
+    list=$(saved_folders "$1") || return
+    for folder in "${FOLDERS[@]}"; do # never empty
+        source=$(saved_column "$folder" 2 <<<"$list")
         [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$list" | paste -sd' ')"
         # shellcheck disable=SC2001 # `&` needs bash 5.2
         pattern=$(sed 's/[][*?\]/\\&/g' <<<"$source")
@@ -54,7 +61,7 @@ copy_other_mounts() {
     local at path target=$WORK/scratch/mounts
     mkdir "$target" || return
     for at in "${!OTHER_MOUNTS[@]}"; do
-        if ! path=$(path_of "${OTHER_MOUNTS[at]}" 2>/dev/null) || [ ! -e "$path" ] || [ "$(size_of -m "$path")" -gt 100 ]; then
+        if ! path=$(real_path_of "${OTHER_MOUNTS[at]}" 2>/dev/null) || [ ! -e "$path" ] || [ "$(size_of -m "$path")" -gt 100 ]; then
             mkdir -m 1777 "$target/$at"
         else
             cp -aT "$path" "$target/$at" && find "$target/$at" \( -type s -o -name '*.lock' -o -name '*.pid' \) -delete
@@ -74,16 +81,25 @@ copy_configuration() {
     [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
 }
 
-# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
+# shellcheck disable=SC2086
 create_container() (
     name=${SERVICE,,}
-    set -- "$WORK/scratch" $COMPOSE -p "rancher-gen-scratch_${name//./-}"
+    set -- "$WORK/scratch" --no-start $COMPOSE -p "rancher-gen-scratch_${name//./-}"
     installed_secrets
-    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
-        set -a
-        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
-        exec "$@" -f "$0/compose.yaml" up --no-start' "$@"
+    create_twin "$@"
 )
+
+# On a kernel without memory limits, `docker update` succeeds and does nothing. The container still has `oom_score_adj`.
+limit_memory() { # PERCENT of the available memory
+    local told memory
+    if [ "$(docker info -f '{{.MemoryLimit}}' 2>/dev/null)" = false ]; then
+        echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
+        return
+    fi
+    memory=$(awk -v percent="$1" '$1 == "MemAvailable:" { printf "%dm", $2 / 1024 * percent / 100 }' /proc/meminfo)
+    told=$(docker update --memory "$memory" --memory-swap "$memory" "$CONTAINER" 2>&1) ||
+        die "the scratch copy of $SERVICE was not started, because its memory cannot be limited to $memory: $told"
+}
 
 scratch_failed() { # PREDICATE
     is_running || docker logs --tail 10 "$CONTAINER" 2>&1 | sed 's/^/    /' >&2
@@ -103,12 +119,11 @@ stop_scratch() {
 
 # Loads the dump into a new server, restarts it, and compares the facts of a second dump with those of the first.
 fill_scratch() { # PERCENT of the available memory
-    local told memory missing
+    local told missing
     copy_other_mounts && copy_configuration || return
     told=$(create_container 2>&1) || die "the scratch copy of $SERVICE cannot be created: $told"
     CONTAINER=rancher-gen-scratch.$SERVICE SCRATCH=yes
-    memory=$(awk -v percent="$1" '$1 == "MemAvailable:" { printf "%dm", $2 / 1024 * percent / 100 }' /proc/meminfo)
-    told=$(docker update --memory "$memory" --memory-swap "$memory" "$CONTAINER" 2>&1) || echo "the memory of the scratch copy has no limit: $told"
+    limit_memory "$1"
     start_scratch
     load_dump || scratch_failed 'does not accept the dump'
     rm "$WORK/scratch/dump"
@@ -131,21 +146,36 @@ unpack() { # ID PERCENT
     fi
 }
 
+# Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
+add_needs() { # ID, KIB of all folders, [`restore`]
+    local folder list=${FOLDERS[0]}$'\t\t'$2 kib place present
+    if [ "${#FOLDERS[@]}" -gt 1 ]; then list=$(saved_folders "$1" 2>/dev/null); fi
+    for folder in "${FOLDERS[@]}"; do # never empty
+        kib=$(saved_column "$folder" 3 <<<"$list") place=$(dirname "$(scratch_of "$folder")")
+        if [ "$METHOD" = in-place ]; then
+            if [ -z "${3-}" ]; then kib=0; fi
+            if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
+        elif [[ -n ${3-} && $folder == /* ]] && mountpoint -q "$folder"; then
+            # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
+            present=$(size_of -k "$folder/")
+            if ((kib > present)); then needs+=("$((kib - present))" "$folder"); fi
+            kib=$((kib + present))
+        fi
+        needs+=("${kib:-0}" "$place") places+=("$place")
+    done
+}
+
 build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore`]
-    local time id bytes kib kind problem place
+    local time id bytes kib kind problem needs=() places=()
     read -r time id _ bytes kib kind <<<"$1"
     [ "$kind" = "$(kind_of_backup)" ] || die "the backup $id is a $kind. To restore it, give $SERVICE the \`copy\` that it had then"
     remove_scratch
     create_scratch_folders || die "the folders of the scratch copy cannot be created"
-    place=$(dirname "$(scratch_of "${FOLDERS[0]}")")
     if [ "$kind" = copy ]; then bytes=0; fi
-    if [ "$METHOD" = in-place ] && [ -z "${3-}" ]; then kib=0; fi
-    if [ "$METHOD" = in-place ] && [[ ${FOLDERS[0]} == /* && -d ${FOLDERS[0]} ]]; then place=${FOLDERS[0]}; fi
-    # A mount point cannot be renamed, so its present data is copied aside.
-    if [[ $METHOD != in-place && -n ${3-} && ${FOLDERS[0]} == /* ]] && mountpoint -q "${FOLDERS[0]}"; then kib=$((kib + $(size_of -k "${FOLDERS[0]}/"))); fi
-    problem=$(short_of_room "$((bytes / 1024))" "$WORK" "$kib" "$place")
+    add_needs "$id" "$kib" "${3-}"
+    problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
-    guarded "$place" unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored"
+    guarded "${places[@]}" -- unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored" # never empty
     if [ "$METHOD" = in-place ] || [ -n "${ACCEPTS_DIFFERENCES-}" ]; then
         echo "the backup $id of $SERVICE was read"
     else
@@ -165,10 +195,10 @@ check() {
 }
 
 stage() { # ID
-    local line
-    line=$(list_backups | grep -F " $1 ") || die "$REPOSITORY lists no backup $1"
+    local all line
+    { all=$(list_backups) && line=$(grep -F " $1 " <<<"$all"); } || die "$REPOSITORY lists no backup $1"
     build_scratch "$line" 90 restore
-    record_newest
+    record_newest "$all"
     sync
     echo "$1" >"$WORK/staged"
 }

@@ -11,7 +11,24 @@ on_server() { # SCRIPT
     fi
     # The arguments can have a password, so they are on no command line.
     ARGUMENTS=$(docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$CONTAINER") \
-        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" "$CONTAINER" sh -ec "$script"
+        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "RANCHER_GEN_BACKUP=$SERVICE" "$CONTAINER" sh -ec "$script"
+}
+
+# A script outlives its `docker exec`, so a load that was stopped could still replace the data. After SIGINT, a client cancels its query.
+# Children end before their parents: PostgreSQL as process 1 takes a killed orphan for a crash, and drops all connections.
+# shellcheck disable=SC2016 # the shell of the container expands it
+end_scripts() {
+    { [ -n "$CONTAINER" ] && [ "$(kind_of_backup)" = dump ] && is_running; } || return 0
+    timeout 60 docker exec "$CONTAINER" sh -c 'cd /proc && for signal in INT INT TERM TERM KILL KILL KILL KILL 0; do
+            all= parents=
+            for id in [0-9]*; do
+                case $(tr "\0" " " <"$id/environ") in *"$0 "*) all="$all $id" parents="$parents $(sed -n "s/^PPid:.//p" "$id/status") " ;; esac
+            done
+            [ -n "$all" ] || exit 0
+            for id in $all; do case $parents in *" $id "*) ;; *) kill "-$signal" "$id" ;; esac; done
+            sleep 1
+        done; exit 1' "RANCHER_GEN_BACKUP=$SERVICE" </dev/null 2>/dev/null ||
+        echo "backup.sh: a dump or its load can still be running. See: docker top $CONTAINER" >&2
 }
 
 is_running() {
@@ -52,11 +69,13 @@ dump_into() { # FOLDER
 }
 
 load() {
+    local folder paths=()
     [ -e "$WORK/staged" ] || die "no backup of $SERVICE is staged"
     rm "$WORK/staged"
     wait_for_service
     if is_standby; then exit 3; fi
-    guarded "$(path_of "${FOLDERS[0]}")" load_dump || die "the dump cannot be loaded, and $SERVICE keeps its present data"
+    for folder in "${FOLDERS[@]}"; do paths+=("$(path_of "$folder")"); done # never empty
+    guarded "${paths[@]}" -- load_dump || die "the dump cannot be loaded, and $SERVICE keeps its present data" # never empty
 }
 
 load_dump() {

@@ -107,6 +107,8 @@ set -u
 
 . install/facts.sh
 
+. install/folders.sh
+
 . install/data.sh
 
 . install/ownership.sh

@@ -31,13 +31,6 @@ has_no_data() { # FOLDER|VOLUME
     path=$(locate_data "$1") && is_empty "$path"
 }
 
-# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
-identity_of() { # PATH
-    local birth inode
-    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
-    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
-}
-
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
     [ -e "$IDENTITIES" ] || return

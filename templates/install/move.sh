@@ -11,17 +11,6 @@ SENT=/run/rancher-gen-sent
 # Extended attributes include ACLs and capabilities. The label of SELinux follows from the policy of each node.
 ATTRIBUTES=(--xattrs '--xattrs-include=*' --xattrs-exclude=security.selinux)
 
-is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
-
-# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
-path_of() { # FOLDER|VOLUME
-    local volume
-    if [[ $1 == /* ]]; then echo "$1" && return; fi
-    volume=$(docker volume inspect "$1") || exit 1
-    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
-    docker volume inspect -f '{{.Mountpoint}}' "$1"
-}
-
 # Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
 users_of() { # FOLDER
     local name unit ids

@@ -105,13 +105,10 @@ copy_stand_in_files() { # CONTAINER
     sed -i "s|^    image: .*|    image: \"$(repository_of "$image"):rancher-gen-$build\"|" "$folder/compose.yaml"
 }
 
-# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
-create_stand_in() { # CONTAINER
-    run_with_secrets bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
-        set -a
-        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
-        exec "$@" -f "$0/compose.yaml" up -d' "$STAND_INS/$1" $COMPOSE -p "$(project_of "stand-in_$1")"
-}
+. install/twin.sh
+
+# shellcheck disable=SC2086
+create_stand_in() { run_with_secrets create_twin "$STAND_INS/$1" -d $COMPOSE -p "$(project_of "stand-in_$1")"; } # CONTAINER
 
 # It has the checks of this folder. No later check comes before its first client, so it also has to run for some seconds.
 stand_in_is_well() { ETC=$HERE HOLDER='' RANCHER_GEN_SECRETS=$STAND_INS/$1/secrets.env is_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]; } # CONTAINER

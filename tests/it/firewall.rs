@@ -57,6 +57,15 @@ fn scripts_and_rules_are_compatible_with_centos_7() {
     assert!(read > 10);
 }
 
+#[test]
+fn the_scripts_of_backups_and_alerts_are_compatible_with_bash_4_2() {
+    for name in ["backup/backup.sh.j2", "alerts/watch.sh.j2"] {
+        let text = rancher_gen::template::Templates::embedded().render(name, &()).unwrap();
+        assert_eq!(TOO_NEW.iter().find(|(words, _)| text.contains(words)), None, "{name}");
+        old_bash_can_read(name, &text);
+    }
+}
+
 /// bash 4.2: no `${x@Q}` (4.4), and under `set -u` an empty array is unset, so it is expanded as `${a[@]+"${a[@]}"}`.
 fn old_bash_can_read(path: &str, text: &str) {
     for (number, line) in text.lines().enumerate() {

@@ -118,11 +118,12 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     let [alert] = &hook.texts()[earlier..] else { panic!("{:?}", hook.texts()) };
     assert_says(alert, "data does not answer");
     replace(&mut cluster, &MACHINES[2..]);
+    assert_says(&cluster.ends_with(1, "status"), "MISSING");
     assert_says(
         &cluster.ends_with(1, "deploy --yes --secrets secrets.env"),
-        "rancher-gen restore topology.yaml db redis",
+        "rancher-gen restore topology.yaml --secrets secrets.env db redis",
     );
-    cluster.ends_with(0, "restore db redis --yes --secrets secrets.env");
+    cluster.ends_with(0, "restore --secrets secrets.env db redis --yes");
     assert_page(&cluster, SAVED);
     assert_eq!(
         sql(
@@ -146,6 +147,10 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         &hook.texts().concat(),
         "job check-backup-db: its last run ended with exit code 1. The newest backup may not restore",
     );
+    let failed = || cluster.run("data", "systemctl --failed --no-legend list-units 'rancher-gen-*'");
+    assert_says(&failed(), "check-backup-db");
+    cluster.ends_with(0, "uninstall --yes");
+    assert_eq!(failed(), "");
 }
 
 fn a_cut_dump_is_not_stored(cluster: &Cluster) {
@@ -154,6 +159,16 @@ fn a_cut_dump_is_not_stored(cluster: &Cluster) {
         cluster.machines["data"].command(&format!("docker exec -i db install /dev/stdin {link}"));
     feed(&mut install, &format!("#!/bin/sh\n{real} \"$@\" | head -n 500"));
     assert_says(&cluster.ends_with(1, "run backup-db"), "no backup was stored");
+
+    // A dump that is stopped ends in the container too, and the server does not take that for a crash.
+    feed(&mut install, "#!/bin/sh\npsql -c 'select pg_sleep(999)'");
+    cluster.run("data", "systemctl start --no-block rancher-gen-job@backup-db");
+    eventually("the dump", || {
+        !sql(cluster, "select 1 from pg_stat_activity where wait_event = 'PgSleep'").is_empty()
+    });
+    cluster.run("data", "systemctl stop rancher-gen-job@backup-db");
+    assert_eq!(sql(cluster, "select query from pg_stat_activity where wait_event = 'PgSleep'"), "");
+    cluster.run("data", "! docker logs db 2>&1 | grep reinitializing");
     assert_eq!(cluster.run("data", &format!("{RESTIC} -q list snapshots")).lines().count(), 1);
     cluster.run("data", &format!("docker exec db ln -sf {real} {link}"));
     cluster.ends_with(0, "run backup-db");

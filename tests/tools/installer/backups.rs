@@ -29,6 +29,75 @@ fn only_a_comparable_backup_of_the_same_data_replaces_an_old_one() {
     );
 }
 
+/// Like [`Node::check`], with the functions of `backup.sh` for the folders `a/data` and `b/data`.
+#[track_caller]
+fn check(setup: &str, table: &[(&str, &str)]) {
+    let start = format!(
+        "cd {}; . backup/backup.sh; cd ~; SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
+        mkdir -p work a/data b/data",
+        top().join("templates").display()
+    );
+    Node::new().check(&format!("{start}\n{setup}"), table);
+}
+
+#[test]
+fn the_disk_of_each_folder_needs_room_for_that_folder() {
+    // Each path is a disk with 50 MiB free, of which 10 are the reserve.
+    let setup = r#"df() { echo; for path in "${@:3}"; do if [ -e $path/full ]; then echo 204800 0 $path; else echo 204800 51200 $path; fi; done; }
+        read_repository() { printf '%s\t-\t%s\n' ~/b/data $b ~/a/data $a; }
+        mountpoint() { [ "$2" = "${mount-}" ]; }
+        size_of() { echo 20000; }
+        unpack() { [ -z "${fills-}" ] || { touch $fills/full; sleep 60; }; }
+        try() { a=$1 b=$2; trap 'end_guarded; rm -f {a,b,b/data}/full' EXIT; build_scratch "1 id x 1 $((a + b)) $(kind_of_backup)" 50 ${3-}; }"#;
+    check(
+        setup,
+        &[
+            ("try 30000 30000", "the backup id of db was restored…"),
+            ("try 1 45000", "…no room…~/b has 50 MiB free, and needs 54 MiB"),
+            ("FOLDERS=(~/a/renamed); METHOD=dump try 45000 0", "…no room…~/a has…"),
+            ("mount=~/b/data try 1 30000", "the backup id of db was restored…"),
+            ("mount=~/b/data try 1 30000 restore", "…no room…~/b has 50 MiB free, and needs 59 MiB"),
+            ("touch b/data/full; mount=~/b/data try 1 20001 restore", "…no room…~/b/data has 0 MiB…"),
+            ("METHOD=in-place try 1 45000", "the backup id of db was read"),
+            ("METHOD=in-place try 1 45000 restore", "…no room…~/b/data has…"),
+            ("fills=b try 1 1", "…the work was stopped…~/b has 0 MiB…"),
+        ],
+    );
+}
+
+#[test]
+fn a_scratch_copy_lacks_a_memory_limit_only_if_the_kernel_has_none() {
+    check(
+        "docker() { if [ $1 = info ]; then echo $limits; else echo reason; $update; fi; }",
+        &[
+            ("limits=true update=true limit_memory 50; echo starts", "starts"),
+            ("limits=true update=false limit_memory 50; echo starts", "…was not started…: reason"),
+            ("limits=false update=true limit_memory 50; echo starts", "this kernel cannot limit…starts"),
+        ],
+    );
+}
+
+#[test]
+fn only_a_complete_dump_is_stored() {
+    let setup = r#"METHOD=dump; SCRIPTS[facts]='grep -x end "$1"'; exec 3>&1
+        on_server() { [ $1 != dump ] || eval "$dump"; }
+        short_of_room() { :; }
+        open_repository() { :; }
+        date() { echo 7; }
+        with_restic() { printf '%s ' "${*:2:1}" >&3; }
+        snapshots() { printf 'list ' >&3; printf '%s\n' '"backup=7:a:1:1:dump" "short_id":"b"' '"unfinished=1" "short_id":"c"'; }"#;
+    let refusal = "backup.sh: the dump of db has failed or is incomplete, and no backup was stored";
+    check(
+        setup,
+        &[
+            ("dump='echo end' save", "backup tag list the backup of db (4B) is in box\nforget"),
+            ("dump='echo cut' save", refusal),
+            ("dump='echo end; false' save", refusal),
+            ("dump=true save", refusal),
+        ],
+    );
+}
+
 #[test]
 fn an_old_backup_and_a_missing_first_one_are_problems() {
     let node = Node::new();
