@@ -303,7 +303,7 @@ impl Row {
         state.extend(self.backups.map(|ages| match (ages.last.map(age), ages.proven.map(age)) {
             (None, _) => "; no backup yet".to_owned(),
             (Some(last), None) => format!("; backup {last} old, none proven"),
-            (Some(last), Some(proven)) => format!("; backup {last} old, proven one {proven} old"),
+            (Some(last), Some(proven)) => format!("; backup {last} old, last proven backup {proven} old"),
         }));
         state
     }

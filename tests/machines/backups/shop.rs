@@ -105,7 +105,7 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     for job in ["backup-db", "backup-redis", "check-backup-db"] {
         cluster.ends_with(0, &format!("run {job}"));
     }
-    assert_says(&cluster.ends_with(0, "status"), "min old, proven one ");
+    assert_says(&cluster.ends_with(0, "status"), "min old, last proven backup ");
     a_cut_dump_is_not_stored(&cluster);
     cluster.ends_with(0, &format!("deploy --yes --image web={APP}:1.0.1"));
     sql(&cluster, "insert into orders values (1)");

@@ -220,12 +220,19 @@ impl<'a> Restore<'a> {
 
     pub(super) fn describe(&self, plan: &mut Plan) {
         let topology = self.context.topology;
+        let first_step = |steps: &[Step], is_it: &dyn Fn(&Phase) -> bool| {
+            let position =
+                steps.iter().position(|step| matches!(step, Step::Restore(phase) if is_it(phase)))?;
+            Some((position + 1).to_string())
+        };
+        let stop =
+            first_step(&plan.steps, &|phase| phase.errands.iter().any(|one| one.words.starts_with("stop ")));
         for (backup, _) in &self.chosen {
             let name = &topology[backup.service].name;
             plan.is_final = true;
             plan.interrupt(
                 name,
-                None,
+                first_step(&plan.steps, &|phase| phase.replaces.as_deref() == Some(name.as_str())),
                 "its data goes back to the backup, without any later write".to_owned(),
             );
             if self.lacks_server(backup) {
@@ -233,7 +240,7 @@ impl<'a> Restore<'a> {
             }
         }
         for user in self.users.iter().map(|id| &topology[*id]).filter(|own| !own.is_job()) {
-            plan.interrupt(&user.name, None, "it is stopped, because it uses that data".to_owned());
+            plan.interrupt(&user.name, stop.clone(), "it is stopped, because it uses that data".to_owned());
         }
     }
 }

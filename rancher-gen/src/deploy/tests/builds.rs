@@ -75,6 +75,10 @@ fn a_restore_names_the_images_and_builds_that_it_changes_and_runs_the_migrations
     for words in ["starts db (17.6 -> 17.7)", "runs the job migrate", "starts web (build b)"] {
         assert!(plan.contains(words), "{plan}");
     }
+    assert!(
+        !plan.contains("db its data") && !plan.contains("web it is"),
+        "an interruption lacks its step: {plan}"
+    );
 }
 
 #[test]
