@@ -73,7 +73,7 @@ retire_processes() { # [all]
     if live && [ -z "${1-}" ] && [ -n "$member" ]; then
         for name in $PROCESSES; do record_applied "$name" healthy once; done
     fi
-    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && forget_failures "${units[@]}"; fi # never empty
+    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
     if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
     change rmdir "$ROOT$APPLIED" 2>/dev/null || true
 }

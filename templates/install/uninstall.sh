@@ -67,7 +67,7 @@ uninstall_all() {
     change rm -rf "$UNFINISHED" "$HOLD" "$JOBS" "$ROOT$PAUSED" "$ROOT$STOPPED"
     if live; then
         run systemctl daemon-reload
-        forget_failures 'rancher-gen-*'
+        reset_failed_units 'rancher-gen-*'
         forget_addresses
         remove_account_key
         change rm -rf "$BACKUPS"/*/cache

@@ -56,7 +56,7 @@ file_has_line() { # FILE LINE
 }
 
 # systemd goes on listing a failed unit after its file is gone.
-forget_failures() { change systemctl -q reset-failed "$@" 2>/dev/null || true; } # UNITS
+reset_failed_units() { change systemctl -q reset-failed "$@" 2>/dev/null || true; } # UNITS
 
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
@@ -64,7 +64,7 @@ retire() { # UNIT
     # The engine would stop with its firewall or its disk.
     if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
         attempt systemctl stop "$1"
-        forget_failures "$1"
+        reset_failed_units "$1"
         project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
         if [ -n "$project" ]; then remove_containers "$project"; fi
     fi

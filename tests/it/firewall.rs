@@ -77,8 +77,8 @@ fn old_bash_can_read(path: &str, text: &str) {
         for (position, _) in line.match_indices("[@]}\"") {
             let begin = line[..position].rfind("\"${").unwrap();
             let name = &line[begin + 3..position];
-            // The list of an array's keys may be empty.
-            let guarded = name.starts_with('!') || line[..begin].ends_with(&format!("${{{name}[@]+"));
+            // The keys and the length of an empty array are no error.
+            let guarded = name.starts_with(['!', '#']) || line[..begin].ends_with(&format!("${{{name}[@]+"));
             // The array is initialised with elements, or the line is marked `# never empty`.
             let made_full = text.contains(&format!(" {name}=(/")) || text.contains(&format!(" {name}=(s"));
             let never_empty = line.contains("# never empty") || made_full;
