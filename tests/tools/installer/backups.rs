@@ -33,7 +33,7 @@ fn only_a_comparable_backup_of_the_same_data_replaces_an_old_one() {
 #[track_caller]
 fn check(setup: &str, table: &[(&str, &str)]) {
     let start = format!(
-        "cd {}; . backup/backup.sh; cd ~; SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
+        "cd {}; . backup/backup.sh; cd ~; HERE=~ SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
         mkdir -p work a/data b/data",
         top().join("templates").display()
     );
