@@ -89,6 +89,7 @@ pub mod import;
 #[allow(clippy::must_use_candidate, reason = "only the command uses it")]
 pub mod input;
 pub mod output;
+mod parallel;
 pub mod quote;
 pub mod read;
 #[doc(hidden)]

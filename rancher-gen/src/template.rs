@@ -187,7 +187,9 @@ impl Templates {
         let mut environment = environment();
         // Most commands need few of the templates, so each is compiled at its first use.
         environment.set_loader(|name| {
-            let found = EMBEDDED.iter().find(|(path, _)| script::template_name(path) == name);
+            let found = EMBEDDED
+                .iter()
+                .find(|(path, _)| name.starts_with(path) && script::template_name(path) == name);
             Ok(found.map(|(path, text)| script::template(path, text).into_owned()))
         });
         Self { environment }
@@ -345,24 +347,24 @@ fn unquotable(error: Unquotable) -> minijinja::Error {
         .with_source(error)
 }
 
-fn printed(state: &State<'_, '_>, value: &Value) -> Result<String, minijinja::Error> {
+fn printed<'v>(state: &State<'_, '_>, value: &'v Value) -> Result<Cow<'v, str>, minijinja::Error> {
     let wrong = |what| minijinja::Error::new(ErrorKind::InvalidOperation, what);
     if let Some(text) = value.as_str() {
         if value.is_safe() {
-            return Ok(text.to_owned());
+            return Ok(text.into());
         }
         // `Format` is released and exhaustive, so it cannot have a variant for these.
         if [".html.j2", ".svg.j2"].iter().any(|ending| state.name().ends_with(ending)) {
-            return Ok(quote::markup(text));
+            return Ok(quote::markup(text).into());
         }
         let format =
             Format::of(state.name()).ok_or_else(|| wrong("the template has an unknown file extension"))?;
-        return format.quote(text).map_err(unquotable);
+        return format.quote(text).map(Cow::Owned).map_err(unquotable);
     }
     match value.kind() {
-        minijinja::value::ValueKind::Number => Ok(value.to_string()),
+        minijinja::value::ValueKind::Number => Ok(value.to_string().into()),
         // minijinja prints `True`, like Python. All our formats need `true`.
-        minijinja::value::ValueKind::Bool => Ok(value.is_true().to_string()),
+        minijinja::value::ValueKind::Bool => Ok(value.is_true().to_string().into()),
         _ => Err(wrong("only strings, numbers and booleans can be printed")),
     }
 }

@@ -1,17 +1,18 @@
 //! Looks up `NAME` or `KIND:NAME`, as written in assertions and on the command line.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
 
 /// Named values of several kinds. One name can have several values: a role names each of its services.
-pub(crate) struct Names<T> {
-    entries: Vec<Entry<T>>,
+pub(crate) struct Names<'n, T> {
+    entries: Vec<Entry<'n, T>>,
 }
 
-struct Entry<T> {
+struct Entry<'n, T> {
     kind: &'static str,
-    name: String,
+    name: Cow<'n, str>,
     value: T,
 }
 
@@ -23,17 +24,17 @@ pub(crate) enum NameError<'w> {
     Ambiguous(Vec<String>),
 }
 
-impl<T: Copy + Ord> Names<T> {
+impl<'n, T: Copy + Ord> Names<'n, T> {
     pub(crate) const fn new() -> Self {
         Self { entries: Vec::new() }
     }
 
-    pub(crate) fn add(&mut self, kind: &'static str, name: &str, value: T) {
-        self.entries.push(Entry { kind, name: name.to_owned(), value });
+    pub(crate) fn add(&mut self, kind: &'static str, name: impl Into<Cow<'n, str>>, value: T) {
+        self.entries.push(Entry { kind, name: name.into(), value });
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &str> {
-        self.entries.iter().map(|entry| entry.name.as_str())
+        self.entries.iter().map(|entry| &*entry.name)
     }
 
     /// Returns the values that `word` names, sorted and without duplicates.

@@ -12,7 +12,7 @@ pub mod matrix;
 pub mod names;
 pub mod reach;
 
-use std::cell::OnceCell;
+use std::sync::OnceLock;
 
 use rancher_topology::failure::Simulation;
 use rancher_topology::flow::FlowGraph;
@@ -30,9 +30,9 @@ pub struct Analysis<'t> {
     pub flows: &'t FlowGraph,
     pub policy: &'t SecurityPolicy,
     text: &'t str,
-    lines: OnceCell<Lines<'t>>,
-    reach: OnceCell<Reach<'t>>,
-    simulation: OnceCell<Simulation<'t>>,
+    lines: OnceLock<Lines<'t>>,
+    reach: OnceLock<Reach<'t>>,
+    simulation: OnceLock<Simulation<'t>>,
 }
 
 impl<'t> Analysis<'t> {

@@ -42,22 +42,27 @@ pub fn all_names(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
     }
     pools.retain(|id, count| *count > 1 && *count == topology[*id].nodes.len());
     services.retain(|id, count| *count > 1 && *count == topology[*id].placement.len());
-    let mut words: Vec<String> = Vec::new();
+    let (mut words, mut last) = (Vec::<String>::new(), None);
     for end in ends {
         let whole = match end {
-            ReachEndpoint::End(ConnectionEndpoint::Node(id)) => pools
-                .get(&topology[*id].pool)
-                .map(|count| format!("{} ({count} nodes)", topology[topology[*id].pool].name)),
-            ReachEndpoint::End(ConnectionEndpoint::Instance(id)) => services
-                .get(&topology[*id].service)
-                .map(|count| format!("{} ({count} instances)", topology[topology[*id].service].name)),
+            ReachEndpoint::End(ConnectionEndpoint::Node(id)) => {
+                let pool = topology[*id].pool;
+                pools.get(&pool).map(|count| (&topology[pool].name, count, "nodes"))
+            }
+            ReachEndpoint::End(ConnectionEndpoint::Instance(id)) => {
+                let service = topology[*id].service;
+                services.get(&service).map(|count| (&topology[service].name, count, "instances"))
+            }
             _ => None,
         };
-        let word = whole.unwrap_or_else(|| end.name(topology));
-        if words.last() != Some(&word) {
-            words.push(word);
+        match whole {
+            None => words.push(end.name(topology)),
+            Some(_) if whole == last => {}
+            Some((name, count, members)) => words.push(format!("{name} ({count} {members})")),
         }
+        last = whole;
     }
+    words.dedup();
     words
 }
 

@@ -36,6 +36,7 @@ use rancher_topology::topology::{ConfigFile, NodeId};
 use serde::Serialize;
 use thiserror::Error;
 
+use crate::parallel;
 use crate::quote::Unquotable;
 use crate::template::{TemplateError, Templates};
 use crate::tree::{File, InvalidPath, Mode, Taken, Tree};
@@ -312,14 +313,10 @@ fn render_all(
         Some(node) => vec![node],
         None => topology.node_ids().collect(),
     };
+    let cluster = outputs.iter().filter(|_| selection.node.is_none()).map(|output| Part::Cluster(*output));
+    let parts: Vec<Part<'_>> = cluster.chain(nodes.into_iter().map(Part::Node)).collect();
     let mut whole = Rendering::default();
-    if selection.node.is_none() {
-        for output in &outputs {
-            whole.output = output.name();
-            output.cluster(&cx, &mut whole)?;
-        }
-    }
-    for part in in_parallel(&nodes, |nodes| render_nodes(&cx, &outputs, nodes)) {
+    for part in parallel::map(&parts, |part| part.render(&cx, &outputs)) {
         let part = part?;
         whole.tree.extend(part.tree)?;
         whole.notes.extend(part.notes);
@@ -376,33 +373,27 @@ pub fn withhold_configuration(tree: &mut Tree, paths: impl IntoIterator<Item = S
     }
 }
 
-fn render_nodes(
-    cx: &Context<'_>,
-    outputs: &[&dyn Output],
-    nodes: &[NodeId],
-) -> Result<Rendering, RenderError> {
-    let mut part = Rendering::default();
-    for node in nodes {
-        for output in outputs {
-            part.output = output.name();
-            output.node(cx, *node, &mut part)?;
-        }
-    }
-    Ok(part)
+/// Files that one thread renders.
+enum Part<'o> {
+    Cluster(&'o dyn Output),
+    Node(NodeId),
 }
 
-/// Runs `work` on chunks of `items`, with one thread per available core. The results keep their order.
-fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> Vec<R> {
-    let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    if items.len() < 64 || threads == 1 {
-        return vec![work(items)];
+impl Part<'_> {
+    fn render(&self, cx: &Context<'_>, outputs: &[&dyn Output]) -> Result<Rendering, RenderError> {
+        let mut files = Rendering::default();
+        match *self {
+            Self::Cluster(output) => {
+                files.output = output.name();
+                output.cluster(cx, &mut files)?;
+            }
+            Self::Node(node) => {
+                for output in outputs {
+                    files.output = output.name();
+                    output.node(cx, node, &mut files)?;
+                }
+            }
+        }
+        Ok(files)
     }
-    std::thread::scope(|scope| {
-        let parts: Vec<_> =
-            items.chunks(items.len().div_ceil(threads)).map(|part| scope.spawn(|| work(part))).collect();
-        parts
-            .into_iter()
-            .map(|part| part.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
-    })
 }

@@ -1,6 +1,6 @@
 //! Inspects paths in the output folder without following symbolic links inside it.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
@@ -26,7 +26,7 @@ pub(super) enum Found {
 /// The output folder, with a cache of the state of its subfolders.
 pub(super) struct Disk<'o> {
     root: &'o Path,
-    folders: BTreeMap<PathBuf, FolderState>,
+    folders: HashMap<String, FolderState>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -39,11 +39,10 @@ enum FolderState {
 
 impl<'o> Disk<'o> {
     pub(super) fn new(root: &'o Path) -> Self {
-        Self { root, folders: BTreeMap::new() }
+        Self { root, folders: HashMap::new() }
     }
 
     pub(super) fn at(&mut self, path: &str) -> Result<Found, TreeError> {
-        let full = self.root.join(path);
         if let Some((folder, _)) = path.rsplit_once('/') {
             match self.folder_state(folder)? {
                 FolderState::Open => {}
@@ -52,6 +51,7 @@ impl<'o> Disk<'o> {
                 FolderState::Obstacle(file) => return Ok(Found::Obstacle(file)),
             }
         }
+        let full = self.root.join(path);
         let failed = |source| TreeError::Io { path: full.clone(), source };
         let meta = match fs::symlink_metadata(&full) {
             Ok(meta) => meta,
@@ -92,7 +92,7 @@ impl<'o> Disk<'o> {
     }
 
     fn folder_state(&mut self, folder: &str) -> Result<FolderState, TreeError> {
-        if let Some(known) = self.folders.get(Path::new(folder)) {
+        if let Some(known) = self.folders.get(folder) {
             return Ok(known.clone());
         }
         let above = match folder.rsplit_once('/') {

@@ -71,9 +71,6 @@ impl Manifest {
 /// SHA-256 in hexadecimal.
 #[must_use]
 pub fn digest(contents: &[u8]) -> String {
-    use std::fmt::Write as _;
-    Sha256::digest(contents).iter().fold(String::with_capacity(64), |mut hex, byte| {
-        let _ = write!(hex, "{byte:02x}");
-        hex
-    })
+    let digits = Sha256::digest(contents).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
+    digits.map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])).collect()
 }

@@ -82,7 +82,7 @@ impl Tree {
     /// # Errors
     /// If the path is already a file or folder in the tree, or one of its parents is a file.
     pub fn insert(&mut self, path: TreePath, file: File) -> Result<(), Taken> {
-        let below = format!("{path}/");
+        let below = [path.as_str(), "/"].concat();
         let from = (Bound::Included(below.as_str()), Bound::Unbounded);
         let next = self.files.range::<str, _>(from).next();
         let is_folder = next.is_some_and(|(next, _)| next.as_str().starts_with(&below));

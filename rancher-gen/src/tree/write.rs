@@ -12,7 +12,6 @@ use std::fs::{self, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +19,10 @@ use super::disk::{Disk, Found, links_in};
 use super::manifest::{Manifest, digest};
 use super::plan::{Conflict, ConflictKind, Plan, plan};
 use super::{Entry, File, Mode, OWN_FOLDER, Tree, TreeError, TreePath};
+use crate::parallel;
+
+/// The files that a thread takes at a time.
+const BATCH: usize = 64;
 
 /// Options for writing a tree.
 pub struct Options<'s> {
@@ -156,16 +159,20 @@ fn recover(out: &Path, own: &Own) -> Result<(), TreeError> {
 }
 
 fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
-    let mut known: HashMap<*const u8, String> = HashMap::new();
-    let mut files: BTreeMap<String, Entry> = plan.kept.iter().cloned().collect();
-    for (path, file) in tree.iter() {
-        // Nodes share the same scripts; one digest is enough for all of them.
-        let sha256 = known
-            .entry(Arc::as_ptr(&file.contents).cast())
-            .or_insert_with(|| digest(file.contents.as_bytes()))
-            .clone();
-        files.insert(path.to_string(), Entry { sha256, output: file.output.to_owned() });
-    }
+    // Nodes share the same scripts; one digest is enough for all of them.
+    let address = |text: &str| text.as_ptr().addr();
+    let mut texts: Vec<&str> = tree.iter().map(|(_, file)| &*file.contents).collect();
+    texts.sort_unstable_by_key(|text| address(text));
+    texts.dedup_by_key(|text| address(text));
+    let digests = parallel::map(&texts.chunks(BATCH).collect::<Vec<_>>(), |texts| {
+        texts.iter().map(|text| (address(text), digest(text.as_bytes()))).collect::<Vec<_>>()
+    });
+    let digests: HashMap<usize, String> = digests.into_iter().flatten().collect();
+    let entries = tree.iter().map(|(path, file)| {
+        let sha256 = digests[&address(&file.contents)].clone();
+        (path.to_string(), Entry { sha256, output: file.output.to_owned() })
+    });
+    let files: BTreeMap<String, Entry> = plan.kept.iter().cloned().chain(entries).collect();
     let mut new = Manifest::new(files);
     let rendered = tree.withheld.iter().filter(|path| tree.get(path).is_some());
     let kept = plan.kept.iter().map(|(path, _)| path).filter(|path| old.withheld.contains(*path));
@@ -176,12 +183,8 @@ fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
 /// Stages the new files and manifest, then creates the journal atomically.
 fn stage(tree: &Tree, plan: &Plan<'_>, manifest: &Manifest, own: &Own) -> Result<(), TreeError> {
     make_folder(&own.staged_files)?;
-    let halves = plan.place.split_at(if plan.place.len() > 512 { plan.place.len() / 2 } else { 0 });
-    std::thread::scope(|threads| {
-        let first = threads.spawn(|| stage_files(tree, halves.0, own));
-        let second = stage_files(tree, halves.1, own);
-        first.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(second)
-    })?;
+    let batches: Vec<_> = plan.place.chunks(BATCH).collect();
+    parallel::map(&batches, |paths| stage_files(tree, paths, own)).into_iter().collect::<Result<(), _>>()?;
     put(&own.staged_manifest, manifest.text().as_bytes(), Mode::Plain)?;
     let text = serde_json::to_string(&Journal { remove: plan.remove.clone() }).unwrap_or_default();
     let staged_journal = own.stage.join("journal.json");

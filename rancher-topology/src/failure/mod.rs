@@ -245,7 +245,7 @@ impl<'t> Simulation<'t> {
     }
 
     /// Returns the name and kind of every unit that can fail.
-    fn failure_names(&self) -> Names<Failure> {
+    fn failure_names(&self) -> Names<'_, Failure> {
         let topology = self.topology;
         let mut all = Names::new();
         let failures = topology
@@ -260,12 +260,12 @@ impl<'t> Simulation<'t> {
         for id in topology.service_ids() {
             let service = &topology[id];
             let failure = Failure::Service(id);
-            all.add("service", &service.name, failure);
+            all.add("service", service.name.as_str(), failure);
             if let ServiceKind::Tunnel { mesh, .. } = service.kind {
-                all.add("service", &topology[mesh].name, failure);
+                all.add("service", topology[mesh].name.as_str(), failure);
             }
             if service.role != service.name {
-                all.add("service", &service.role, failure);
+                all.add("service", service.role.as_str(), failure);
             }
         }
         all

@@ -44,7 +44,7 @@ impl ConnectionEndpoint {
             Self::LoadBalancer(id) => topology[id].name.to_string(),
             Self::Node(id) => topology[id].name.to_string(),
             Self::Instance(id) => {
-                format!("{}@{}", topology.container_name(id), topology[topology[id].node].name)
+                [topology.container_name(id).as_str(), "@", &topology[topology[id].node].name].concat()
             }
             Self::Database(id) => topology[id].name.to_string(),
         }

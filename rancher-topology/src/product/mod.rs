@@ -18,6 +18,7 @@ mod settings;
 mod started;
 mod words;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use crate::document::decode::decode;
@@ -68,6 +69,25 @@ pub(crate) fn recognisable() -> impl Iterator<Item = (&'static Product, &'static
     ALL.iter().filter_map(|(_, product)| Some((&**product, product.recognition.as_deref()?)))
 }
 
+type KnownImage = (&'static Product, &'static Recognition, &'static Image);
+
+/// Returns the entries for the longest name that the path of an image ends with, in the order of the table.
+fn known_images(path: &str) -> &'static [KnownImage] {
+    static BY_NAME: LazyLock<BTreeMap<&str, Vec<KnownImage>>> = LazyLock::new(|| {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for (product, known) in recognisable() {
+            for image in &known.images {
+                for name in &image.names {
+                    all.entry(name.as_str()).or_default().push((product, known, image));
+                }
+            }
+        }
+        all
+    });
+    let mut endings = std::iter::successors(Some(path), |path| Some(path.split_once('/')?.1));
+    endings.find_map(|name| BY_NAME.get(name)).map_or(&[], Vec::as_slice)
+}
+
 /// Returns the product that a service names, or else the product of its image.
 pub(crate) fn named_or_recognised(topology: &Topology, id: ServiceId) -> Option<&Product> {
     let named = topology[id].product.as_ref().map(|product| &*product.facts);
@@ -76,11 +96,7 @@ pub(crate) fn named_or_recognised(topology: &Topology, id: ServiceId) -> Option<
 
 /// Returns the product that an image is known to contain.
 pub(crate) fn of_image(image: &str) -> Option<&'static Product> {
-    let path = crate::scalar::Image::of(image).path();
-    let matches = recognisable().filter_map(|(product, known)| {
-        Some((known.images.iter().filter_map(|image| image.length_of_name(path)).max()?, product))
-    });
-    matches.max_by_key(|(length, _)| *length).map(|(_, product)| product)
+    known_images(crate::scalar::Image::of(image).path()).last().map(|(product, ..)| *product)
 }
 
 /// Returns the product of a database engine, with the client settings that turn TLS off and on.

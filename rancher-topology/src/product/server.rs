@@ -2,7 +2,7 @@
 
 use super::started::started;
 use super::words::Words;
-use super::{Data, Image, ImageUser, Recognition, recognisable};
+use super::{Data, Image, ImageUser, Recognition, known_images};
 use crate::document::Product;
 use crate::scalar::{self, Ports};
 use crate::topology::{EnvironmentValue, ServiceId, Topology, TrafficTarget};
@@ -28,12 +28,8 @@ impl<'t> Server<'t> {
         if topology.rancher_1.is_some() && reference.is("rancher/server") {
             return None;
         }
-        let path = reference.path();
-        let length = |image: &Image| image.length_of_name(path);
-        let best = recognisable().flat_map(|(_, known)| &known.images).filter_map(length).max()?;
-        let (product, known, image) = recognisable()
-            .flat_map(|(product, known)| known.images.iter().map(move |image| (product, known, image)))
-            .filter(|(_, _, image)| length(image) == Some(best))
+        let (product, known, image) = *known_images(reference.path())
+            .iter()
             .filter(|(_, known, image)| {
                 image.has_version(known.major_version(&reference))
                     && image.is_started_by(&service.arguments())

@@ -18,8 +18,8 @@ mod public;
 mod ways;
 mod words;
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 pub use answer::{
     Admitted, Alike, Cause, Change, Hop, HopKind, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
@@ -56,7 +56,7 @@ pub struct Reach<'t> {
     /// The nodes of each target group.
     targets: Vec<BTreeSet<NodeId>>,
     /// The listeners on host ports, computed on first use.
-    answers: OnceCell<Answers>,
+    answers: OnceLock<Answers>,
     /// The port ranges of all rules.
     about: Vec<Ports>,
     has_public_nodes: bool,
@@ -80,7 +80,7 @@ impl<'t> Reach<'t> {
             has_public_nodes: topology.nodes.iter().any(|node| !node.public.is_empty()),
             gates,
             targets: targets.collect(),
-            answers: OnceCell::new(),
+            answers: OnceLock::new(),
         }
     }
 

@@ -177,33 +177,37 @@ impl Topology {
     }
 
     /// Returns all endpoint names with their kinds.
-    fn endpoint_names(&self) -> Names<Endpoint> {
+    fn endpoint_names(&self) -> Names<'_, Endpoint> {
         let mut all = Names::new();
         for id in self.pool_ids() {
-            all.add("pool", &self[id].name, Endpoint::Pool(id));
+            all.add("pool", self[id].name.as_str(), Endpoint::Pool(id));
         }
         for id in self.node_ids() {
-            all.add("node", &self[id].name, Endpoint::Node(id));
+            all.add("node", self[id].name.as_str(), Endpoint::Node(id));
         }
         for id in self.external_ids() {
             let own = if self[id].is_internet() { Endpoint::Internet } else { Endpoint::External(id) };
-            all.add("endpoint", &self[id].name, own);
+            all.add("endpoint", self[id].name.as_str(), own);
         }
         for id in self.database_ids() {
-            all.add("database", &self[id].name, Endpoint::Database(id));
+            all.add("database", self[id].name.as_str(), Endpoint::Database(id));
         }
         for id in self.load_balancer_ids() {
-            all.add("load-balancer", &self[id].name, Endpoint::LoadBalancer(id));
+            all.add("load-balancer", self[id].name.as_str(), Endpoint::LoadBalancer(id));
         }
         for id in self.service_ids().filter(|id| !self[*id].kind.is_tunnel()) {
             let service = &self[id];
-            all.add("service", &service.name, Endpoint::Service(id));
+            all.add("service", service.name.as_str(), Endpoint::Service(id));
             if service.role != service.name {
-                all.add("service", &service.role, Endpoint::Service(id));
+                all.add("service", service.role.as_str(), Endpoint::Service(id));
             }
             if service.naming == crate::document::Naming::Numbered {
                 for instance in self.instances_of(id) {
-                    all.add("container", &self.container_name(instance), Endpoint::Instance(instance));
+                    all.add(
+                        "container",
+                        self.container_name(instance).to_string(),
+                        Endpoint::Instance(instance),
+                    );
                 }
             }
         }

@@ -219,12 +219,22 @@ pub fn port(word: &str) -> Result<Ports, InvalidQuestion> {
     })
 }
 
+/// The parts of each [`Group`] that the caller prints.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Detail {
+    Everything,
+    /// Only the first of `ways`, and neither `clients` nor `servers`.
+    BestPath,
+}
+
 /// Answers whether the endpoints named `from` can connect to those named `to`.
 pub fn ask(
     analysis: &Analysis<'_>,
     from: &str,
     to: &str,
     port: Option<Ports>,
+    detail: Detail,
 ) -> Result<Reached, InvalidQuestion> {
     let topology = analysis.topology;
     let answer = analysis.reach().ask(&named(topology, from)?, &named(topology, to)?, port);
@@ -240,7 +250,7 @@ pub fn ask(
         to: to.to_owned(),
         port: answer.asked.map(|ports| ports.to_string()),
         verdict: Said::of(answer.verdict()),
-        answers: answer.alike.iter().map(|alike| group(analysis, alike)).collect(),
+        answers: answer.alike.iter().map(|alike| group(analysis, alike, detail)).collect(),
         assumes: topology.assumptions_about_network(),
         note: is_not_enforced.then_some(
             "the rendered host firewalls filter inbound traffic only. On plain\n\
@@ -271,9 +281,10 @@ fn named(topology: &Topology, word: &str) -> Result<Vec<Endpoint>, InvalidQuesti
     })
 }
 
-fn group(analysis: &Analysis<'_>, alike: &Alike) -> Group {
+fn group(analysis: &Analysis<'_>, alike: &Alike, detail: Detail) -> Group {
     let topology = analysis.topology;
-    let all = |ends: &[ReachEndpoint]| ends.iter().map(|end| end.name(topology)).collect();
+    let (most_ends, most_ways) = if detail == Detail::BestPath { (0, 1) } else { (usize::MAX, usize::MAX) };
+    let all = |ends: &[ReachEndpoint]| ends.iter().take(most_ends).map(|end| end.name(topology)).collect();
     let (pairs, limit) = match alike.pairs {
         Pairs::All => (Which::All, ""),
         Pairs::SameNode => (Which::SameNode, " (same node)"),
@@ -288,7 +299,7 @@ fn group(analysis: &Analysis<'_>, alike: &Alike) -> Group {
         pairs,
         ports: alike.ports.map(|ports| ports.to_string()),
         verdict,
-        ways: alike.ways.iter().map(|own| way(analysis, own, alike.ports)).collect(),
+        ways: alike.ways.iter().take(most_ways).map(|own| way(analysis, own, alike.ports)).collect(),
         headline: format!(
             "{}: {clients} {} {servers}{on}{limit}",
             verdict.word(),

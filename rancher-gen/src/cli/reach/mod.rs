@@ -94,7 +94,13 @@ fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit,
     };
     let flows = FlowGraph::of(&topology);
     let policy = SecurityPolicy::of(&topology, &flows);
-    let answer = reach::ask(&Analysis::new(&topology, &flows, &policy, &source.text), from, to, port)?;
+    let answer = reach::ask(
+        &Analysis::new(&topology, &flows, &policy, &source.text),
+        from,
+        to,
+        port,
+        reach::Detail::Everything,
+    )?;
     super::print(&match args.format {
         Format::Human => human::human(&source.name, &answer),
         Format::Json => super::json(&answer),

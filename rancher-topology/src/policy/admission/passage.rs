@@ -1,8 +1,7 @@
 //! Evaluates the security groups of one member for traffic from or to one peer.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use ipnet::IpNet;
 
@@ -24,11 +23,11 @@ const SHARED_SPACE: ipnet::Ipv4Net = ipnet::Ipv4Net::new_assert(std::net::Ipv4Ad
 pub struct Gates<'t> {
     pub(super) space: Space<'t>,
     /// A cache of merged rules, shared by members of the same groups.
-    gates: RefCell<BTreeMap<(Direction, &'t [GroupRef]), Gate>>,
+    gates: Mutex<BTreeMap<(Direction, &'t [GroupRef]), Gate>>,
 }
 
 /// The rules of some groups in one direction, merged by peer.
-pub(super) type Gate = Rc<[Let]>;
+pub(super) type Gate = Arc<[Let]>;
 
 /// The services allowed for one peer.
 #[derive(Debug)]
@@ -155,7 +154,7 @@ impl<'t> Gates<'t> {
     /// Prepares a policy for evaluation.
     #[must_use]
     pub fn of(topology: &'t Topology, policy: &'t SecurityPolicy) -> Self {
-        Self { space: Space::of(topology, policy), gates: RefCell::default() }
+        Self { space: Space::of(topology, policy), gates: Mutex::default() }
     }
 
     /// Returns the public IPv4 addresses outside the network. Nodes have only IPv4 addresses.
@@ -244,8 +243,9 @@ impl<'t> Gates<'t> {
     pub(super) fn gate(&self, direction: Direction, member: Member) -> Gate {
         let policy = self.space.policy;
         let groups = policy.groups_of(member);
-        if let Some(known) = self.gates.borrow().get(&(direction, groups)) {
-            return Rc::clone(known);
+        let mut gates = self.gates.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = gates.get(&(direction, groups)) {
+            return Arc::clone(known);
         }
         let mut peers: BTreeMap<RulePeer, Services> = BTreeMap::new();
         for rule in groups.iter().flat_map(|group| direction.rules(&policy[*group])) {
@@ -259,7 +259,7 @@ impl<'t> Gates<'t> {
                 Let { wherever: self.space.wherever(&peers), peers, services }
             })
             .collect();
-        self.gates.borrow_mut().insert((direction, groups), Rc::clone(&gate));
+        gates.insert((direction, groups), Arc::clone(&gate));
         gate
     }
 

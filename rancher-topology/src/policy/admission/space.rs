@@ -130,6 +130,9 @@ impl<'t> Space<'t> {
     /// Extends `endpoints` with every possible address of its unfixed endpoints.
     pub(super) fn wherever(&self, endpoints: &Endpoints) -> Endpoints {
         let groups = self.by_addresses(endpoints);
+        if groups.is_empty() {
+            return endpoints.clone();
+        }
         all_of(groups.into_iter().map(|(_, addresses)| addresses).chain([endpoints.clone()]))
     }
 

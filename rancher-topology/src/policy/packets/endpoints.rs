@@ -191,7 +191,11 @@ impl Endpoints {
             EndpointRange::Unfixed(one) => Some(one),
             EndpointRange::Addresses(..) | EndpointRange::OtherUnfixed => None,
         };
-        self.ranges().into_iter().filter_map(named).collect()
+        Self { unfixed: self.unfixed.clone(), ..Self::default() }
+            .ranges()
+            .into_iter()
+            .filter_map(named)
+            .collect()
     }
 
     /// Returns the sorted ranges: IPv4, IPv6, then endpoints without a fixed address.

@@ -15,8 +15,8 @@ mod reach;
 mod stored;
 
 use std::borrow::Cow;
-use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use rancher_topology::failure::Search;
 use rancher_topology::lint::Report;
@@ -46,8 +46,8 @@ pub struct Page<'t> {
     arrows: Vec<[Vec<usize>; 2]>,
     /// True for `serve`, which has time for one large question.
     is_served: bool,
-    tree: OnceCell<Cow<'t, Tree>>,
-    search: OnceCell<Option<Search>>,
+    tree: OnceLock<Cow<'t, Tree>>,
+    search: OnceLock<Option<Search>>,
 }
 
 #[derive(Clone, Copy)]
@@ -104,7 +104,7 @@ impl<'t> Page<'t> {
     /// Prepares `docs/index.html`. `tree` has the other files, if they are all rendered.
     pub fn rendered(report: &'t Report, templates: &'t Templates, tree: Option<&'t Tree>) -> Option<Self> {
         let page = Self::new(report, templates, false)?;
-        Some(Self { tree: tree.map_or_else(OnceCell::new, |tree| Cow::Borrowed(tree).into()), ..page })
+        Some(Self { tree: tree.map_or_else(OnceLock::new, |tree| Cow::Borrowed(tree).into()), ..page })
     }
 
     fn new(report: &'t Report, templates: &'t Templates, is_served: bool) -> Option<Self> {

@@ -3,7 +3,7 @@
 use super::Page;
 use super::panel::{Block, Cell, Form, Panel, Tone};
 use crate::answers::InvalidQuestion;
-use crate::answers::reach::{self, Group, OneWay, Said};
+use crate::answers::reach::{self, Detail, Group, OneWay, Said};
 use crate::output::map::rows::{Row, Subject};
 
 /// The most groups of ports and pairs on a panel.
@@ -19,7 +19,8 @@ const fn tone(verdict: Said) -> Tone {
 
 impl Page<'_> {
     pub(super) fn reach(&self, from: &str, to: &str, port: Option<&str>) -> Result<Panel, InvalidQuestion> {
-        let mut answer = reach::ask(&self.analysis, from, to, port.map(reach::port).transpose()?)?;
+        let mut answer =
+            reach::ask(&self.analysis, from, to, port.map(reach::port).transpose()?, Detail::BestPath)?;
         // The first group is drawn, so it has to be one that decides.
         let verdict = answer.verdict;
         answer.answers.sort_by_key(|group| group.verdict != verdict);

@@ -1,7 +1,11 @@
 //! The questions that `docs/index.html` answers by itself. docs/map.md states these limits.
 
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use super::Page;
-use super::pack::Pack;
+use super::pack::pack;
+use crate::parallel;
 
 /// The most rows, columns and flows with details.
 const MOST_DETAILS: usize = 1_000;
@@ -17,37 +21,55 @@ const MOST_WORK: usize = 80_000;
 /// Three failures at once are stored only if so few things can fail.
 const MOST_FOR_TRIPLES: usize = 6;
 
+/// The most questions that a thread answers and compresses together. Smaller batches compress less well.
+const MOST_PER_BATCH: usize = 48;
+
 impl Page<'_> {
     /// `rest` is the size of the page without its answers.
     pub(super) fn stored(&self, rest: usize) -> Vec<String> {
-        let (map, mut pack) = (&self.map, Pack::default());
+        let map = &self.map;
         let ids = (map.rows.iter().map(|row| row.id.clone()))
             .chain(map.columns.all.iter().map(|column| column.id.clone()))
             .chain(map.edges.iter().map(|edge| map.flow_id(edge)));
         let tabs = ["connections", "failures", "findings", "files"].map(|tab| format!("tab={tab}"));
         let details = ids.take(MOST_DETAILS).map(|id| format!("about={id}"));
-        for question in tabs.into_iter().chain([String::new()]).chain(details) {
-            self.store(question, &mut pack);
-        }
-        pack.compress();
-        let (limit, mut left) =
-            (MOST_BYTES.saturating_sub(rest).max(pack.bytes() + LEAST_BYTES), MOST_WORK / self.size());
-        for question in self.questions() {
-            if left == 0 || pack.bytes() > limit {
-                break;
-            }
-            if !pack.has(&question) {
-                left -= 1;
-                self.store(question, &mut pack);
-            }
-        }
-        pack.finish()
+        let always: Vec<String> = tabs.into_iter().chain([String::new()]).chain(details).collect();
+        let mut parts = self.packed(&always, usize::MAX);
+        let room =
+            MOST_BYTES.saturating_sub(rest + parts.iter().map(String::len).sum::<usize>()).max(LEAST_BYTES);
+        let mut seen = BTreeSet::new();
+        let questions = self.questions().filter(|question| seen.insert(question.clone()));
+        parts.extend(self.packed(&questions.take(MOST_WORK / self.size()).collect::<Vec<_>>(), room));
+        parts
     }
 
-    fn store(&self, question: String, pack: &mut Pack) {
-        if let Some(panel) = self.answer(&question, None) {
-            pack.add(question, &panel);
-        }
+    /// Answers the questions until their parts exceed `room`. The result does not depend on the number of threads.
+    fn packed(&self, questions: &[String], room: usize) -> Vec<String> {
+        let batches: Vec<_> =
+            questions.chunks(questions.len().div_ceil(4).clamp(1, MOST_PER_BATCH)).enumerate().collect();
+        let sizes: Vec<AtomicUsize> = batches.iter().map(|_| AtomicUsize::new(0)).collect();
+        let parts = parallel::map(&batches, |&(position, batch)| {
+            // Earlier batches may still grow, so this saves only work whose result is certain to be dropped.
+            let has_room =
+                || sizes[..=position].iter().map(|size| size.load(Ordering::Relaxed)).sum::<usize>() <= room;
+            let mut remaining =
+                pack(batch.iter().filter_map(|question| Some((question, self.answer(question, None)?))));
+            let mut parts = Vec::new();
+            while has_room()
+                && let Some(part) = remaining.next()
+            {
+                sizes[position].fetch_add(part.len(), Ordering::Relaxed);
+                parts.push(part);
+            }
+            parts
+        });
+        let mut used = 0;
+        let fits = |part: &String| {
+            let before = used;
+            used += part.len();
+            before <= room
+        };
+        parts.into_iter().flatten().take_while(fits).collect()
     }
 
     /// Returns the number of nodes, instances and flows.
