@@ -172,6 +172,9 @@ fn kind(value: &Value, mentioned: &mut Vec<String>) -> String {
         [one @ .., list] if *list == format!("a list of {}", one.join(" or ")) => {
             format!("{}, or a list", one.join(" or "))
         }
+        [one, list, map] if *list == format!("a list of {one}") && map.starts_with("a map ") => {
+            format!("{one}, a list or a map")
+        }
         _ => all.join(" or "),
     }
 }

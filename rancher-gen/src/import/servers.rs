@@ -94,6 +94,7 @@ fn example(file: &Document, node: &str) -> String {
 #     listen: 3000
 #     health: /up
 #     traffic-to: db
+#     requires: db
 #     environment: {{PGHOST: db, PGPASSWORD: {{secret: DB_PASSWORD}}}}
 #   db:
 #     image: postgres:17.6

@@ -140,9 +140,12 @@ impl Mistake {
             }
             Mistaken::Missing(keys, of) => {
                 let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
+                // A file with `nodes` needs no `network`.
+                let shown: Vec<&str> =
+                    keys.iter().map(|key| if *key == "network" { "nodes" } else { key }).collect();
                 let verb = if keys.len() == 1 { "is" } else { "are" };
-                Diagnostic::error("missing-key", format!("{} {verb} missing", list(&keys)), span)
-                    .here(format!("needs {}", list(&keys)))
+                Diagnostic::error("missing-key", format!("{} {verb} missing", list(&shown)), span)
+                    .here(format!("needs {}", list(&shown)))
                     .help(format!(
                         "write {}",
                         keys.iter().map(|key| example(of, key)).collect::<Vec<_>>().join(", ")
@@ -330,4 +333,10 @@ fn each_required_key_has_an_example() {
     let mut all: Vec<_> = required.chain(supplied.map(|(name, key)| (name, key.to_owned()))).collect();
     all.retain(|(name, key)| example(name, key).contains('…'));
     assert_eq!(all, []);
+}
+
+#[test]
+fn a_file_with_only_a_name_lacks_its_nodes() {
+    let findings = crate::validate::validate("name: shop").findings;
+    assert_eq!(findings[0].message, "`nodes` is missing");
 }
