@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Serde, Value};
 use minijinja::{AutoEscape, Environment, ErrorKind, State, UndefinedBehavior};
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::scalar::Key;
 use serde::Serialize;
@@ -243,8 +244,8 @@ impl Templates {
     #[must_use]
     pub fn ignored(&self, dir: &Path) -> BTreeMap<PathBuf, Option<&str>> {
         let paths = EMBEDDED.iter().flat_map(|(name, _)| Path::new(name).ancestors());
-        let overrides: BTreeSet<PathBuf> = override_paths().map(|name| PathBuf::from(&*name)).collect();
-        let known: BTreeSet<&Path> = paths.collect();
+        let overrides: BTreeSet<PathBuf> = override_paths().map(|name| PathBuf::from(&*name)).collect_btree();
+        let known: BTreeSet<&Path> = paths.collect_btree();
         let names = || known.iter().copied().filter_map(Path::to_str);
         let mut all = BTreeMap::new();
         for folder in &known {

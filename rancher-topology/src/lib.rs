@@ -86,9 +86,12 @@
 //!
 //! The modules [`probe`], [`rancher`] and [`rollout`] are **not stable**. They are public only because `rancher-gen`
 //! needs them. Existing code that uses them keeps working, but new code should not depend on them.
+use crate::collections::OrderByKey as _;
 
 pub mod audit;
 pub mod change;
+#[doc(hidden)]
+pub mod collections;
 mod cycles;
 pub mod diagnostic;
 pub mod document;
@@ -176,7 +179,7 @@ fn resolved(text: &str, environment: Option<&str>) -> Resolved {
         resolution.topology.filter(|_| !read.lost.values)
     });
     topology::references::locate(text, &mut refused);
-    refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
+    refused.order_by_key(|d| d.labels.first().map(|label| label.span));
     Resolved { document, topology, refused, accepted }
 }
 

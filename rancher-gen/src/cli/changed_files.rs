@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use rancher_gen::tree::{Difference, DifferenceKind};
+use rancher_topology::collections::CollectBTree as _;
 
 /// Returns a line for each file that differs. The same file on several nodes gets one line, as do all files of added or
 /// removed nodes.
@@ -17,7 +18,7 @@ pub(super) fn summary(differences: &[Difference]) -> String {
     let whole_nodes: BTreeSet<&str> = all()
         .filter(|(verb, (path, _))| *verb != "change" && path == "nodes/*/install.sh")
         .filter_map(|(_, (_, node))| node)
-        .collect();
+        .collect_btree();
     let mut rows: BTreeMap<(&str, String), BTreeSet<&str>> = BTreeMap::new();
     for (verb, (path, node)) in all() {
         let is_whole = node.is_some_and(|node| whole_nodes.contains(node));

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use rancher_gen::exit::Exit;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
@@ -103,7 +104,8 @@ pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failur
     };
     let is_own = |name: &str| own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name));
     let all = Product::built_in().iter().filter(|(name, _)| !is_own(name)).chain(&own);
-    let mut products: BTreeMap<_, _> = all.map(|(name, product)| (name.as_str(), entry(product))).collect();
+    let mut products: BTreeMap<_, _> =
+        all.map(|(name, product)| (name.as_str(), entry(product))).collect_btree();
     if let Some(wanted) = &args.name {
         let near = nearest(wanted, products.keys().copied());
         products.retain(|name, _| name.eq_ignore_ascii_case(wanted.trim()));

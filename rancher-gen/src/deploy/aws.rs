@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::exit::Exit;
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Provider;
 
 use super::balancers::Balancers;
@@ -90,7 +91,7 @@ impl<'a> Recorded<'a> {
     /// Withdraws the release if data leaves its place. After a failure, a replaced node would start on the old copy on its data disk.
     /// A new node must not bring an uninstalled cluster back either.
     pub(super) fn begin(&self, options: &Options) -> Result<(), Error> {
-        let places: BTreeSet<&str> = self.new_data().lines().collect();
+        let places: BTreeSet<&str> = self.new_data().lines().collect_btree();
         let stays = match &options.maintenance {
             Some(work) => !matches!(work, Maintenance::Uninstall),
             None => self.data.lines().all(|line| !line.contains('\t') || places.contains(line)),
@@ -173,7 +174,7 @@ fn merged(
     exists: impl Fn(Ipv4Addr) -> bool,
 ) -> ClusterRecord {
     let mut names: BTreeMap<Ipv4Addr, String> =
-        record.nodes.iter().map(|(name, address)| (*address, name.clone())).collect();
+        record.nodes.iter().map(|(name, address)| (*address, name.clone())).collect_btree();
     for node in topology.nodes.iter().filter(|node| !record.nodes.contains_key(node.name.as_str())) {
         names.entry(node.address).or_insert_with(|| node.name.to_string());
     }
@@ -189,7 +190,7 @@ fn merged(
         lines.insert(format!("{name}\t{rest}"));
         record.nodes.insert(name, address);
     }
-    let with_data: BTreeSet<&str> = lines.iter().filter_map(|line| line.split('\t').next()).collect();
+    let with_data: BTreeSet<&str> = lines.iter().filter_map(|line| line.split('\t').next()).collect_btree();
     record.nodes.retain(|name, address| exists(*address) || with_data.contains(name.as_str()));
     record.data = lines.into_iter().collect();
     record

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{NodeId, Service};
 
 use super::obstacle::Obstacle;
@@ -181,7 +182,7 @@ impl<'a> Users<'a> {
     }
 
     fn nodes(&self) -> BTreeSet<NodeId> {
-        self.instances.iter().map(|(node, _)| *node).collect()
+        self.instances.iter().map(|(node, _)| *node).collect_btree()
     }
 
     fn tagged(&self, survey: &'a Survey) -> ByBuild<'a> {
@@ -272,14 +273,14 @@ fn digests<'a>(survey: &'a Survey, replies: impl Iterator<Item = &'a Reply>) -> 
     let reported = replies.flat_map(|reply| &reply.builds).filter(|[_, digest]| !digest.is_empty());
     (recorded.filter_map(|one| Some((one.id.as_str(), one.digest.as_deref()?))))
         .chain(reported.map(|[id, digest]| (id.as_str(), digest.as_str())))
-        .collect()
+        .collect_btree()
 }
 
 /// Returns the builds of a topology on which all its running containers agree.
 pub(super) fn running(topology: &Topology, survey: &Survey) -> Vec<Build> {
     let digests = digests(survey, survey.machines.iter().map(|one| &one.reply));
     let images: BTreeMap<&str, &str> =
-        topology.services.iter().map(|own| (own.name.as_str(), own.image.as_str())).collect();
+        topology.services.iter().map(|own| (own.name.as_str(), own.image.as_str())).collect_btree();
     let mut found: BTreeMap<_, BTreeSet<&String>> = BTreeMap::new();
     for reply in survey.machines.iter().map(|one| &one.reply) {
         for [name, id] in &reply.running_builds {

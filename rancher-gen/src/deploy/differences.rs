@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 
 use super::version::short;
 use crate::answers::failure::words::listed;
@@ -21,7 +22,7 @@ pub fn secrets(topology: &Topology, replies: &[(&str, &Reply)]) -> Vec<String> {
         }
     }
     let sentence = |(name, groups): (&str, Groups<'_>)| {
-        let groups: BTreeSet<String> = groups.values().map(names).collect();
+        let groups: BTreeSet<String> = groups.values().map(names).collect_btree();
         format!(
             "{} has different values: one on {}. To set one value, deploy with --secrets",
             secret(topology, name),

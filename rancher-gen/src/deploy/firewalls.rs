@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::exit::Exit;
+use rancher_topology::collections::CollectBTree as _;
 
 use super::machine::Machine;
 use super::options::Options;
@@ -32,7 +33,7 @@ pub(super) fn open(
     identity::compare_with_file(topology, Some(&version.record.topology), &mut machines);
     identity::compare_ids(&mut machines, None);
     let records = machines.iter().filter_map(|one| one.reply.cluster.as_ref());
-    let recorded: BTreeSet<_> = records.flat_map(|record| record.nodes.values()).collect();
+    let recorded: BTreeSet<_> = records.flat_map(|record| record.nodes.values()).collect_btree();
     let is_new = |host: &Host| match connection.systems_manager() {
         Some(manager) => !manager.has(host.address),
         None => !recorded.is_empty() && !recorded.contains(&host.address),

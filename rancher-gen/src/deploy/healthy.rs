@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use rancher_topology::change::resources::lost_machines;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::planning::{installed_on, is_on_data_disk};
 use rancher_topology::rollout::{ChangedFiles, active_check, stored_data};
 use rancher_topology::topology::{NodeId, Service, Topology};
@@ -143,7 +144,7 @@ impl Healthy<'_> {
             (was.map(|was| self.old_folder(was)).unwrap_or_default(), self.new_folder(node));
         let differing =
             before.keys().chain(after.keys()).filter(|name| before.get(*name) != after.get(*name));
-        let differing: BTreeSet<&str> = differing.copied().collect();
+        let differing: BTreeSet<&str> = differing.copied().collect_btree();
         for name in differing.iter().filter(|name| !NOT_INSTALLED.iter().any(|start| name.starts_with(start)))
         {
             reply.changed = true;
@@ -211,5 +212,5 @@ fn downloads(topology: &Topology, node: NodeId) -> BTreeSet<String> {
     };
     let services = topology.instances_on(node).iter().flat_map(|one| of(&topology[topology[*one].service]));
     let curl = topology.alert_secrets(node).map(|_| "curl".to_owned());
-    services.chain(curl).chain(topology.kubernetes_on(node).and_then(|_| release(topology))).collect()
+    services.chain(curl).chain(topology.kubernetes_on(node).and_then(|_| release(topology))).collect_btree()
 }

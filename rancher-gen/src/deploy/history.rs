@@ -5,6 +5,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -204,7 +205,7 @@ impl History {
     }
 
     fn with_versions(&self, versions: Vec<Record>) -> Self {
-        let mut kept: BTreeSet<u64> = versions.iter().map(|one| one.number).collect();
+        let mut kept: BTreeSet<u64> = versions.iter().map(|one| one.number).collect_btree();
         let others = self
             .healthy()
             .filter(|one| kept.len() < MOST_VERSIONS && kept.insert(one.number))

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{Service, Topology};
 
 use super::machine::{Machine, Mismatch};
@@ -17,8 +18,10 @@ use crate::remote::{Reply, service_of};
 ///
 /// The file has no id, so its name and its contents decide. `text` is the file, if the caller has it.
 pub(super) fn compare_with_file(topology: &Topology, text: Option<&str>, machines: &mut [Machine]) {
-    let addresses: BTreeSet<Ipv4Addr> =
-        machines.iter().flat_map(|one| one.former_address().into_iter().chain([one.host.address])).collect();
+    let addresses: BTreeSet<Ipv4Addr> = machines
+        .iter()
+        .flat_map(|one| one.former_address().into_iter().chain([one.host.address]))
+        .collect_btree();
     let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (position, one) in machines.iter().enumerate().filter(|(_, one)| one.reply.installed) {
         let recorded = one.records().next().map(|record| record.topology.as_str());
@@ -75,7 +78,7 @@ fn compare_reports(
             Some(own) if image.is_none() || !own.is_container() => program(own),
             _ => image.unwrap_or(name),
         })
-        .collect();
+        .collect_btree();
     judge(topology, first.topology.as_deref(), &theirs, keeps_machines, theirs.is_subset(&programs(topology)))
 }
 
@@ -95,7 +98,7 @@ fn judge(
     // Unrelated projects share names such as `production` and `web`, and images such as `postgres`.
     let ours = programs(topology);
     let [theirs, ours] =
-        [theirs, &ours].map(|all| all.iter().map(|one| split_image(one).0).collect::<BTreeSet<_>>());
+        [theirs, &ours].map(|all| all.iter().map(|one| split_image(one).0).collect_btree::<BTreeSet<_>>());
     let exchanges = !theirs.is_subset(&ours) && !ours.is_subset(&theirs);
     (!keeps_machines && exchanges && 2 * theirs.intersection(&ours).count() <= theirs.len())
         .then_some(Mismatch::Services)
@@ -103,7 +106,7 @@ fn judge(
 
 /// Marks the machines whose cluster has another id than the `known` one, or else than most machines. Returns that id.
 pub(super) fn compare_ids(machines: &mut [Machine], known: Option<&String>) -> Option<String> {
-    let addresses: BTreeSet<Ipv4Addr> = machines.iter().map(|one| one.host.address).collect();
+    let addresses: BTreeSet<Ipv4Addr> = machines.iter().map(|one| one.host.address).collect_btree();
     let mut clusters: BTreeMap<&String, Vec<&Machine>> = BTreeMap::new();
     for (id, machine) in machines.iter().filter_map(|one| Some((one.history.cluster.as_ref()?, one))) {
         clusters.entry(id).or_default().push(machine);
@@ -135,7 +138,7 @@ pub(super) fn exclude(machine: &mut Machine, mismatch: Mismatch) {
 pub(super) fn follow_addresses(machines: &mut Vec<Machine>) {
     let originals = machines.iter().filter(|one| one.reply.installed && one.former_address().is_none());
     let originals: BTreeSet<_> =
-        originals.map(|one| (one.host.address, one.history.machine.clone())).collect();
+        originals.map(|one| (one.host.address, one.history.machine.clone())).collect_btree();
     let mut given_up = BTreeSet::new();
     for machine in machines.iter_mut().filter(|one| one.node.is_some()) {
         let Some(address) = machine.former_address() else { continue };
@@ -187,7 +190,7 @@ pub(super) fn obstacles(machines: &[Machine], options: &Options) -> Vec<Obstacle
 }
 
 fn programs(topology: &Topology) -> BTreeSet<&str> {
-    topology.services.iter().map(program).collect()
+    topology.services.iter().map(program).collect_btree()
 }
 
 /// Returns the image, or the unit of a host process.

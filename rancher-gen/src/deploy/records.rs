@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use super::history::{DeploymentResult, History, Place};
@@ -88,7 +89,7 @@ impl<'a> Records<'a> {
         // Only a pull needs the pins earlier, so they usually get no round of their own.
         if !matches!(plan.steps.first(), Some(Step::Pull(_))) {
             let mut pins: BTreeMap<_, _> =
-                self.pins(plan).into_iter().map(|(host, lines)| (host.address, lines)).collect();
+                self.pins(plan).into_iter().map(|(host, lines)| (host.address, lines)).collect_btree();
             for (host, lines) in &mut all {
                 lines.extend(pins.remove(&host.address));
             }
@@ -214,7 +215,7 @@ impl<'a> Records<'a> {
 
     /// Returns the history as JSON, with one copy of each `source` file that a node has already or needs now.
     fn history_on(&self, node: NodeId, machine: &Machine) -> String {
-        let mut texts: BTreeMap<&str, &str> = machine.records().flat_map(Record::known_texts).collect();
+        let mut texts: BTreeMap<&str, &str> = machine.records().flat_map(Record::known_texts).collect_btree();
         let needed = self.version.digests_on(node).into_iter();
         texts.extend(needed.filter_map(|digest| Some((digest, self.version.record.text(digest)?))));
         let mut history = History { machine: machine.reply.machine.clone(), ..self.history.clone() };

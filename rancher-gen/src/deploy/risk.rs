@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use super::obstacle::Obstacle;
@@ -55,7 +56,7 @@ pub(super) fn at_risk<'d>(
 ) -> Vec<&'d Down> {
     let healthy =
         reply.health.iter().filter(|(name, why)| why.is_none() && stopping.contains(&name.as_str()));
-    let healthy: BTreeSet<&str> = healthy.map(|(name, _)| service_of(name)).collect();
+    let healthy: BTreeSet<&str> = healthy.map(|(name, _)| service_of(name)).collect_btree();
     let is_at_risk =
         |one: &&Down| healthy.contains(one.service.as_str()) && !interrupt.contains(&one.service);
     down.iter().filter(|one| Some(one.node) != node).filter(is_at_risk).collect()
@@ -64,10 +65,10 @@ pub(super) fn at_risk<'d>(
 /// Explains why a deployment does not change a node.
 pub(super) fn refusal(nodes: &[&String], risks: &[&Down], options: &Options) -> Obstacle {
     let names: BTreeSet<&str> =
-        risks.iter().map(|one| &one.service).chain(&options.interrupt).map(String::as_str).collect();
+        risks.iter().map(|one| &one.service).chain(&options.interrupt).map(String::as_str).collect_btree();
     let reason = format!(
         "{}\nOn {}, a service could lose its last instance or its quorum. Repair the other node first.",
-        Vec::from_iter(risks.iter().map(|one| one.text.as_str()).collect::<BTreeSet<_>>()).join("\n"),
+        Vec::from_iter(risks.iter().map(|one| one.text.as_str()).collect_btree::<BTreeSet<_>>()).join("\n"),
         listed(nodes),
     );
     let names = names.into_iter().map(str::to_owned).collect();

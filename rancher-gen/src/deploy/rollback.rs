@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::fix::Editor;
 use rancher_topology::rollout::{Interruption, Reason, planning::Outline};
 use rancher_topology::topology::{Service, Sources};
@@ -101,7 +102,7 @@ impl Earlier {
         let mut version = Version::restore(record, &records, environment, read, templates)?;
         // The rollback can undo a rename.
         let texts: BTreeSet<&str> =
-            machines.iter().filter_map(|one| Some(one.records().next()?.topology.as_str())).collect();
+            machines.iter().filter_map(|one| Some(one.records().next()?.topology.as_str())).collect_btree();
         let names = texts.into_iter().filter_map(|text| Some(load_earlier(text, environment).ok()?.name));
         version.topology.renamed_from.extend(names.chain([present.name.clone()]));
         let is_unknown =
@@ -181,7 +182,7 @@ fn no_version(history: &History, number: Option<u64>) -> Error {
         (_, Some(one)) => format!("deployment {} did not become healthy on the whole cluster", one.number),
     };
     let numbers: BTreeSet<u64> =
-        history.deployments.iter().filter(|one| one.version.is_some()).map(|one| one.number).collect();
+        history.deployments.iter().filter(|one| one.version.is_some()).map(|one| one.number).collect_btree();
     let error = Error::said(Exit::No, problem);
     if history.healthy().count() < 2 {
         return error.and("they record only versions of `deploy`").and(FROM_GIT);

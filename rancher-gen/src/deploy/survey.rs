@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::{Folder, stored_data};
 use rancher_topology::topology::{NodeId, ServiceId};
 
@@ -83,7 +84,7 @@ impl Survey {
                 .iter()
                 .map(|one| one.host.address)
                 .chain(machines.iter().filter_map(Machine::former_address))
-                .collect();
+                .collect_btree();
             on_all(former, |host| {
                 let mut machine = ask(host.clone(), None);
                 // Another cluster can have the address by now.
@@ -146,7 +147,7 @@ impl Survey {
             (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
         let mut records: Vec<_> = records.collect();
         records.dedup();
-        let destinations: BTreeMap<_, _> = records.iter().flat_map(|(record, _)| &record.ssh).collect();
+        let destinations: BTreeMap<_, _> = records.iter().flat_map(|(record, _)| &record.ssh).collect_btree();
         for (record, is_newest) in records {
             names.extend(record.nodes.iter().map(|(name, address)| (*address, name.clone())));
             for line in record.data.iter().filter(|_| is_newest) {
@@ -163,7 +164,7 @@ impl Survey {
         let installed =
             machines.iter().filter(|one| one.reply.installed).flat_map(|one| &one.reply.addresses);
         let present: BTreeSet<&Ipv4Addr> =
-            machines.iter().map(|one| &one.host.address).chain(installed).collect();
+            machines.iter().map(|one| &one.host.address).chain(installed).collect_btree();
         let former = names.iter().filter(|(address, _)| !present.contains(address));
         let former: Vec<Host> = former
             .map(|(address, name)| Host::former(topology, name, *address, destinations.get(address).copied()))

@@ -8,6 +8,7 @@ use crate::output::{self, Selection};
 use crate::report::Source;
 use crate::template::Templates;
 use crate::tree::{Tree, digest};
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{NodeId, Sources};
 use rancher_topology::validate::validate_in;
 use rancher_topology::{Severity, Topology};
@@ -147,7 +148,10 @@ impl Version {
         let topology = &self.topology;
         let files =
             topology.instances_on(node).iter().flat_map(|one| &topology[topology[*one].service].files);
-        files.filter_map(|file| self.record.digests.get(file.source.as_ref()?)).map(String::as_str).collect()
+        files
+            .filter_map(|file| self.record.digests.get(file.source.as_ref()?))
+            .map(String::as_str)
+            .collect_btree()
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::servers_of_job;
 use rancher_topology::topology::{EnvironmentValue, NodeId, Service, Topology};
 
@@ -92,11 +93,11 @@ pub(crate) fn due(before: &str, after: &str) -> BTreeSet<String> {
         let [name, version, "once", ..] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
         Some([name, version])
     }
-    let known: BTreeSet<_> = before.lines().filter_map(once).collect();
+    let known: BTreeSet<_> = before.lines().filter_map(once).collect_btree();
     after
         .lines()
         .filter_map(once)
         .filter(|job| !known.contains(job))
         .map(|[name, _]| name.to_owned())
-        .collect()
+        .collect_btree()
 }

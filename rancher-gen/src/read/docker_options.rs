@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::compose::{SERVICE_KEYS, Shape};
 use rancher_topology::scalar::{Cpus, Memory};
 use serde_json::Value;
@@ -22,7 +23,7 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     let shown = FIELDS
         .iter()
         .filter_map(|(key, field, shape)| Some((key.as_str(), values(container.pointer(field)?, *shape)?)));
-    let mut all: BTreeMap<_, _> = shown.collect();
+    let mut all: BTreeMap<_, _> = shown.collect_btree();
     all.extend(container.get("Mounts").map(|mounts| ("volumes", named_volumes(mounts))));
     all.extend(
         container
@@ -54,7 +55,7 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
 pub(super) fn read_listed(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     let labels = container["Labels"].as_str().unwrap_or_default().split(',');
     let projects = labels.filter_map(|label| label.strip_prefix(PROJECT)?.strip_prefix('='));
-    projects.map(|project| ("project", vec![project.to_owned()])).collect()
+    projects.map(|project| ("project", vec![project.to_owned()])).collect_btree()
 }
 
 fn values(value: &Value, shape: Shape) -> Option<Vec<String>> {

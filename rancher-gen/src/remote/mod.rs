@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 use crate::exit::Exit;
 use crate::output;
 use rancher_topology::Topology;
+use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::foreign::is_ssh_destination;
 use rancher_topology::topology::NodeId;
@@ -236,7 +237,7 @@ pub fn on_all<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> V
         }
     });
     let mut results = std::mem::take(&mut *locked(&results));
-    results.sort_by_key(|(position, _)| *position);
+    results.order_by_key(|(position, _)| *position);
     results.into_iter().map(|(_, result)| result).collect()
 }
 

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use indexmap::IndexMap;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::lint::Report;
 use rancher_topology::{Applicability, Diagnostic, Severity, validate};
 
@@ -82,7 +83,7 @@ fn totals(source: &Source, report: &Report) -> String {
         let _ = write!(out, "; {} allowed", report.allowed.len());
     }
     if !report.unchecked.is_empty() {
-        let ids: BTreeSet<&str> = report.unchecked.iter().map(|one| one.id).collect();
+        let ids: BTreeSet<&str> = report.unchecked.iter().map(|one| one.id).collect_btree();
         let _ = write!(out, "; {} not checked", count(ids.len(), "lint"));
     }
     out.push('\n');
@@ -176,7 +177,7 @@ fn hints(findings: &[Diagnostic]) -> String {
         let _ = writeln!(out, "`--fix` can fix {fixable} of them; `--fix --diff` shows how");
     }
     let known: BTreeSet<&str> =
-        findings.iter().map(|finding| finding.id).filter(|id| validate::lint(id).is_some()).collect();
+        findings.iter().map(|finding| finding.id).filter(|id| validate::lint(id).is_some()).collect_btree();
     match (known.len(), known.first()) {
         (1, Some(id)) => {
             let _ = writeln!(out, "`rancher-gen explain {id}` shows details");

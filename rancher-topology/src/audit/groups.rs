@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 
+use crate::collections::CollectBTree as _;
 use crate::packet::{Family, Intervals, number};
 use crate::policy::{Direction, EffectiveGroup, EffectiveRule, RulePeer, SecurityPolicy};
 use crate::scalar::Traffic;
@@ -166,7 +167,7 @@ fn compare(
     found: &mut Vec<GroupDifference>,
 ) {
     let both = || live.iter().chain(expected);
-    let protocols: BTreeSet<Option<u8>> = both().map(|rule| rule.protocol).chain([None]).collect();
+    let protocols: BTreeSet<Option<u8>> = both().map(|rule| rule.protocol).chain([None]).collect_btree();
     let mut differs: BTreeMap<Way, Vec<(u128, u128)>> = BTreeMap::new();
     for protocol in protocols {
         let of = |rules: &[&LiveRule]| -> Vec<LiveRule> {
@@ -248,7 +249,7 @@ impl Peers {
             LivePeer::Group(name) => Some(name.clone()),
             LivePeer::Network(_) => None,
         });
-        Self { v4: of(Family::V4), v6: of(Family::V6), groups: groups.collect() }
+        Self { v4: of(Family::V4), v6: of(Family::V6), groups: groups.collect_btree() }
     }
 
     fn without(&self, other: &Self) -> Vec<DifferentPeer> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collections::CollectBTree as _;
 use crate::topology::{Alerts, NodeId, Process, Service, Topology};
 
 /// A live systemd unit.
@@ -77,7 +78,7 @@ impl UnitDifference {
 #[must_use]
 pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(String, UnitDifference)> {
     let mut live: BTreeMap<&str, &LiveUnit> =
-        live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect();
+        live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect_btree();
     let mut found = watcher(topology, &live);
     for (instance, process) in topology.processes_on(node) {
         let service = &topology[topology[instance].service];

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::ends::Matched;
 use super::{Ends, Example, Life, ListeningChange, TrafficChange};
+use crate::collections::CollectBTree as _;
 use crate::document::Provider;
 use crate::flow::ConnectionEndpoint;
 use crate::netfilter::Kind;
@@ -83,7 +84,7 @@ impl<'t> Joint<'t> {
         // The sources for each destination and effect.
         let mut received: BTreeMap<(usize, Effect), Vec<usize>> = BTreeMap::new();
         let (old, new) = (self.before.values(), self.after.values());
-        let positions: BTreeMap<&Passing, usize> = new.iter().zip(0..).collect();
+        let positions: BTreeMap<&Passing, usize> = new.iter().zip(0..).collect_btree();
         let unchanged: Vec<Option<usize>> = old.iter().map(|value| positions.get(value).copied()).collect();
         let cell = |matrix: &Matrix, from: Option<usize>, to: Option<usize>| {
             from.zip(to).map_or(0, |(from, to)| matrix.cell(from, to))
@@ -204,7 +205,7 @@ fn machines(matrix: &Matrix) -> BTreeMap<ConnectionEndpoint, usize> {
         ReachEndpoint::End(end) => Some((*end, at)),
         ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_) => None,
     })
-    .collect()
+    .collect_btree()
 }
 
 /// Returns the addresses that belong to no node in either topology.

@@ -80,6 +80,7 @@ pub use spanned::Spanned;
 pub use vpc::{Access, Nat, VpcEndpoint};
 pub use write::Layout;
 
+use crate::collections::OrderByKey as _;
 use crate::diagnostic::Diagnostic;
 use crate::scalar::{Assertion, Key, Name, Text};
 
@@ -265,6 +266,6 @@ pub fn read_in(text: &str, environment: Option<&str>) -> Read {
     lost.values |= !errors.is_empty();
     lost.names.extend(value.iter().flat_map(|own: &Document| own.lost_with_kubernetes(&tree)));
     diagnostics.extend(errors);
-    diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
+    diagnostics.order_by_key(|d| d.labels.first().map(|label| label.span));
     Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Failure, Outcome, Simulation, Thing};
+use crate::collections::CollectBTree as _;
 use crate::document::Scheme;
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceKind};
 
@@ -51,7 +52,7 @@ impl Simulation<'_> {
         let services = nodes.flat_map(|node| topology.instances_on(node)).map(|id| topology[*id].service);
         let services: BTreeSet<_> = services
             .filter(|id| topology[*id].kind == ServiceKind::Declared && *topology[*id].active_passive)
-            .collect();
+            .collect_btree();
         let balancers = topology.virtual_balancers().filter(|(_, own)| loses_node(&own.nodes));
         services
             .into_iter()

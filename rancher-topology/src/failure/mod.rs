@@ -24,6 +24,7 @@ pub use cuts::{Choice, Cut};
 pub use outcome::{BalancerState, Cause, DatabaseState, EntryState, Loss, Outcome, ServiceState};
 pub use search::{Found, Search, Single, SmallestFailures, Subject};
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::nearest;
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
 use crate::names::{NameError, Names};
@@ -163,7 +164,7 @@ impl<'t> Simulation<'t> {
             targets: topology
                 .load_balancers
                 .iter()
-                .map(|own| own.targets.iter().copied().collect())
+                .map(|own| own.targets.iter().copied().collect_btree())
                 .collect(),
             databases: topology.databases.iter().map(|own| Places::of(topology, own, zone_of)).collect(),
             entries: topology.load_balancer_ids().flat_map(|id| entries(topology, &graph, id)).collect(),
@@ -296,7 +297,7 @@ fn entries(topology: &Topology, graph: &FlowGraph, balancer: LoadBalancerId) -> 
             let (listen, forward) = (group.listen.port, group.forward.port);
             let flows =
                 graph.from(FlowEndpoint::LoadBalancer(balancer)).filter(|flow| flow.span == group.span);
-            let servers: BTreeSet<ServiceId> = flows.filter_map(|flow| behind(flow, forward)).collect();
+            let servers: BTreeSet<ServiceId> = flows.filter_map(|flow| behind(flow, forward)).collect_btree();
             let is_default = position == 0 && listener.default_group().is_some();
             let rule = listener.rules.iter().find(|rule| !is_default && rule.group == position);
             all.push(Entry {
@@ -305,7 +306,7 @@ fn entries(topology: &Topology, graph: &FlowGraph, balancer: LoadBalancerId) -> 
                 forward,
                 servers: servers.into_iter().collect(),
                 rule: rule.map(ListenerRule::condition),
-                targets: group.targets.iter().copied().collect(),
+                targets: group.targets.iter().copied().collect_btree(),
             });
         }
     }

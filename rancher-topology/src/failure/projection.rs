@@ -9,6 +9,7 @@ use super::places::Fate;
 use super::search::Subject;
 use super::wiring::{Given, Wiring};
 use super::{Failure, Simulation, ZoneId};
+use crate::collections::CollectBTree as _;
 use crate::topology::{Dependency, NodeId, ServiceId, ServiceNetwork, Topology};
 
 /// The kinds of failure to search.
@@ -94,7 +95,7 @@ impl<'s> Projection<'s> {
         }
         // A zone that contains only one node is equivalent to that node.
         let touched: BTreeSet<ZoneId> =
-            self.simulation.zone_ids().filter(|zone| self.touches(*zone)).collect();
+            self.simulation.zone_ids().filter(|zone| self.touches(*zone)).collect_btree();
         let alone =
             |zone: ZoneId| !touched.contains(&zone) && in_zone.get(&zone).is_some_and(|n| n.len() == 1);
         let of_its_own = |zone: ZoneId| {

@@ -36,6 +36,7 @@ pub use context::{Context, Findings, Unchecked};
 
 use serde::Serialize;
 
+use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::document::Document;
 use crate::flow::FlowGraph;
@@ -168,7 +169,7 @@ impl Report {
         let errors = topology.read_sources(read);
         if !errors.is_empty() {
             self.findings.extend(errors);
-            self.findings.sort_by_key(|finding| finding.labels.first().map(|label| label.span));
+            self.findings.order_by_key(|finding| finding.labels.first().map(|label| label.span));
             (self.topology, self.flows, self.policy) = (None, None, None);
         }
     }

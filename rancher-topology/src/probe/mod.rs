@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::collections::CollectBTree as _;
 use crate::document::Provider;
 use crate::flow::{
     ConnectionEndpoint, Flow, FlowEndpoint, FlowGraph, FlowId, HopKind, PortOwner, Route, connection, ends,
@@ -177,7 +178,7 @@ impl Probes {
         let balancers = topology.haproxies().map(|(id, _)| FlowEndpoint::LoadBalancer(id));
         let clients = services.chain(balancers).chain([FlowEndpoint::Pool(topology[node].pool)]);
         let positions: BTreeSet<&usize> =
-            clients.filter_map(|client| self.clients.get(&client)).flatten().collect();
+            clients.filter_map(|client| self.clients.get(&client)).flatten().collect_btree();
         let own: Vec<(&Flow, ConnectionEndpoint, &Vec<ConnectionEndpoint>)> = positions
             .into_iter()
             .map(|position| &self.flows[*position])

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Reach;
 use super::answer::{Alike, Cause, HopKind, Pairs, ReachEndpoint, Via, Way};
+use crate::collections::CollectBTree as _;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::{DirectRouting, GroupRef, Member, RuleRef, Verdict};
 use crate::scalar::Ports;
@@ -63,10 +64,12 @@ impl Reach<'_> {
     ) -> Vec<Alike> {
         let networks = self.gates.networks();
         let nodes: BTreeSet<NodeId> =
-            clients.iter().chain(&servers).filter_map(|end| self.node(end)).collect();
+            clients.iter().chain(&servers).filter_map(|end| self.node(end)).collect_btree();
         let relevant = self.relevant(clients.iter().chain(&servers));
-        let likeness: BTreeMap<NodeId, Likeness> =
-            nodes.into_iter().map(|node| (node, self.likeness(node, &networks, relevant.as_ref()))).collect();
+        let likeness: BTreeMap<NodeId, Likeness> = nodes
+            .into_iter()
+            .map(|node| (node, self.likeness(node, &networks, relevant.as_ref())))
+            .collect_btree();
         let to = self.classes(servers.clone(), &likeness);
         let ways = |client: &ReachEndpoint, server: &ReachEndpoint| self.ways_on_each(client, server, asked);
         let clients = clients.into_iter().flat_map(|client| {

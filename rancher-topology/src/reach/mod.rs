@@ -28,6 +28,7 @@ pub use assertion::Counterexample;
 pub(crate) use classes::as_one;
 pub use matrix::{Class, Listening, Matrix, Opening, Owner};
 
+use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
 use crate::policy::{
     EffectiveRule, Endpoints, Gates, Member, RulePeer, SecurityPolicy, ServiceRange, Services, Unfixed,
@@ -70,7 +71,7 @@ impl<'t> Reach<'t> {
             .load_balancers
             .iter()
             .flat_map(LoadBalancer::target_groups)
-            .map(|own| own.targets.iter().copied().collect());
+            .map(|own| own.targets.iter().copied().collect_btree());
         let gates = Gates::of(topology, policy);
         Self {
             topology,
@@ -221,7 +222,7 @@ impl<'t> Reach<'t> {
         let topology = self.topology;
         let all = self.all_answers();
         let services: BTreeSet<ServiceId> =
-            topology.instances_on(node).iter().map(|instance| topology[*instance].service).collect();
+            topology.instances_on(node).iter().map(|instance| topology[*instance].service).collect_btree();
         let mut found: Vec<PortBinding> = services
             .iter()
             .filter_map(|service| all.of_services.get(service))
@@ -229,7 +230,7 @@ impl<'t> Reach<'t> {
             .chain(all.of_pools.get(&topology[node].pool).into_iter().flatten())
             .filter_map(|answer| part(answer, ports))
             .collect();
-        found.sort_by_key(|answer| answer.ports);
+        found.order_by_key(|answer| answer.ports);
         found
     }
 

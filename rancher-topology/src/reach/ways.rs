@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use super::Reach;
 use super::answer::{Cause, Change, Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use super::path::{Path, Question, hop};
+use crate::collections::OrderByKey as _;
 use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner, Route};
 use crate::policy::private;
 use crate::policy::{DirectRouting, Endpoints, Member};
@@ -54,7 +55,7 @@ impl Reach<'_> {
                 vec![self.to_outside(question)]
             }
         };
-        ways.sort_by_key(|way| (way.verdict, way.refusals().count()));
+        ways.order_by_key(|way| (way.verdict, way.refusals().count()));
         ways
     }
 

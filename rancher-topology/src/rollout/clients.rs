@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::plan::containers_on;
+use crate::collections::CollectBTree as _;
 use crate::document::Scope;
 use crate::lint::implied::named_hosts;
 use crate::scalar::Name;
@@ -62,7 +63,7 @@ pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
     let is_user = |id: &ServiceId| {
         remote.contains(&(*id, server)) || declared_servers(&topology[*id]).contains(&server) || is_local(*id)
     };
-    topology.service_ids().filter(|id| *id != server).filter(is_user).collect()
+    topology.service_ids().filter(|id| *id != server).filter(is_user).collect_btree()
 }
 
 /// Caddy and Traefik connect with the dialer of Go, which has no cache of names.
@@ -90,7 +91,7 @@ pub(super) fn declared_servers(client: &Service) -> BTreeSet<ServiceId> {
         Dependency::Services(ids) => Some(ids),
         _ => None,
     });
-    traffic.chain(required).flatten().chain(&client.after).copied().collect()
+    traffic.chain(required).flatten().chain(&client.after).copied().collect_btree()
 }
 
 /// Returns the other containers of a node that restart if those in `restarted` get other addresses, sorted. A client

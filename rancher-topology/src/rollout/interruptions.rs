@@ -12,6 +12,7 @@ use super::settings::{Setting, stale_settings};
 use super::timeline::Timeline;
 use super::unchecked::{Unchecked, kept_behind_new_rules, left_groups};
 use crate::change::{DataRisk, Moves, kept};
+use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Quorum;
 use crate::failure::{Cause, Failure, Simulation, Thing};
 use crate::product::named_or_recognised;
@@ -142,7 +143,7 @@ pub(super) fn interruptions(
     possible.retain(|one| !all.iter().any(|known| covers(known, one)));
     all.extend(changed_ports(old, new, moves, steps));
     all.extend(changed_addresses(old, new));
-    let renamed = replaced(old, new, moves, &old_nodes(moves)).into_values().collect();
+    let renamed = replaced(old, new, moves, &old_nodes(moves)).into_values().collect_btree();
     all.extend(rolling_restarts(new, steps, &renamed, &all));
     all.extend(failovers(old, moves, steps, &all));
     all.extend(changed_voters(old, new, moves));
@@ -159,7 +160,7 @@ pub(super) fn interruptions(
     // An agent of Kubernetes serves only its own node, and its pods run on during a restart.
     let agent = new.kubernetes.as_ref().and_then(|own| own.agent_service).map(Thing::Service);
     all.retain(|one| Some(one.thing) != agent || !matches!(one.reason, Reason::TooFew { .. }));
-    all.sort_by_key(|one| (!one.reason.is_certain(), one.steps));
+    all.order_by_key(|one| (!one.reason.is_certain(), one.steps));
     (all, unchecked)
 }
 
@@ -174,7 +175,7 @@ fn lacks_requirement(new: &Topology, one: &Interruption) -> bool {
 
 /// Maps the nodes of the new topology to the same nodes in the old one.
 pub(super) fn old_nodes(moves: &Moves) -> BTreeMap<NodeId, NodeId> {
-    moves.nodes.iter().filter_map(|(old, new)| new.zip(*old)).collect()
+    moves.nodes.iter().filter_map(|(old, new)| new.zip(*old)).collect_btree()
 }
 
 /// Services with too few running instances during or after a step, and those with too few if clients restart.
@@ -185,11 +186,11 @@ fn direct(
     steps: &[Step],
 ) -> (Vec<Interruption>, Vec<Interruption>) {
     let nodes = old_nodes(moves);
-    let mut same: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect();
+    let mut same: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect_btree();
     same.extend(replaced(old, new, moves, &nodes));
     // The instances that run, by service of the new topology.
     let mut running: BTreeMap<ServiceId, usize> =
-        same.iter().map(|(before, after)| (*after, old[*before].placement.len())).collect();
+        same.iter().map(|(before, after)| (*after, old[*before].placement.len())).collect_btree();
     let (mut all, mut possible) = (Vec::<Interruption>::new(), Vec::new());
     // Of a service that does not run after a step, the position of its interruption.
     let mut away: BTreeMap<ServiceId, usize> = BTreeMap::new();
@@ -222,7 +223,7 @@ fn direct(
             count(old, names, &known)
                 .into_iter()
                 .filter_map(|(id, count)| Some((*same.get(&id)?, count)))
-                .collect()
+                .collect_btree()
         };
         let of_new = |names: &[Name]| {
             let known = after.map(|node| containers_on(new, node)).unwrap_or_default();
@@ -421,7 +422,7 @@ fn rolling_restarts(
             *nodes += 1;
         }
     }
-    let known: BTreeSet<Thing> = known.iter().map(|one| one.thing).collect();
+    let known: BTreeSet<Thing> = known.iter().map(|one| one.thing).collect_btree();
     let warnings = replaced.iter().filter_map(|(&id, &(first, last, _))| {
         let warning = named_or_recognised(new, id)?.restart_warning.as_ref()?;
         let reason = Reason::RestartWarning(warning.as_str().to_owned());

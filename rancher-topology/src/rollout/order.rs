@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::dependencies::dependencies;
+use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::cycles::cycles;
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -64,7 +65,7 @@ pub(super) fn agents_last(topology: &Topology, all: &mut [NodeId]) {
         }
     }
     let mut members: Vec<NodeId> = all.iter().copied().filter(|node| is_server.contains_key(node)).collect();
-    members.sort_by_key(|node| !is_server[node]);
+    members.order_by_key(|node| !is_server[node]);
     let places = all.iter_mut().filter(|node| is_server.contains_key(node));
     places.zip(members).for_each(|(place, member)| *place = member);
 }
@@ -89,7 +90,7 @@ struct Alike {
 
 fn alike(topology: &Topology, dependencies: &BTreeSet<(ServiceId, ServiceId)>) -> Vec<Alike> {
     let connected: BTreeSet<ServiceId> =
-        dependencies.iter().flat_map(|(client, server)| [*client, *server]).collect();
+        dependencies.iter().flat_map(|(client, server)| [*client, *server]).collect_btree();
     let mut services = vec![BTreeSet::new(); topology.nodes.len()];
     let mut active = vec![BTreeSet::new(); topology.nodes.len()];
     for id in topology.service_ids().filter(|id| connected.contains(id) || *topology[*id].active_passive) {

@@ -9,6 +9,7 @@ use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange, switched_ports};
 use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, earlier_nodes};
 use crate::change::Moves;
+use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -59,7 +60,7 @@ impl<'t> Outline<'t> {
             ..self.staying(node, &before, &change.services)
         };
         let kept = before.iter().filter(|name| !containers.removed.contains(name));
-        self.present.insert(node, kept.chain(&containers.created).cloned().collect());
+        self.present.insert(node, kept.chain(&containers.created).cloned().collect_btree());
         let firewall = change.firewall && matches!(action, Action::Update(_));
         self.steps.push(Step { action, containers, firewall, held });
     }
@@ -134,7 +135,7 @@ impl<'t> Outline<'t> {
 }
 
 fn names_on(topology: &Topology, node: NodeId) -> BTreeSet<Name> {
-    containers_on(topology, node).into_keys().collect()
+    containers_on(topology, node).into_keys().collect_btree()
 }
 
 /// Returns the services whose new members get the data from the other members.
@@ -143,5 +144,5 @@ fn replicated(fates: &[(Folder, Fate)]) -> Vec<ServiceId> {
         Fate::Replicated { service, .. } => Some(*service),
         _ => None,
     });
-    services.collect::<BTreeSet<_>>().into_iter().collect()
+    services.collect_btree::<BTreeSet<_>>().into_iter().collect()
 }

@@ -6,6 +6,7 @@ use super::planning::{Change, Effect, Outline, ServiceChange, sequence, stages};
 use super::{Fate, Folder, Interruption, JobRun, Unchecked};
 use crate::change::resources::lost_machines;
 use crate::change::{DataChange, Moves};
+use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
 
@@ -200,7 +201,10 @@ impl ChangedFiles {
 pub fn earlier_nodes(old: &Topology, new: &Topology) -> BTreeMap<NodeId, NodeId> {
     let pairs = Moves::between(old, new).nodes;
     let lost = lost_machines(old, new);
-    pairs.into_iter().filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?))).collect()
+    pairs
+        .into_iter()
+        .filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?)))
+        .collect_btree()
 }
 
 /// The containers of a node that its installer starts.
@@ -210,7 +214,7 @@ pub(super) fn containers_on(topology: &Topology, node: NodeId) -> BTreeMap<Name,
         .iter()
         .copied()
         .filter(|id| is_installed(topology, topology[*id].service));
-    own.map(|id| (topology.container_name(id), id)).collect()
+    own.map(|id| (topology.container_name(id), id)).collect_btree()
 }
 
 /// True if the rendered files start a service and keep it running.

@@ -6,6 +6,7 @@ use super::clients::declared_servers;
 use super::local_servers;
 use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange};
+use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
 
@@ -95,7 +96,7 @@ impl<K: Clone + Default> Change<K> {
             let changed = names.iter().find(|name| self.of(name).is_some());
             (*id, changed.map(|name| self.changing_servers(topology, *id, name)).unwrap_or_default())
         };
-        let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect();
+        let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect_btree();
         loop {
             // `after` has no cycles, and clients and servers can have some.
             let waits = |ids: &[ServiceId]| ids.iter().any(|own| open.contains_key(own));

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::{Known, Listener, LoadBalancer, NodeId, Topology};
+use crate::collections::OrderByKey as _;
 
 /// The certificate authority for the domains of `haproxy`.
 #[derive(Debug, Clone)]
@@ -57,7 +58,7 @@ impl Topology {
                 }
                 None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
             };
-            addresses.sort_by_key(IpAddr::is_ipv6);
+            addresses.order_by_key(IpAddr::is_ipv6);
             let domains = self[id].listeners.iter().flat_map(Listener::issued);
             all.extend(domains.map(|domain| (domain.name.to_string(), addresses.clone())));
         }

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use ipnet::{Ipv4Net, Ipv6Net};
 
 use super::{BridgeId, Known, PoolId, ServiceId, ServiceNetwork, Topology};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::scalar::Name;
 
@@ -119,7 +120,8 @@ impl Topology {
         if self.bridges.is_empty() {
             return Vec::new();
         }
-        let used: BTreeSet<_> = self.services_on(pool).into_iter().flat_map(|id| &self[id].bridges).collect();
+        let used: BTreeSet<_> =
+            self.services_on(pool).into_iter().flat_map(|id| &self[id].bridges).collect_btree();
         let ranges = used.into_iter().filter_map(|id| Some((*id, self[*id].cidr.as_ref()?.value)));
         ranges.filter(|(_, range)| self.network.overlap(*range).is_none()).collect()
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Topology;
+use crate::collections::CollectBTree as _;
 use crate::document::Nat;
 use crate::scalar::ResourceId;
 
@@ -14,7 +15,7 @@ impl Topology {
         let balancers = self.load_balancers.iter().flat_map(|own| &own.attached_groups);
         let databases = self.databases.iter().flat_map(|own| &own.attached_groups);
         let named = self.groups.iter().filter_map(|group| Some((group.name.to_string(), group.id.as_ref()?)));
-        named.chain(pools.chain(balancers).chain(databases).map(|id| (id.to_string(), id))).collect()
+        named.chain(pools.chain(balancers).chain(databases).map(|id| (id.to_string(), id))).collect_btree()
     }
 
     /// Returns the assumptions about routes and rules that the topology does not own, a sentence each.

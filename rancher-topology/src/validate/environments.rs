@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 
 use super::{checked, place};
+use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Applicability, Diagnostic, Edit, Span};
 use crate::document::{self, read_in};
 use crate::lint::allow::unused_allow;
@@ -48,8 +49,8 @@ pub(super) fn all(text: &str, sources: Option<&dyn Sources>) -> Report {
         }
         true
     });
-    all.findings.sort_by_key(place);
-    all.allowed.sort_by_key(|allowed| (place(&allowed.finding), key(&allowed.finding)));
+    all.findings.order_by_key(place);
+    all.allowed.order_by_key(|allowed| (place(&allowed.finding), key(&allowed.finding)));
     all.allowed.dedup_by_key(|allowed| key(&allowed.finding));
     all.unchecked.sort();
     all.unchecked.dedup();

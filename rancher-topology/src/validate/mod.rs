@@ -13,6 +13,7 @@ pub use example::complete;
 pub(crate) use mend::largest;
 pub use mend::{Mended, mend, mend_with};
 
+use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{Allowance, Document, Kubernetes, LoadBalancer};
 use crate::lint::allow::{unknown_lint, unused_allow};
@@ -191,8 +192,8 @@ fn report(
     report.findings.extend(unused.filter_map(|allow| {
         check_unused_allow(allow, topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)))
     }));
-    report.findings.sort_by_key(place);
-    report.allowed.sort_by_key(|allowed| place(&allowed.finding));
+    report.findings.order_by_key(place);
+    report.allowed.order_by_key(|allowed| place(&allowed.finding));
     unchecked.sort();
     unchecked.dedup();
     report.unchecked = unchecked;
@@ -236,7 +237,7 @@ fn once_for_each_cause(refused: &[Diagnostic], found: Vec<Diagnostic>) -> Vec<Di
         }
     }
     let better: BTreeMap<&'static str, Places> =
-        better.into_iter().map(|(id, spans)| (id, Places::new(spans))).collect();
+        better.into_iter().map(|(id, spans)| (id, Places::new(spans))).collect_btree();
     let is_superseded = |finding: &Diagnostic| {
         let places = better.get(finding.id);
         place(finding).is_some_and(|own| places.is_some_and(|places| places.share(own)))

@@ -1,6 +1,7 @@
 //! The answer of `simulate --fail`: the state of the cluster after the failures.
 
 use rancher_topology::Topology;
+use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Loss, Outcome, ServiceState, Simulation, Thing};
 use rancher_topology::flow::FlowEndpoint;
@@ -127,7 +128,7 @@ pub fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> 
         let why = if loss.certain { why } else { format!("possibly lost: {why}") };
         rows.push((outcome.chain(thing).len(), [name, why]));
     }
-    rows.sort_by_key(|(steps, _)| *steps);
+    rows.order_by_key(|(steps, _)| *steps);
     rows.into_iter().map(|(_, row)| row).collect()
 }
 

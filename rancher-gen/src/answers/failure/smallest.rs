@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::failure::{Cut, Found, Outcome, Search, Simulation, SmallestFailures, Subject, Thing};
 use serde::Serialize;
 
@@ -43,7 +44,7 @@ pub fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[String; 3]>
 /// Returns a note if single failures cause failovers.
 pub fn note(simulation: &Simulation<'_>, search: &Search) -> Option<String> {
     let failovers = search.singles.iter().flat_map(|single| simulation.failovers(&single.outcome));
-    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect();
+    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect_btree();
     let names = words::listed(&Vec::from_iter(names));
     (!names.is_empty()).then(|| format!("a failover briefly interrupts the clients of {names}"))
 }
@@ -82,7 +83,7 @@ fn found<'s>(simulation: &Simulation<'_>, found: &'s Found, among: &str) -> Vec<
 /// Lists the lost components. A completely lost mesh is listed once, by its own name.
 fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     let topology = simulation.topology();
-    let lost: BTreeSet<Thing> = outcome.lost().map(|(thing, _)| thing).collect();
+    let lost: BTreeSet<Thing> = outcome.lost().map(|(thing, _)| thing).collect_btree();
     let proxies = simulation.dead_proxies(outcome);
     if lost.is_empty() && proxies.is_empty() {
         return "nothing".to_owned();

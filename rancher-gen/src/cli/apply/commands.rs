@@ -8,6 +8,7 @@ use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, Resource, ResourceChange, ResourceChanges, Setting,
 };
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Deploy;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{LoadBalancer, NodeId, TargetGroup};
@@ -111,7 +112,7 @@ fn registrations<'t>(old: &Topology, new: &'t Topology) -> BTreeMap<&'t Name, Ve
             );
             continue;
         }
-        let keys: BTreeSet<String> = before.target_groups().map(TargetGroup::key).collect();
+        let keys: BTreeSet<String> = before.target_groups().map(TargetGroup::key).collect_btree();
         for group in balancer.target_groups() {
             if keys.contains(&group.key()) || group.former_keys(new).iter().any(|key| keys.contains(key)) {
                 add(Registration::Group(target_group_address(balancer, group)), &group.targets);
@@ -130,7 +131,7 @@ fn nodes(old: &Topology, new: &Topology, found: &ResourceChanges, terraform: &st
         .iter()
         .filter(|change| changes_system(change))
         .map(|change| address_of(&change.resource))
-        .collect();
+        .collect_btree();
     let mut done = BTreeSet::new();
     for change in &found.changes {
         let Resource::Node(name) = &change.resource else { continue };

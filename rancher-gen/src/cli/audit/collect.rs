@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rancher_gen::report::Source;
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use super::host::Surroundings;
@@ -52,7 +53,7 @@ pub(in crate::cli) fn collect(
         .map(|(name, text)| {
             (name, Source { name: format!("{}: {name}", own.name), text: format!("{text}\n") })
         })
-        .collect();
+        .collect_btree();
     let surroundings = Surroundings {
         family: None,
         interfaces: parts.remove("ip address"),

@@ -3,6 +3,7 @@
 use rancher_gen::answers::interruptions::reason;
 use rancher_gen::deploy::{Obstacle, Task};
 use rancher_gen::exit::Exit;
+use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::failure::Simulation;
 use rancher_topology::rollout::{self, Action, Fate, Reason};
 use rancher_topology::scalar::Name;
@@ -179,7 +180,7 @@ pub(super) fn printed(planned: &Planned<'_>) -> Printed {
         ..Step::default()
     });
     let mut steps: Vec<Step> = opening.into_iter().chain(steps).chain(jobs).collect();
-    steps.sort_by_key(|step| step.number);
+    steps.order_by_key(|step| step.number);
     Printed {
         result: Compared::of(if planned.is_empty() { Exit::Done } else { Exit::No }),
         interruptions: interruptions.collect(),

@@ -7,6 +7,7 @@ use rancher_gen::deploy::Obstacle;
 use rancher_gen::report::wrapped;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::change::{DataChange, DataRisk};
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::needs_deploy;
 use rancher_topology::topology::ServiceId;
@@ -55,7 +56,7 @@ pub(super) fn human(planned: &Planned<'_>) -> String {
     for command in &commands {
         let _ = writeln!(text, "{command}");
     }
-    let commands: BTreeSet<&String> = commands.iter().collect();
+    let commands: BTreeSet<&String> = commands.iter().collect_btree();
     // The playbook would replace all containers of a node together.
     let has_rounds = plan.steps.iter().any(|step| !step.held.is_empty());
     let others = if has_rounds || needs_deploy(planned.new).is_some() { Vec::new() } else { others };

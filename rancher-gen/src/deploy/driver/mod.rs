@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, OnceLock};
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::{peers, servers_of_job};
 use rancher_topology::topology::{NodeId, Service};
 
@@ -358,7 +359,7 @@ impl<'a> Driver<'a> {
         if self.survey.is_new() || stopping.is_empty() {
             return Ok(());
         }
-        let names: BTreeSet<&str> = stopping.iter().map(|name| service_of(name)).collect();
+        let names: BTreeSet<&str> = stopping.iter().map(|name| service_of(name)).collect_btree();
         let runs_one = |other: &NodeId| {
             let wanted = self
                 .topology
@@ -375,7 +376,8 @@ impl<'a> Driver<'a> {
             .flatten()
             .copied()
             .chain(self.survey.down.iter().map(|one| one.node));
-        let others: Vec<NodeId> = others.collect::<BTreeSet<_>>().into_iter().filter(runs_one).collect();
+        let others: Vec<NodeId> =
+            others.collect_btree::<BTreeSet<_>>().into_iter().filter(runs_one).collect();
         let mut down = on_all(&others, |other| {
             let is_recorded = self.survey.is_recorded(self.survey.of(*other));
             down_on(self.topology, *other, self.health(*other).ok().as_ref(), is_recorded)

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::exit::Exit;
 use crate::output::compose;
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::MOST_BYTES;
 use rancher_topology::topology::NodeId;
 use saphyr_parser::{Event, Parser, ScalarStyle};
@@ -114,7 +115,7 @@ impl Secrets {
             .node_ids()
             .flat_map(|node| compose::secrets(topology, node))
             .map(|name| name.to_string())
-            .collect();
+            .collect_btree();
         // The last line of wrapped Base64 looks like a name without a value.
         let unused = self.values.iter().filter(|(name, _)| !used.contains(*name));
         unused.map(|(name, value)| if value.is_empty() { "a line that ends in `=`" } else { name }).collect()

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rancher_topology::collections::CollectBTree as _;
 use tempfile::NamedTempFile;
 
 use super::archive::{known_layers, without_layers};
@@ -45,7 +46,7 @@ impl<'a> Shipping<'a> {
         };
         let pins = self.builds.pins.get(&node).into_iter().flatten();
         let missing = pins.filter(|one| one.digest.is_none() && !machine.reply.has_build(&one.id));
-        for (id, build) in missing.map(|one| (&one.id, one)).collect::<BTreeMap<_, _>>() {
+        for (id, build) in missing.map(|one| (&one.id, one)).collect_btree::<BTreeMap<_, _>>() {
             let present = self.nodes.watch(host, Action::Layers, on_line)?.layers;
             if let Some(image) = self.images.iter().find(|own| own.build == *id) {
                 let known = known_layers(&image.layers, &present);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use indexmap::IndexSet;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::foreign::client_port;
 use rancher_topology::scalar::{Ports, Publish};
 
@@ -32,7 +33,7 @@ impl Converter<'_> {
                     );
                 });
             }
-            let with_port: BTreeSet<&str> = wanted.iter().map(|(server, _)| *server).collect();
+            let with_port: BTreeSet<&str> = wanted.iter().map(|(server, _)| *server).collect_btree();
             let named = service["environment"]
                 .entries()
                 .filter(|(name, _)| name.to_ascii_uppercase().contains("HOST"));

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::topology::{NodeId, Topology};
 
 use crate::output::{RenderError, Rendering};
@@ -28,7 +29,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
         }
     }
     // A folder is no longer empty once another one has been created in it.
-    folders.sort_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());
+    folders.order_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());
     let folders: String = folders.into_iter().map(|(_, line)| line).collect();
     for (name, list) in [("mounted", files), ("folders", folders)] {
         if !list.is_empty() {

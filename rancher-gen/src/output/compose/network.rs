@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, Service, ServiceKind, Topology};
 use serde::Serialize;
 
@@ -47,7 +48,7 @@ pub(super) fn is_used(topology: &Topology, stack: &Stack) -> bool {
 /// Returns the entries of `bridges` that some containers are in, in file order.
 pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[InstanceId]) -> Vec<&'t Bridge> {
     let ids: BTreeSet<_> =
-        instances.iter().flat_map(|one| &topology[topology[*one].service].bridges).collect();
+        instances.iter().flat_map(|one| &topology[topology[*one].service].bridges).collect_btree();
     ids.into_iter().map(|id| &topology[*id]).collect()
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Scope;
 use rancher_topology::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
 use rancher_topology::policy::{HostPolicy, HostRule, PeerSet};
@@ -125,7 +126,7 @@ fn pool_reach(
         .iter()
         .map(|id| (*id, sockets(topology, host, *id, arrivals.get(id).map_or(&[], Vec::as_slice))))
         .filter(|(_, sockets)| !sockets.is_empty())
-        .collect();
+        .collect_btree();
     let rules = host.rules.iter().map(|rule| firewall_rule(topology, rule, &sockets, bare)).collect();
     PoolReach { sockets, rules }
 }
@@ -281,7 +282,8 @@ fn arrivals_at_bare_nodes(topology: &Topology, flows: &FlowGraph) -> Vec<Vec<Arr
     for flow in flows.flows() {
         // A whole protocol has no socket.
         if let (Protocol::Ip, FlowEndpoint::Service(id)) = (flow.ports.protocol, flow.server) {
-            let pools: BTreeSet<_> = topology[id].placement.iter().map(|node| topology[*node].pool).collect();
+            let pools: BTreeSet<_> =
+                topology[id].placement.iter().map(|node| topology[*node].pool).collect_btree();
             for pool in pools {
                 all[pool.position()].push(Arrival { ports: flow.ports, from: topology[id].name.to_string() });
             }

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use indexmap::IndexMap;
 use rancher_topology::Topology;
+use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::document::Provider;
 use rancher_topology::topology::{NodeId, PoolId, ServiceId, SubnetId};
 
@@ -56,7 +57,7 @@ impl Columns {
             nodes.entry(topology[id].subnet).or_default().entry(topology[id].pool).or_default().push(id);
         }
         let managed = servers(topology).flat_map(|subject| subnets(topology, subject));
-        let used: BTreeSet<SubnetId> = nodes.keys().chain(managed).copied().collect();
+        let used: BTreeSet<SubnetId> = nodes.keys().chain(managed).copied().collect_btree();
         // Zones are sorted by name, and subnets without one follow in file order.
         let mut zones: BTreeMap<Result<&str, SubnetId>, Vec<SubnetId>> = BTreeMap::new();
         for id in used {
@@ -69,7 +70,7 @@ impl Columns {
             of_nodes: vec![0; topology.nodes.len()],
         };
         for (name, mut ids) in zones {
-            ids.sort_by_key(|id| topology[*id].private);
+            ids.order_by_key(|id| topology[*id].private);
             let first = all.subnets.len();
             for id in ids {
                 all.add_subnet(topology, id, nodes.remove(&id).unwrap_or_default(), words);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use serde::Serialize;
 
 use super::Map;
@@ -126,7 +127,7 @@ pub(super) fn drawing(map: &Map, topology: &Topology, is_page: bool, live: Optio
         .flat_map(|(zone, own)| own.subnets.clone().map(move |one| (columns.subnets[one].id, (one, zone))));
     let mut painter =
         Painter { map, topology, is_page, live, subnets: subnets.collect(), marks: BTreeSet::new() };
-    let servers: BTreeSet<usize> = map.edges.iter().map(|edge| edge.to).collect();
+    let servers: BTreeSet<usize> = map.edges.iter().map(|edge| edge.to).collect_btree();
     let rows: Vec<RowView> =
         (0..map.rows.len()).map(|row| painter.row(row, servers.contains(&row))).collect();
     let flows = painter.flows();
@@ -360,7 +361,7 @@ impl Painter<'_> {
                 .trunks
                 .iter()
                 .flat_map(|trunk| trunk.branches.iter().map(|(edge, _)| (*edge, trunk.lane)))
-                .collect();
+                .collect_btree();
             flows.arrows = lanes.into_iter().map(|(edge, lane)| self.arrow(edge, lane)).collect();
         }
         flows

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::{IpNet, Ipv4Net};
 use rancher_topology::Topology;
+use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::flow::{FlowEndpoint, FlowId, Reason, Route};
 use rancher_topology::policy::RulePeer;
 use rancher_topology::scalar::{PortRange, Ports};
@@ -86,7 +87,7 @@ impl Links {
         let named: BTreeMap<IpNet, Subject> = topology
             .external_ids()
             .flat_map(|id| topology[id].addresses.iter().map(move |range| (*range, Subject::External(id))))
-            .collect();
+            .collect_btree();
         let mut access: BTreeMap<Subject, BTreeMap<Subject, BTreeSet<Ports>>> = BTreeMap::new();
         for server in servers(topology) {
             for opening in
@@ -133,7 +134,7 @@ impl Links {
             Some(Edge { from: *positions.get(&from)?, to: *positions.get(&to)?, traffic })
         };
         let mut all: Vec<Edge> = self.between.into_iter().filter_map(edge).collect();
-        all.sort_by_key(|edge| (edge.from, edge.to));
+        all.order_by_key(|edge| (edge.from, edge.to));
         all
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::edges::Edge;
+use rancher_topology::collections::OrderByKey as _;
 
 pub(super) const fn incoming(row: usize) -> usize {
     2 * row
@@ -44,7 +45,7 @@ pub(super) fn trunks(edges: &[Edge]) -> Vec<Trunk> {
         Trunk { lane: 0, hub, top, bottom, branches }
     };
     let mut all: Vec<Trunk> = hubs.into_iter().map(trunk).collect();
-    all.sort_by_key(|trunk| trunk.bottom - trunk.top);
+    all.order_by_key(|trunk| trunk.bottom - trunk.top);
     let mut lanes: Vec<BTreeSet<(usize, usize)>> = Vec::new();
     for trunk in &mut all {
         let is_free = |lane: &BTreeSet<(usize, usize)>| {

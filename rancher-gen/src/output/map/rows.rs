@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::{LoadBalancerKind, Provider};
 use rancher_topology::lint::Report;
 use rancher_topology::policy::Member;
@@ -114,7 +115,7 @@ impl Subject {
 pub(super) fn subjects(topology: &Topology, links: &Links) -> Vec<Subject> {
     let endpoints = topology.external_ids().filter(|id| !topology[*id].is_internet()).map(Subject::External);
     let linked = links.between.keys().flat_map(|(from, to)| [*from, *to]);
-    servers(topology).chain(endpoints).chain(linked).collect::<BTreeSet<_>>().into_iter().collect()
+    servers(topology).chain(endpoints).chain(linked).collect_btree::<BTreeSet<_>>().into_iter().collect()
 }
 
 impl Row {
@@ -229,7 +230,7 @@ fn short_image(image: &str) -> String {
 
 fn status(topology: &Topology, subject: Subject) -> [String; 2] {
     let count = subject.nodes(topology).len();
-    let zones: BTreeSet<_> = subnets(topology, subject).iter().map(|id| &topology[*id].zone).collect();
+    let zones: BTreeSet<_> = subnets(topology, subject).iter().map(|id| &topology[*id].zone).collect_btree();
     let needs = |needed| format!("needs {}", part(needed, count));
     match subject {
         _ if subject.is_outside() => ["outside".to_owned(), String::new()],
@@ -273,7 +274,7 @@ pub(super) fn add_findings(
     let defined: BTreeMap<usize, usize> = positions
         .iter()
         .filter_map(|(subject, row)| Some((definition(subject.span(topology)?)?, *row)))
-        .collect();
+        .collect_btree();
     let row_of = |member: &Member| {
         positions.get(&match *member {
             Member::Pool(id) => Subject::Pool(id),
@@ -285,11 +286,11 @@ pub(super) fn add_findings(
     let groups = topology.groups.iter().zip(&analysis.policy.groups);
     let members: BTreeMap<usize, &[Member]> = groups
         .filter_map(|(written, own)| Some((definition(written.span)?, own.members.as_slice())))
-        .collect();
+        .collect_btree();
     for (position, finding) in report.findings.iter().enumerate() {
         let starts: Vec<usize> = finding.labels.iter().filter_map(|label| definition(label.span)).collect();
         let mut own: BTreeSet<usize> =
-            starts.iter().filter_map(|start| defined.get(start)).copied().collect();
+            starts.iter().filter_map(|start| defined.get(start)).copied().collect_btree();
         if own.is_empty() {
             own.extend(
                 starts

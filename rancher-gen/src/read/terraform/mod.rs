@@ -11,6 +11,7 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::audit::{LiveGroup, LiveResource};
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::{Diagnostic, Span};
 use serde_json::Value;
 
@@ -82,7 +83,7 @@ pub fn managed(text: &str) -> BTreeMap<String, (String, Value)> {
         .into_iter()
         .filter(|one| !is_elsewhere(one) && one["deposed_key"].is_null())
         .map(entry)
-        .collect()
+        .collect_btree()
 }
 
 /// Collects the resources of a module and its descendants.
@@ -98,7 +99,7 @@ fn once_each(resources: Vec<&Value>) -> Vec<&Value> {
     let (read, mut all): (Vec<&Value>, Vec<&Value>) =
         resources.into_iter().partition(|one| is_elsewhere(one));
     let key = |one: &Value| Some((kind(one).to_owned(), one["values"]["id"].as_str()?.to_owned()));
-    let mut known: BTreeSet<(String, String)> = all.iter().filter_map(|one| key(one)).collect();
+    let mut known: BTreeSet<(String, String)> = all.iter().filter_map(|one| key(one)).collect_btree();
     all.extend(read.into_iter().filter(|one| key(one).is_none_or(|key| known.insert(key))));
     all
 }

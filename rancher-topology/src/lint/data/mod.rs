@@ -14,6 +14,7 @@ mod data_without_volume;
 use std::collections::BTreeSet;
 
 use super::{Context, Family};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
@@ -43,7 +44,7 @@ pub const FAMILY: Family = Family {
 /// `None` if several of its containers run on one node: they would share the folder.
 fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> Option<(String, Vec<Edit>)> {
     let service = &cx.topology[id];
-    let nodes: BTreeSet<_> = service.placement.iter().collect();
+    let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
     if nodes.len() < service.placement.len() {
         return None;
     }

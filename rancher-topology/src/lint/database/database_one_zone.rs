@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::databases;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 
@@ -43,7 +44,7 @@ security-groups:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let zones: BTreeSet<&str> =
-        cx.topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect();
+        cx.topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect_btree();
     if zones.len() < 2 {
         return;
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::lint::{Found, Lint};
 use crate::scalar::Bucket;
@@ -42,7 +43,7 @@ fn buckets(topology: &Topology) -> BTreeMap<&Bucket, (Span, bool)> {
     let read = pools().flat_map(|(own, span)| own.read_buckets.iter().map(move |name| (name, (span, false))));
     let written =
         pools().flat_map(|(own, span)| own.write_buckets.iter().map(move |name| (name, (span, true))));
-    read.chain(written).collect()
+    read.chain(written).collect_btree()
 }
 
 pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{MOST_MISTAKES, Severity};
 use crate::document::Probe;
 use crate::lint::{Context, Findings, Found, Lint};
@@ -35,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let all = texts(cx.document, cx.topology).into_iter().map(|written| (written.span, written.text));
     let all = all.chain(commands.iter().map(|(span, text)| (*span, text.as_str())));
     let found: BTreeSet<_> =
-        all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect();
+        all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect_btree();
     for (span, (written, near)) in found.into_iter().take(MOST_MISTAKES) {
         let finding = LINT.finding("this is not a known reference, so the text stays literal", span);
         findings.push(finding.here(written.escape_debug().to_string()).help(advice(near)));

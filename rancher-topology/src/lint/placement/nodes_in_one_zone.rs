@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::quorums;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::topology::{NodeId, PoolId, ServiceId};
@@ -39,11 +40,12 @@ nodes:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let zones: BTreeSet<&str> = topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect();
+    let zones: BTreeSet<&str> =
+        topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect_btree();
     for id in topology.pool_ids().filter(|id| topology[*id].nodes.len() > 1) {
         let pool = &topology[id];
         let own: BTreeSet<Option<&str>> =
-            pool.nodes.iter().map(|node| topology[topology[*node].subnet].zone.as_deref()).collect();
+            pool.nodes.iter().map(|node| topology[topology[*node].subnet].zone.as_deref()).collect_btree();
         let (1, Some(Some(zone))) = (own.len(), own.first()) else { continue };
         let Some((_, declared)) = cx.document.nodes.get_index(id.position()) else { continue };
         let Some((subnet, address)) = declared.first_address.first() else { continue };
@@ -85,7 +87,7 @@ fn is_spread(cx: &Context<'_>, pool: PoolId) -> bool {
     let zone = |node: &NodeId| topology[topology[*node].subnet].zone.as_deref();
     let Some(own) = topology[pool].nodes.first().map(zone) else { return false };
     let instances = topology[pool].nodes.iter().flat_map(|node| topology.instances_on(*node));
-    let here: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect();
+    let here: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect_btree();
     let elsewhere = |service: &ServiceId| topology[*service].placement.iter().any(|node| zone(node) != own);
     !here.is_empty() && here.iter().all(elsewhere)
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::by_size;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{MOST_PLACES, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -42,7 +43,8 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let zones: BTreeSet<&str> = topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect();
+    let zones: BTreeSet<&str> =
+        topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect_btree();
     for quorums in by_size(cx, &LINT) {
         let quorum = &quorums[0];
         if quorum.members() < 3 || quorum.nodes() != quorum.members() {
@@ -60,7 +62,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             continue;
         }
         // `nodes-in-one-zone` reports a pool that is entirely in one zone.
-        let pools: BTreeSet<_> = quorum.service.placement.iter().map(|node| topology[*node].pool).collect();
+        let pools: BTreeSet<_> =
+            quorum.service.placement.iter().map(|node| topology[*node].pool).collect_btree();
         let mut nodes = pools.iter().flat_map(|pool| &topology[*pool].nodes);
         let zone = members_of.keys().next().copied();
         if pools.len() == 1 && nodes.all(|node| topology[topology[*node].subnet].zone.as_deref() == zone) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::document::Quorum;
 use crate::lint::{Context, Findings, Found, Lint};
@@ -29,7 +30,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.service_ids() {
         let service = &cx.topology[id];
         let Some((_, declared)) = cx.document.services.get_index(id.position()) else { continue };
-        let nodes: BTreeSet<_> = service.placement.iter().collect();
+        let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
         let possible = service.eligible;
         // `quorum-shares-node` reports the members of a quorum.
         if *service.quorum == Quorum::Majority

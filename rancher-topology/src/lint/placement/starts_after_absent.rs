@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 
@@ -35,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if service.runs_once() {
             continue;
         }
-        let own: BTreeSet<_> = service.placement.iter().collect();
+        let own: BTreeSet<_> = service.placement.iter().collect_btree();
         for name in &declared.after {
             let mut meant = service
                 .after

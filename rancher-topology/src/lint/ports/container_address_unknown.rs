@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::name_elsewhere;
 use super::socket::names;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::{FlowEndpoint, Route, resolves};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -56,7 +57,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
         FlowEndpoint::Service(server) if !resolves(topology, client, server) => Some((server, flow.ports)),
         _ => None,
     });
-    let unknown: BTreeSet<(ServiceId, Ports)> = unknown.collect();
+    let unknown: BTreeSet<(ServiceId, Ports)> = unknown.collect_btree();
     let (server, ports) = *unknown.first()?;
     let owner = topology.namespace_service(server);
     let on_host = match client {
@@ -64,7 +65,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
         _ => true,
     };
     let client_name = client.name(topology);
-    let who: BTreeSet<&str> = unknown.iter().map(|(id, _)| topology[*id].name.as_str()).collect();
+    let who: BTreeSet<&str> = unknown.iter().map(|(id, _)| topology[*id].name.as_str()).collect_btree();
     let message = format!("`{client_name}` cannot resolve {} on the same node", names(who));
     let suffix = if ports.protocol == Protocol::Tcp { "" } else { "/udp" };
     let publisher = &topology[owner].name;
@@ -79,7 +80,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
             FlowEndpoint::Service(id) => Some(topology.namespace_service(id)),
             _ => None,
         };
-        let both: BTreeSet<ServiceId> = own.into_iter().chain([owner]).collect();
+        let both: BTreeSet<ServiceId> = own.into_iter().chain([owner]).collect_btree();
         let help = if both.iter().all(alone) {
             let both = names(both.iter().map(|id| topology[*id].name.as_str()));
             format!("remove `network: bridge` from {both}")

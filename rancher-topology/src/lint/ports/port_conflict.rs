@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::socket::{Socket, SocketSource, mesh_sockets, names, nodes, published, stated_listens};
+use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::flow::declared_of_nodes;
 use crate::lint::{Context, Findings, Found, Lint};
@@ -216,7 +217,7 @@ fn sweep(
     sockets: &mut [Socket],
     mut clash: impl FnMut(SocketSource, SocketSource, Ports),
 ) {
-    sockets.sort_by_key(|socket| (socket.ports, socket.source));
+    sockets.order_by_key(|socket| (socket.ports, socket.source));
     let mut open: Vec<(Socket, bool)> = Vec::new();
     for socket in sockets.iter() {
         open.retain(|(holder, _)| {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use super::publish_unheard::without_listener;
 use super::socket::{Namespaces, SocketSource, listing, names};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::document::Scope;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
@@ -92,9 +93,9 @@ fn connections(
                 let over_bridge = own.iter().any(|flow| flow.route == Route::Bridge);
                 // Connections within a node and between nodes are separate flows. Both need a route.
                 let ports = |flow: &&Flow| (flow.server, flow.ports);
-                let all: BTreeSet<_> = own.iter().map(ports).collect();
+                let all: BTreeSet<_> = own.iter().map(ports).collect_btree();
                 let lost = own.iter().filter(|flow| flow.route == Route::Nowhere);
-                (!all.is_empty() && all == lost.map(ports).collect()).then(|| {
+                (!all.is_empty() && all == lost.map(ports).collect_btree()).then(|| {
                     let finding = to_services(cx, client, traffic, services, over_bridge);
                     with_published(cx, namespaces, finding, traffic, services)
                 })
@@ -337,7 +338,7 @@ fn no_route_between_nodes(
         .why("without a published port, only containers on the same node can reach the server");
     let publish = publish_it(topology, traffic, listening);
     let servers: BTreeSet<NodeId> =
-        listening.iter().flat_map(|id| &topology[*id].placement).copied().collect();
+        listening.iter().flat_map(|id| &topology[*id].placement).copied().collect_btree();
     let is_beside = match client {
         FlowEndpoint::Service(id) => topology[id].placement.iter().all(|node| servers.contains(node)),
         _ => false,

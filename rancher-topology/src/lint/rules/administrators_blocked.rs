@@ -6,6 +6,7 @@ use std::net::Ipv4Addr;
 use ipnet::IpNet;
 
 use super::{is_forgotten, list, ssh_endpoint};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::document::{Provider, VpcEndpoint};
 use crate::flow::FlowEndpoint;
@@ -98,7 +99,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
         }) {
             let pools = match rule.peer {
                 RulePeer::Network(IpNet::V4(net)) => {
-                    nodes.range(net.network()..=net.broadcast()).map(|(_, pool)| *pool).collect()
+                    nodes.range(net.network()..=net.broadcast()).map(|(_, pool)| *pool).collect_btree()
                 }
                 peer => clients(cx, peer, &nodes).unwrap_or_default(),
             };
@@ -112,7 +113,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
         .filter(|pool| {
             has_entrance(cx, *pool, &nodes) || reaches_systems_manager(topology, &cx.policy, *pool)
         })
-        .collect();
+        .collect_btree();
     let mut next: Vec<GroupRef> = open.iter().filter_map(|pool| behind.remove(pool)).flatten().collect();
     let mut done = BTreeSet::new();
     while let Some(group) = next.pop() {
@@ -131,7 +132,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
 }
 
 fn addresses(cx: &Context<'_>) -> BTreeMap<Ipv4Addr, PoolId> {
-    cx.topology.nodes.iter().map(|node| (node.address, node.pool)).collect()
+    cx.topology.nodes.iter().map(|node| (node.address, node.pool)).collect_btree()
 }
 
 /// Returns whether a rule lets administrators log in to a pool without passing another node.
@@ -188,7 +189,7 @@ fn clients(cx: &Context<'_>, peer: RulePeer, nodes: &BTreeMap<Ipv4Addr, PoolId>)
             let size = 1_usize.checked_shl(u32::from(net.max_prefix_len() - net.prefix_len()))?;
             // A range with more addresses than there are nodes must include other hosts.
             let known = (size <= nodes.len()).then(|| nodes.range(net.network()..=net.broadcast()))?;
-            (known.clone().count() == size).then(|| known.map(|(_, pool)| *pool).collect())
+            (known.clone().count() == size).then(|| known.map(|(_, pool)| *pool).collect_btree())
         }
         RulePeer::Group(group) => {
             let pool = |member: &Member| match member {
@@ -201,7 +202,7 @@ fn clients(cx: &Context<'_>, peer: RulePeer, nodes: &BTreeMap<Ipv4Addr, PoolId>)
                 Member::Database(_) => Some(None),
             };
             let pools: Option<Vec<_>> = cx.policy[group].members.iter().map(pool).collect();
-            Some(pools?.into_iter().flatten().collect())
+            Some(pools?.into_iter().flatten().collect_btree())
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Written, list, words};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::document::{Document, Scheme, Spanned};
 use crate::flow::{FlowEndpoint, Reason};
@@ -195,7 +196,7 @@ fn only_inside(cx: &Context<'_>, exposure: &Exposure) -> bool {
         Usage::Flows(flows) => Some(flows),
         _ => None,
     });
-    let flows: BTreeSet<_> = used.flatten().collect();
+    let flows: BTreeSet<_> = used.flatten().collect_btree();
     !flows.is_empty() && flows.iter().all(|flow| cx.flows[**flow].client != FlowEndpoint::Internet)
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Resolver;
 use super::vpc::enabled;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::document::{self, Deploy, Provider};
 use crate::provider::arn::{ecr_repository, log_group};
@@ -97,8 +98,8 @@ impl Resolver<'_> {
                 "follows from `deploy`",
             ),
             repositories,
-            read_buckets: spec.read_buckets.iter().map(|bucket| bucket.value.clone()).collect(),
-            write_buckets: spec.write_buckets.iter().map(|bucket| bucket.value.clone()).collect(),
+            read_buckets: spec.read_buckets.iter().map(|bucket| bucket.value.clone()).collect_btree(),
+            write_buckets: spec.write_buckets.iter().map(|bucket| bucket.value.clone()).collect_btree(),
             containers: enabled(spec.containers.as_ref()).is_some(),
         }
     }

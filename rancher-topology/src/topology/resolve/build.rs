@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Resolver, secret};
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Deploy, Spanned};
 use crate::topology::{Build, Service, Topology};
@@ -75,7 +76,7 @@ impl Resolver<'_> {
                 .build_text(spec.dockerfile.as_ref(), path)
                 .unwrap_or_else(|| "Dockerfile".to_owned()),
             target: self.build_text(spec.target.as_ref(), "write the name after `AS` in the Dockerfile"),
-            args: spec.args.iter().map(|(name, value)| (name.to_string(), value.clone())).collect(),
+            args: spec.args.iter().map(|(name, value)| (name.to_string(), value.clone())).collect_btree(),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Deploy, Spanned};
 use crate::scalar::Name;
@@ -177,6 +178,7 @@ fn creators(topology: &Topology, database: DatabaseId, password: &Name) -> Vec<N
         service.traffic_to.iter().any(|traffic| traffic.to == TrafficTarget::Database(database))
             && service.secrets().any(|secret| secret == password)
     });
-    let nodes: BTreeSet<NodeId> = clients.flat_map(|service| service.placement.iter().copied()).collect();
+    let nodes: BTreeSet<NodeId> =
+        clients.flat_map(|service| service.placement.iter().copied()).collect_btree();
     nodes.into_iter().collect()
 }

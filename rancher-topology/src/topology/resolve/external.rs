@@ -3,6 +3,7 @@
 use ipnet::IpNet;
 
 use super::Resolver;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Scope, Spanned};
 use crate::scalar::{self, Name, Peer, Ports};
@@ -154,5 +155,5 @@ fn is_internet(name: &Name, spec: &document::External) -> bool {
 }
 
 fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
-    items.collect::<std::collections::BTreeSet<T>>().into_iter().collect()
+    items.collect_btree::<std::collections::BTreeSet<T>>().into_iter().collect()
 }

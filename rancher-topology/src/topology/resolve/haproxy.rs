@@ -6,6 +6,7 @@ use std::net::Ipv4Addr;
 use super::Resolver;
 use super::haproxy_processes::add_processes;
 use super::process::first;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, Provider, Scheme, Spanned};
 use crate::scalar::{Duration, ListenerProtocol};
@@ -35,7 +36,7 @@ impl Resolver<'_> {
             };
             self.shared_nodes(topology, &own, place, address);
             self.haproxy_listeners(topology, id, &own);
-            let subnets: BTreeSet<_> = own.nodes.iter().map(|node| topology[*node].subnet).collect();
+            let subnets: BTreeSet<_> = own.nodes.iter().map(|node| topology[*node].subnet).collect_btree();
             let balancer = &mut topology.load_balancers[id.0];
             balancer.subnets = Known::assumed(Vec::from_iter(subnets), "the subnet of its nodes");
             if spec.scheme.is_none() && spec.listeners.iter().all(|own| own.domain.is_empty()) {

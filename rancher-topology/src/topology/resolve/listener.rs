@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Resolver;
 use super::domains::is_issued;
 use super::entry::default_health;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, OneOrMany, Spanned};
 use crate::scalar::{HealthTarget, ListenerPort, ListenerProtocol, Name, Protocol};
@@ -152,5 +153,5 @@ fn health_check(
 }
 
 fn sorted<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
-    all.collect::<BTreeSet<T>>().into_iter().collect()
+    all.collect_btree::<BTreeSet<T>>().into_iter().collect()
 }

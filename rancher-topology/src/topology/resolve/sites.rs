@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
 
+use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
     Document, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, OneOrMany, Probe, Provider,
@@ -158,7 +159,7 @@ fn rules(all: &[Site<'_>], is_on_aws: bool) -> Vec<Spanned<ListenerRule>> {
         wildcards
             .extend(patterns.into_iter().map(|own| (own.to_string().len(), site.rule(&[own], is_on_aws))));
     }
-    wildcards.sort_by_key(|(length, _)| std::cmp::Reverse(*length));
+    wildcards.order_by_key(|(length, _)| std::cmp::Reverse(*length));
     rules.extend(wildcards.into_iter().map(|(_, rule)| rule));
     rules
 }

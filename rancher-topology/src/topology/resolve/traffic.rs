@@ -1,6 +1,7 @@
 //! Resolves `traffic-to`, `after` and `requires`. This runs after all services are resolved.
 
 use super::Resolver;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Scope, Spanned};
 use crate::scalar::{Connection, EndpointKind, Name, PortRange, Ports, Protocol};
@@ -212,7 +213,7 @@ impl Resolver<'_> {
         let mut waiting: Vec<ServiceId> = topology.service_ids().collect();
         loop {
             let before = waiting.len();
-            let set: std::collections::BTreeSet<ServiceId> = waiting.iter().copied().collect();
+            let set: std::collections::BTreeSet<ServiceId> = waiting.iter().copied().collect_btree();
             waiting.retain(|service| needs(*service).any(|first| set.contains(&first)));
             if waiting.is_empty() {
                 return;

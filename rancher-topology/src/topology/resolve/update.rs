@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Resolver;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{Provider, Quorum, Update};
 use crate::product::{named_or_recognised, written_volumes};
@@ -14,7 +15,7 @@ impl Resolver<'_> {
             ServiceNetwork::Of(owner) => Some(owner),
             _ => None,
         });
-        let owners: BTreeSet<ServiceId> = owners.collect();
+        let owners: BTreeSet<ServiceId> = owners.collect_btree();
         for (id, spec) in topology.service_ids().zip(self.document.services.values()) {
             let conflict = || conflict(topology, id, owners.contains(&id));
             let update = match &spec.update {

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::Resolver;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Nat, Provider, Scheme, Spanned, VpcEndpoint};
 use crate::scalar::Name;
@@ -37,7 +38,7 @@ pub(super) fn database_subnets(
     is_cache: bool,
 ) -> Known<Vec<SubnetId>> {
     let all = (0..subnets.len()).map(SubnetId);
-    let zones: BTreeSet<_> = subnets.iter().filter(|own| own.private).map(|own| &own.zone).collect();
+    let zones: BTreeSet<_> = subnets.iter().filter(|own| own.private).map(|own| &own.zone).collect_btree();
     if zones.len() < 2 {
         let because = if is_cache {
             "every subnet; a standby needs a second zone"
@@ -97,7 +98,8 @@ impl Resolver<'_> {
     }
 
     pub(super) fn vpc_endpoints(&self) -> Vec<VpcEndpoint> {
-        let all: BTreeSet<_> = self.document.network.vpc_endpoints.iter().map(|own| own.value).collect();
+        let all: BTreeSet<_> =
+            self.document.network.vpc_endpoints.iter().map(|own| own.value).collect_btree();
         all.into_iter().collect()
     }
 
@@ -221,7 +223,7 @@ impl Resolver<'_> {
         if *topology.network.nat == Nat::None || topology.network.id.is_some() {
             return;
         }
-        let used: BTreeSet<SubnetId> = topology.nodes.iter().map(|node| node.subnet).collect();
+        let used: BTreeSet<SubnetId> = topology.nodes.iter().map(|node| node.subnet).collect_btree();
         let lacking: Vec<&Subnet> =
             used.iter().map(|id| &topology[*id]).filter(|own| own.private && own.nat.is_none()).collect();
         let help = if topology.subnets.iter().all(|subnet| subnet.private) {
@@ -247,8 +249,12 @@ impl Resolver<'_> {
     }
 
     fn public_balancers(&mut self, topology: &Topology) {
-        let public: BTreeSet<_> =
-            topology.subnets.iter().filter(|own| !own.private).filter_map(|own| own.zone.as_ref()).collect();
+        let public: BTreeSet<_> = topology
+            .subnets
+            .iter()
+            .filter(|own| !own.private)
+            .filter_map(|own| own.zone.as_ref())
+            .collect_btree();
         for (balancer, spec) in topology.load_balancers.iter().zip(self.document.load_balancers.values()) {
             if *balancer.scheme != Scheme::InternetFacing {
                 continue;
@@ -267,7 +273,7 @@ impl Resolver<'_> {
                 .targets
                 .iter()
                 .filter_map(|id| topology[topology[*id].subnet].zone.as_ref())
-                .collect();
+                .collect_btree();
             for zone in zones.difference(&public) {
                 let message =
                     format!("`{}` has targets in {zone}, which has no public subnet", balancer.name);

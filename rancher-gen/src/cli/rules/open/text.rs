@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use rancher_gen::read::host::Missing;
 use rancher_gen::report::wrapped;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::netfilter::open::{Backend, Clients, Closed, Doubt, OpenPort, Selection};
 use rancher_topology::packet::Family;
 
@@ -38,7 +39,7 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         let _ = writeln!(out, "\n{}", wrapped(&format!("Warning: {warning}"), WIDTH));
     }
     let doubts: BTreeSet<&Doubt> =
-        answer.rows().flat_map(|row| row.doubts.iter().take(MOST_LISTED)).collect();
+        answer.rows().flat_map(|row| row.doubts.iter().take(MOST_LISTED)).collect_btree();
     for doubts in Vec::from_iter(&doubts).chunk_by(|one, other| one.cause == other.cause) {
         let title = format!("Unknown: {}", explain(doubts[0].cause).1);
         out.push_str(&listing(
@@ -47,7 +48,7 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         ));
     }
     let mut rules: BTreeMap<usize, &str> =
-        answer.rows().flat_map(|row| rules(row).into_iter().take(MOST_LISTED)).collect();
+        answer.rows().flat_map(|row| rules(row).into_iter().take(MOST_LISTED)).collect_btree();
     rules.retain(|line, _| doubts.iter().all(|doubt| doubt.line != *line));
     out + &listing("Rules that decide:", &rules)
 }

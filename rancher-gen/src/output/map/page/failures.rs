@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::failure::{Cut, Failure, Outcome, Search, Simulation, SmallestFailures, Thing};
 
 use super::Page;
@@ -60,7 +61,7 @@ impl Page<'_> {
     fn mark_nodes(&self, simulation: &Simulation<'_>, result: &Outcome, panel: &mut Panel) {
         let columns = &self.map.columns;
         let zones = result.failures.iter().filter(|one| matches!(one, Failure::Zone(_)));
-        let zones: BTreeSet<&str> = zones.map(|one| simulation.failure_name(*one)).collect();
+        let zones: BTreeSet<&str> = zones.map(|one| simulation.failure_name(*one)).collect_btree();
         for (position, zone) in columns.zones.iter().enumerate() {
             if zone.name.as_ref().is_some_and(|(name, _)| zones.contains(name.as_str())) {
                 panel.marks.push((format!("z{position}"), "off"));
@@ -121,7 +122,7 @@ impl Page<'_> {
         let mut lost = result.lost_flows.iter().peekable();
         let flows = self.analysis.flows;
         let lost: BTreeSet<_> =
-            flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect();
+            flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect_btree();
         for (position, edge) in self.map.edges.iter().enumerate() {
             // A server without its quorum can still accept connections, but it cannot serve them.
             let flows = &edge.traffic.flows;
@@ -154,7 +155,7 @@ impl Page<'_> {
                 .map(move |row| [vec![name.clone(), kind.replace('-', " ").into()], row].concat())
         });
         let mut singles: Vec<_> = search.singles.iter().zip(smallest::singles(simulation, search)).collect();
-        singles.sort_by_key(|(single, _)| single.outcome.nothing_is_lost());
+        singles.order_by_key(|(single, _)| single.outcome.nothing_is_lost());
         let singles = singles.into_iter().map(|(single, [kind, names, loses])| {
             vec![kind.into(), Cell::link(names, self.question_of(&single.failures[..1])), loses.into()]
         });

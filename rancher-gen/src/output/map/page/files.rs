@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
 
@@ -56,8 +57,12 @@ impl Page<'_> {
         let instances =
             nodes.iter().flat_map(|node| services.iter().filter_map(|id| topology.instance_on(*id, *node)));
         let containers: Vec<_> = instances.map(|id| topology.container_name(id)).collect();
-        let names: BTreeSet<&str> =
-            services.iter().map(|id| &topology[*id].name).chain(&containers).map(Name::as_str).collect();
+        let names: BTreeSet<&str> = services
+            .iter()
+            .map(|id| &topology[*id].name)
+            .chain(&containers)
+            .map(Name::as_str)
+            .collect_btree();
         // A service has folders and units with its name, or else an entry in a compose file.
         let is_own = |file: &str, text: &str| {
             let owner = file

@@ -12,6 +12,7 @@ use std::net::Ipv4Addr;
 
 use indexmap::IndexMap;
 
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, MOST_PLACES, Span};
 use crate::document::{Document, Lost, OneOrMany, Provider, Spanned};
 use crate::scalar::Name;
@@ -67,12 +68,12 @@ fn sizes(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diagnos
 fn overfull(document: &Document, diagnostics: &[Diagnostic]) -> BTreeSet<PoolId> {
     let outside = diagnostics.iter().filter(|diagnostic| diagnostic.id == "address-outside-subnet");
     let places: BTreeSet<Span> =
-        outside.flat_map(|diagnostic| &diagnostic.labels).map(|label| label.span).collect();
+        outside.flat_map(|diagnostic| &diagnostic.labels).map(|label| label.span).collect_btree();
     let pools = document.nodes.values().enumerate();
     pools
         .filter(|(_, spec)| spec.first_address.values().any(|start| places.contains(&start.span)))
         .map(|(position, _)| PoolId(position))
-        .collect()
+        .collect_btree()
 }
 
 /// "Subnet CIDR blocks", Amazon VPC User Guide: AWS reserves the first four addresses and the last one.
