@@ -88,6 +88,8 @@ install_all() {
     start_alerts
     use_pinned_builds
     if [ -z "$STILL" ]; then say "$NODE: $KIND"; fi
+    # shellcheck disable=SC2086
+    if [ -z "$DRY" ]; then correct_listed_states $names; fi
     change_containers
     change_processes late
     enable_processes

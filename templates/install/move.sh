@@ -20,9 +20,10 @@ users_of() { # FOLDER
         case $(systemctl is-active "$unit") in inactive | failed) ;; *) echo "$unit" ;; esac
     done
     command -v docker >/dev/null || return 0
-    ids=$(docker ps -q) || die "Docker does not answer, so it is unknown whether a container uses $1"
+    # On a full disk, the states in this list can be out of date.
+    ids=$(docker ps -aq) || die "Docker does not answer, so it is unknown whether a container uses $1"
     # shellcheck disable=SC2016 # Docker expands it
-    echo "$ids" | xargs -r docker inspect -f '{{$id := .Id}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}' |
+    echo "$ids" | xargs -r docker inspect -f '{{$id := .Id}}{{if .State.Running}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}{{end}}' |
         folder=$1 awk 'substr($0, index($0, " ") + 1) == ENVIRON["folder"] { print $1 }'
 }
 

@@ -43,6 +43,21 @@ fn an_interrupted_move_loses_no_write_and_a_small_disk_leaves_the_database_runni
 }
 
 #[test]
+fn a_database_that_stopped_on_a_full_disk_is_repaired() {
+    let site = Site::on(&["n2"]);
+    let mut lab = Lab::new(chosen_program(), &site);
+    lab.cluster.leave_room("n2", Some(0));
+    lab.cluster.run("n2", "docker stop db || true");
+    lab.cluster.leave_room("n2", None);
+    let states =
+        "docker ps --filter name=^db$ --format '{{.State}}'; docker inspect -f '{{.State.Status}}' db";
+    assert_eq!(lab.cluster.run("n2", states).trim(), "running\nexited");
+    let ended = lab.run(&site, "deploy", None);
+    assert!(ended.is_success, "{}", ended.message);
+    assert_eq!(lab.cluster.run("n2", states).trim(), "running\nrunning");
+}
+
+#[test]
 fn a_crashing_version_stops_at_the_first_node_although_the_old_one_stops_slowly() {
     let mut old = Site::on(&["n1", "n2"]);
     old.web = Web { is_after_side: true, stop_seconds: 9, ..Web::default() };
