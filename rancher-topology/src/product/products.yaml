@@ -1036,6 +1036,9 @@ redis:
     dump: |
       file=$(value dir)/rancher-gen-backup.rdb
       trap 'rm -f "$file"' EXIT
+      used=$(cli info memory | sed -n 's/^used_memory:\([0-9]*\).*/\1/p')
+      free=$(df -Pk "${file%/*}" | awk 'NR == 2 { print $4 }')
+      [ "$free" -gt "$((used / 1024))" ] || { echo "the dump can need $((used / 1024)) KiB in ${file%/*}, and $free are free" >&2; exit 1; }
       cli --rdb "$file" >&2
       "$name-check-rdb" "$file" >&2
       echo "[size] $(wc -c <"$file")" >&2

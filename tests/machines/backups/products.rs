@@ -112,8 +112,12 @@ fn redis_with_a_password_in_a_file_gets_its_keys_back_on_a_disk_of_its_own() {
     cluster.wait_for("node", "docker exec db redis-cli ping");
     let redis = |input| ask(&cluster, "redis-cli -a 'a $b #c'", input);
     redis("set a 1\nset soon 1 ex 8");
+    cluster.run("node", "mount -o remount,size=200k /srv/db");
+    assert_says(&cluster.ends_with(1, SAVE), "the dump can need");
+    cluster.run("node", "mount -o remount,size=8g /srv/db");
     cluster.ends_with(0, SAVE);
     redis("set a 2");
+    assert_says(&cluster.ends_with(2, "restore db"), "--yes");
     let log = || cluster.run("node", "cat /var/log/db/log");
     let before = log();
     cluster.ends_with(0, "run check-backup-db");
