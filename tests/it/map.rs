@@ -185,3 +185,10 @@ services: {web: {image: 'example.com/web:1.0.0', placement: box, publish: ['80:8
     assert_eq!(texts(&svg, "name"), ["internet", "web", "::/0", "pool box", "internet"]);
     assert_eq!(texts(&svg, "ports end")[..2], ["80, 8001", "22"]);
 }
+
+#[test]
+fn a_failure_names_the_data_that_a_lost_disk_costs() {
+    let [page, _] = rendered(SHOP, &["docs"]);
+    let answer = answers(&page)["fail=data"].to_string();
+    assert!(answer.contains("db loses up to"), "{answer}");
+}

@@ -1,5 +1,7 @@
 //! `update: start-first`, and the turns of containers on one node.
 
+use rancher_gen::output::{Selection, render};
+use rancher_gen::template::Templates;
 use serde_json::Value;
 
 use crate::support::fixtures::haproxy::{Project, has};
@@ -102,4 +104,12 @@ fn the_plan_has_the_turns_and_the_clients_that_notice() {
     has(&release(&site, &file(&client, "api: {image: 'api:2.0', listen: 80}")), "[api] [web+] down: ; []");
     has(&release(&site, &site.replace("/up", "/ready")), "its health check changes too");
     has(&release(&site, &file(&format!("{SITE}, update: stop-first"), "")), "down: web");
+}
+
+#[test]
+fn the_file_sets_the_time_in_which_the_old_instance_finishes() {
+    let topology =
+        rancher_topology::load(&(file(SITE, "") + "load-balancers: {sites: {drain-timeout: 7s}}")).unwrap();
+    let tree = render(&topology, &Templates::embedded(), &Selection::default()).unwrap().tree;
+    assert!(tree.get("nodes/box/stand-ins/web/settings").unwrap().contents.starts_with("drain 7\n"));
 }

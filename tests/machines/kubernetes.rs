@@ -166,6 +166,14 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     assert_says(&lab.0.ends_with(0, "status"), "v1.34.4+rke2r1");
     lab.0.deploy_fails(TOPOLOGY, "", "cannot go back");
 
+    let worker = lab.kubectl("get pods -l app=worker -o name");
+    let node = lab.kubectl("get pods -l app=worker -o jsonpath={.items[0].spec.nodeName}");
+    lab.0.run(&node, "touch /run/before-reboot");
+    lab.0.ends_with(0, &format!("reboot {node} --yes"));
+    lab.0.run(&node, "test ! -e /run/before-reboot");
+    lab.assert_nodes(&all, "v1.34.4");
+    assert_ne!(lab.kubectl("get pods -l app=worker -o name"), worker);
+
     lab.kubectl("delete configmap order");
     // The agent gets another password than the one in the snapshot, as a new machine would.
     lab.0.run("agent-1", "rm /etc/rancher/node/password");

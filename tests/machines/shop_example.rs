@@ -79,18 +79,26 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
 /// `serve --live` shows the running versions, and notices a container that stops.
 fn assert_live_map(cluster: &Cluster) {
     let mut server = cluster.rancher_gen("serve --live --port 8400").stdout(Stdio::null()).spawn().unwrap();
-    let row = |name: &str| {
-        let page = cluster.operator.inside(|| {
+    let get = |path: &'static str| {
+        cluster.operator.inside(move || {
             let (mut stream, mut page) = (TcpStream::connect("127.0.0.1:8400").ok()?, String::new());
-            stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").ok()?;
+            stream
+                .write_all(
+                    format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").as_bytes(),
+                )
+                .ok()?;
             stream.read_to_string(&mut page).ok().map(|_| page)
-        });
+        })
+    };
+    let row = |name: &str| {
+        let page = get("/");
         let rest = page.as_deref().and_then(|page| page.split(&format!("href=\"#about={name}\"")).nth(1));
         rest.and_then(|rest| rest.split("</a>").next()).unwrap_or_default().to_owned()
     };
     eventually("two healthy replicas on the map", || row("service:web").matches("#healthy").count() == 2);
     assert_says(&row("service:web"), ">1.0.1<");
     assert_says(&row("load-balancer:proxy"), "4 of 4 healthy");
+    assert_says(&get("/answer?about=service:db").unwrap(), "no backup yet");
     cluster.run("app-2", "docker kill worker");
     eventually("the stopped worker on the map", || row("service:worker").contains("#unhealthy"));
     server.kill().unwrap();

@@ -7,11 +7,16 @@ for name in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oo
     cat "/proc/sys/$name" >"/run/sysctl-${name##*/}"
     mount --bind "/run/sysctl-${name##*/}" "/proc/sys/$name"
 done
-ln -s /dev/null /dev/kmsg
+ln -sf /dev/null /dev/kmsg
 mount --make-rshared /
-ln -s /var/lib/docker/kubernetes /opt/kubernetes
 # No machine has the address of this router.
-ip route add default via 10.60.0.1
+ip route replace default via 10.60.0.1
+# A boot repeats only the steps above.
+[ "$#" != 0 ] || exit 0
+ln -s /var/lib/docker/kubernetes /opt/kubernetes
+printf '%s\n' '[Unit]' "Before=$1-server.service $1-agent.service" '[Service]' Type=oneshot ExecStart=/opt/kubernetes/prepare.sh \
+    '[Install]' WantedBy=multi-user.target >/etc/systemd/system/prepare.service
+systemctl -q enable prepare.service
 for version in "${@:2}"; do
     /opt/kubernetes/stand_in.py "$1" "$version" release "/srv/releases/$version"
     echo 'not a real chart' | tee "/srv/releases/$version"/{rancher-2.14.{3,4},cert-manager-v1.20.2}.tgz >/dev/null

@@ -117,6 +117,7 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     cluster.watch(&nodes[..2], 5);
     let [alert] = &hook.texts()[earlier..] else { panic!("{:?}", hook.texts()) };
     assert_says(alert, "data does not answer");
+    assert_says(&cluster.ends_with(1, "status"), "UNKNOWN");
     replace(&mut cluster, &MACHINES[2..]);
     assert_says(&cluster.ends_with(1, "status"), "MISSING");
     assert_says(

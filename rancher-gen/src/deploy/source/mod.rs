@@ -147,3 +147,29 @@ fn known(source: &str, users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>>
     };
     users.iter().map(of_user).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use crate::deploy::healthy;
+    use crate::deploy::tests::version_of;
+
+    #[test]
+    fn a_source_is_built_once_for_each_architecture() {
+        let version = version_of(
+            "name: a
+nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3, c: 10.0.0.4}}}
+services: {web: {build: ., placement: n}, worker: {build: ., placement: n}}"
+                .to_owned(),
+        );
+        let mut survey = healthy::survey(&version.topology, &BTreeMap::new(), &version);
+        for (machine, architecture) in survey.machines.iter_mut().zip(["x86_64", "aarch64", "x86_64"]) {
+            machine.reply.architecture = architecture.to_owned();
+        }
+        let all = super::sources(&version.topology, &survey);
+        let builds: Vec<_> =
+            all.iter().map(|((_, platform), users)| (platform.as_str(), users.len())).collect();
+        assert_eq!(builds, [("linux/amd64", 2), ("linux/arm64", 2)]);
+    }
+}

@@ -121,7 +121,7 @@ impl Site {
     }
 }
 
-fn version_of(text: String) -> Version {
+pub(super) fn version_of(text: String) -> Version {
     static TEMPLATES: LazyLock<Arc<Templates>> = LazyLock::new(|| Arc::new(Templates::embedded()));
     Version::new(rancher_topology::load(&text).expect(&text), text, &TEMPLATES).unwrap()
 }
