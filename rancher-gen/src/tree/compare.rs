@@ -4,7 +4,7 @@ use std::fmt;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use similar::TextDiff;
+use similar::{Algorithm, udiff};
 
 use super::disk::{Disk, Found};
 use super::manifest::Manifest;
@@ -134,5 +134,6 @@ pub fn diff(tree: &Tree, out: &Path, scope: &dyn Fn(&str, &Entry) -> bool) -> Re
 pub fn unified_diff(old: &str, before: &str, new: &str, after: &str) -> String {
     // A file name with a space must end with a tab (POSIX, `diff -u`).
     let ended = |name: &str| if name.contains(' ') { format!("{name}\t") } else { name.to_owned() };
-    TextDiff::from_lines(before, after).unified_diff().header(&ended(old), &ended(new)).to_string()
+    // Unlike `TextDiff`, this function is not generic, so the algorithms are not compiled a second time.
+    udiff::unified_diff(Algorithm::Myers, before, after, 3, Some((&ended(old), &ended(new))))
 }

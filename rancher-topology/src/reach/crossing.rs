@@ -1,5 +1,7 @@
 //! The network between two endpoints: address translation, routes and the security groups of both.
 
+use std::sync::PoisonError;
+
 use super::answer::{Cause, Change, HopKind, ReachEndpoint, Refusal};
 use super::path::{Path, Question};
 use super::{Reach, words};
@@ -7,9 +9,12 @@ use crate::document::{Provider, Scheme};
 use crate::flow::{ConnectionEndpoint, FlowEndpoint};
 use crate::policy::haproxy::balancer_endpoints;
 use crate::policy::private;
-use crate::policy::{Direction, Endpoints, Member, Passing, Unfixed, Verdict, is_large};
+use crate::policy::{Direction, Endpoints, Member, Passage, Passing, Unfixed, Verdict, is_large};
 use crate::scalar::Ports;
 use crate::topology::{LoadBalancerId, NodeId, ServiceNetwork};
+
+/// The most passages that are remembered.
+const MOST_PASSAGES: usize = 4_096;
 
 impl Reach<'_> {
     /// Appends the hops from `client` to `server`, and checks their routes and security groups.
@@ -92,6 +97,15 @@ impl Reach<'_> {
         haproxy.zip(self.node(client)).is_some_and(|(own, node)| own.nodes.contains(&node))
     }
 
+    fn passage(&self, direction: Direction, member: Member, peers: Endpoints, ports: Ports) -> Passage {
+        let mut known = self.passages.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.len() == MOST_PASSAGES {
+            known.clear();
+        }
+        let entry = known.entry((direction, member, ports, peers));
+        entry.or_insert_with_key(|(.., peers)| self.gates.judge(direction, member, peers, ports)).clone()
+    }
+
     /// Checks the last hop of `path` against the routes and security groups.
     pub(super) fn gates_on(
         &self,
@@ -105,7 +119,7 @@ impl Reach<'_> {
             self.doubtful_route(client, server).map(str::to_owned).into_iter().collect();
         for (direction, member, peer) in self.gates_between(client, server) {
             let peers = self.seen(direction, peer, self.is_public(server));
-            let passage = self.gates.judge(direction, member, &peers, ports);
+            let passage = self.passage(direction, member, peers, ports);
             if matches!(peer, ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_)) {
                 path.cuts.extend(self.gates.admitted(direction, member, ports));
             }

@@ -19,7 +19,7 @@ mod ways;
 mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 
 pub use answer::{
     Admitted, Alike, Cause, Change, Hop, HopKind, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
@@ -31,7 +31,8 @@ pub use matrix::{Class, Listening, Matrix, Opening, Owner};
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
 use crate::policy::{
-    EffectiveRule, Endpoints, Gates, Member, RulePeer, SecurityPolicy, ServiceRange, Services, Unfixed,
+    Direction, EffectiveRule, Endpoints, Gates, Member, Passage, RulePeer, SecurityPolicy, ServiceRange,
+    Services, Unfixed,
 };
 use crate::renamed::{renamed_enums, renamed_type};
 use crate::scalar::{PortRange, Ports, Protocol};
@@ -58,6 +59,8 @@ pub struct Reach<'t> {
     targets: Vec<BTreeSet<NodeId>>,
     /// The listeners on host ports, computed on first use.
     answers: OnceLock<Answers>,
+    /// The results of `Gates::judge`. All services of two nodes have the same few crossings.
+    passages: Mutex<BTreeMap<(Direction, Member, Ports, Endpoints), Passage>>,
     /// The port ranges of all rules.
     about: Vec<Ports>,
     has_public_nodes: bool,
@@ -77,6 +80,7 @@ impl<'t> Reach<'t> {
             topology,
             flows,
             policy,
+            passages: Mutex::default(),
             about: gates.ports(),
             has_public_nodes: topology.nodes.iter().any(|node| !node.public.is_empty()),
             gates,
@@ -221,8 +225,10 @@ impl<'t> Reach<'t> {
     fn answers(&self, node: NodeId, ports: Ports) -> Vec<PortBinding> {
         let topology = self.topology;
         let all = self.all_answers();
-        let services: BTreeSet<ServiceId> =
-            topology.instances_on(node).iter().map(|instance| topology[*instance].service).collect_btree();
+        let services = topology.instances_on(node).iter().map(|instance| topology[*instance].service);
+        let mut services: Vec<ServiceId> = services.collect();
+        services.sort_unstable();
+        services.dedup();
         let mut found: Vec<PortBinding> = services
             .iter()
             .filter_map(|service| all.of_services.get(service))

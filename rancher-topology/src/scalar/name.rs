@@ -35,7 +35,7 @@ impl Name {
     /// Appends a number to the name: `mgmt-host` and 2 give `mgmt-host-2`.
     #[must_use]
     pub fn numbered(&self, separator: char, number: usize) -> Self {
-        Self(format!("{}{separator}{number}", self.0))
+        Self([&self.0, &*separator.encode_utf8(&mut [0; 4]), &number.to_string()].concat())
     }
 }
 

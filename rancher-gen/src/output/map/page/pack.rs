@@ -9,6 +9,9 @@ use super::panel::Panel;
 /// The JSON that is compressed at once. Only after that is its size known.
 const PART: usize = 128 << 10;
 
+/// Higher levels take much longer, and save little.
+const LEVEL: u8 = 4;
+
 /// Returns JSON lists of questions with their answers, each in zlib's format and then in Base64.
 pub(super) fn pack<'q>(
     mut answers: impl Iterator<Item = (&'q String, Panel)>,
@@ -23,7 +26,7 @@ pub(super) fn pack<'q>(
         }
         (!json.is_empty()).then(|| {
             json.push(b']');
-            STANDARD.encode(compress_to_vec_zlib(&json, 6))
+            STANDARD.encode(compress_to_vec_zlib(&json, LEVEL))
         })
     })
 }
