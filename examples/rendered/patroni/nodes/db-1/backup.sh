@@ -13,13 +13,43 @@
 set -uo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
-# From backups/SERVICE/backup.conf.
+# From backups/SERVICE/backup.conf, which names at least one folder.
 REPOSITORY='' KEEP_DAYS='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=()
 declare -A SCRIPTS=()
 
 die() {
     echo "backup.sh: $*" >&2
     exit 1
+}
+
+# --- folders and volumes ---------------------------------------------------------------------------------------------
+# Owns their paths and identities, for install.sh and backup.sh.
+
+is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
+
+# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
+path_of() { # FOLDER|VOLUME
+    local volume
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    volume=$(docker volume inspect "$1") || exit 1
+    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
+    docker volume inspect -f '{{.Mountpoint}}' "$1"
+}
+
+# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
+identity_of() { # PATH
+    local birth inode
+    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
+    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
+}
+
+# Creates a stand-in or a scratch copy, whose compose file and secrets are in a folder of its own.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
+    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
+        set -a
+        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
+        exec "${@:2}" -f "$0/compose.yaml" up "$1"' "$@"
 }
 
 # --- the repository -------------------------------------------------------------------------------------------------
@@ -57,19 +87,19 @@ read_repository() { with_restic --no-lock --no-cache --quiet "$@"; } # WORDS
 
 snapshots() { read_repository snapshots --json | sed 's/{"time"/\n/g'; }
 
-list_backups() {
-    snapshots | sed -nE 's/.*"backup=([0-9]+):([0-9a-f]+):([0-9]+):([0-9]+):([a-z]+)".*"short_id":"([0-9a-f]+)".*/\1 \6 \2 \3 \4 \5/p' | sort -rn
+# Reads snapshots, and prints the list of the backups among them.
+finished() {
+    sed -nE 's/.*"backup=([0-9]+):([0-9a-f]+):([0-9]+):([0-9]+):([a-z]+)".*"short_id":"([0-9a-f]+)".*/\1 \6 \2 \3 \4 \5/p' | sort -rn
 }
+
+list_backups() { snapshots | finished; }
 
 # The time of the `last` backup, or of the last `proven` one. It is void for another repository.
 record() { echo "$2 $REPOSITORY" >"$WORK/$1.new" && mv -f "$WORK/$1.new" "$WORK/$1"; } # NAME TIME
 
 knows_backups() { [ "$(cut -d' ' -f2- "$WORK/last" 2>/dev/null)" = "$REPOSITORY" ]; }
 
-record_newest() {
-    local all
-    if all=$(list_backups 2>/dev/null) && [ -n "$all" ]; then record last "${all%% *}"; fi
-}
+record_newest() { [ -z "$1" ] || record last "${1%% *}"; } # LIST
 
 # restic 0.14 has one exit code for a wrong password and for no repository. `init` refuses a repository that exists.
 open_repository() {
@@ -92,9 +122,9 @@ expired() {
         NR > 2 && $3 "" == data "" && $1 < time - days * 86400 && $4 <= 10 * bytes { print $2 }'
 }
 
-remove_expired() {
+remove_expired() { # SNAPSHOTS
     local ids
-    ids=$(list_backups | expired && snapshots | sed -nE 's/.*"unfinished=.*"short_id":"([0-9a-f]+)".*/\1/p') || return
+    ids=$(finished <<<"$1" | expired && sed -nE 's/.*"unfinished=.*"short_id":"([0-9a-f]+)".*/\1/p' <<<"$1") || return
     # shellcheck disable=SC2086
     [ -z "$ids" ] || with_restic --quiet forget --prune $ids >/dev/null
 }
@@ -109,21 +139,23 @@ GUARDED=''
 short_of_room() { # KIB PATH...
     local sizes=() paths=()
     while [ "$#" -gt 0 ]; do sizes+=("$1") paths+=("$2") && shift 2; done
-    df -k --output=size,avail,target "${paths[@]}" | awk -v sizes="${sizes[*]}" 'NR > 1 {
+    set -- "${paths[@]}" # never empty
+    df -k --output=size,avail,target "$@" | awk -v sizes="${sizes[*]}" 'NR > 1 {
         split(sizes, all, " "); needed[$3] += all[NR - 1]; reserve = $1 / 20 > 1048576 ? 1048576 : $1 / 20
         if ($2 - needed[$3] < reserve) text = sprintf("%s has %d MiB free, and needs %d MiB", $3, $2 / 1024, (needed[$3] + reserve) / 1024 + 1)
     } END { printf "%s", text }'
 }
 
 # Runs a command, and stops it before it fills the disk of the working folder or of a path.
-guarded() { # PATH COMMAND...
-    local problem code
+guarded() { # [PATHS] -- COMMAND...
+    local problem code watched=(0 "$WORK")
+    while [ "$1" != -- ]; do watched+=(0 "$1") && shift; done
     set -m
     "${@:2}" </dev/null &
     GUARDED=$!
     set +m
     while kill -0 "$GUARDED" 2>/dev/null; do
-        problem=$(short_of_room 0 "$WORK" 0 "$1")
+        problem=$(short_of_room "${watched[@]}") # never empty
         [ -z "$problem" ] || die "the work was stopped, so that the services keep room on the disk: $problem"
         sleep 0.3
     done
@@ -147,7 +179,24 @@ on_server() { # SCRIPT
     fi
     # The arguments can have a password, so they are on no command line.
     ARGUMENTS=$(docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$CONTAINER") \
-        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" "$CONTAINER" sh -ec "$script"
+        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "RANCHER_GEN_BACKUP=$SERVICE" "$CONTAINER" sh -ec "$script"
+}
+
+# A script outlives its `docker exec`, so a load that was stopped could still replace the data. After SIGINT, a client cancels its query.
+# Children end before their parents: PostgreSQL as process 1 takes a killed orphan for a crash, and drops all connections.
+# shellcheck disable=SC2016 # the shell of the container expands it
+end_scripts() {
+    { [ -n "$CONTAINER" ] && [ "$(kind_of_backup)" = dump ] && is_running; } || return 0
+    timeout 60 docker exec "$CONTAINER" sh -c 'cd /proc && for signal in INT INT TERM TERM KILL KILL KILL KILL 0; do
+            all= parents=
+            for id in [0-9]*; do
+                case $(tr "\0" " " <"$id/environ") in *"$0 "*) all="$all $id" parents="$parents $(sed -n "s/^PPid:.//p" "$id/status") " ;; esac
+            done
+            [ -n "$all" ] || exit 0
+            for id in $all; do case $parents in *" $id "*) ;; *) kill "-$signal" "$id" ;; esac; done
+            sleep 1
+        done; exit 1' "RANCHER_GEN_BACKUP=$SERVICE" </dev/null 2>/dev/null ||
+        echo "backup.sh: a dump or its load can still be running. See: docker top $CONTAINER" >&2
 }
 
 is_running() {
@@ -188,11 +237,13 @@ dump_into() { # FOLDER
 }
 
 load() {
+    local folder paths=()
     [ -e "$WORK/staged" ] || die "no backup of $SERVICE is staged"
     rm "$WORK/staged"
     wait_for_service
     if is_standby; then exit 3; fi
-    guarded "$(path_of "${FOLDERS[0]}")" load_dump || die "the dump cannot be loaded, and $SERVICE keeps its present data"
+    for folder in "${FOLDERS[@]}"; do paths+=("$(path_of "$folder")"); done # never empty
+    guarded "${paths[@]}" -- load_dump || die "the dump cannot be loaded, and $SERVICE keeps its present data" # never empty
 }
 
 load_dump() {
@@ -203,24 +254,21 @@ load_dump() {
 
 # --- making a backup ----------------------------------------------------------------------------------------------------
 
-path_of() { # FOLDER|VOLUME
+real_path_of() { # FOLDER|VOLUME
     local path
-    if [[ $1 == /* ]]; then readlink -m "$1" && return; fi
-    # Docker mounts other kinds of volumes only while they are in use.
-    path=$(docker volume inspect -f '{{if and (eq .Driver "local") (not .Options)}}{{.Mountpoint}}{{end}}' "$1") || return
-    [ -n "$path" ] || die "the volume $1 is not a plain folder"
-    readlink -m "$path"
+    path=$(path_of "$1") && readlink -m "$path"
 }
 
 kind_of_backup() { if [[ $METHOD == dump || $METHOD == in-place ]]; then echo dump; else echo copy; fi; }
 
-# Without a script, the identity is the birth of the folders. An overlay renumbers its inodes at boot.
+# Without a script, the identity is that of the folders.
 identity_of_data() { # PATHS
+    local path
     if [ -n "${SCRIPTS[identity]-}" ]; then
         on_server identity </dev/null
     else
         cat /etc/machine-id 2>/dev/null
-        stat -c '%.9W %i' "$@" | sed 's/^\([1-9][^ ]*\) .*/\1/'
+        for path; do identity_of "$path" || exit; done
     fi | sha256sum | cut -c1-8
 }
 
@@ -244,44 +292,46 @@ resume_service() {
 snapshot() { with_restic --quiet backup --host rancher-gen --tag "unfinished=$1" "${@:2}"; } # MARK PATHS
 
 save() {
-    local folder path paths=() time data bytes mark=$RANDOM$RANDOM
+    local folder path paths=() kib total=0 all time data bytes mark=$RANDOM$RANDOM
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
     { rm -rf "$WORK/new" && mkdir "$WORK/new"; } || die "$WORK cannot be written"
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
     if is_standby; then
-        record_newest
+        record_newest "$(list_backups 2>/dev/null)"
         echo "this member of $SERVICE is a standby, and the active one makes the backup"
         return
     fi
     # restic 0.14 succeeds if one of two folders is missing.
-    for folder in "${FOLDERS[@]}"; do
-        { path=$(path_of "$folder") && [ -e "$path" ]; } || die "$folder is missing, and no backup was stored"
+    for folder in "${FOLDERS[@]}"; do # never empty
+        { path=$(real_path_of "$folder") && [ -e "$path" ]; } || die "$folder is missing, and no backup was stored"
         paths+=("$path")
-        printf '%s\t%s\n' "$folder" "$path" >>"$WORK/new/folders" || exit 1
+        kib=$(size_of -k "$path") total=$((total + kib))
+        printf '%s\t%s\t%s\n' "$folder" "$path" "$kib" >>"$WORK/new/folders" || exit 1
     done
     open_repository
     time=$(date +%s)
-    data=$(identity_of_data "${paths[@]}") || die "the data of $SERVICE cannot be identified"
+    data=$(identity_of_data "${paths[@]}") || die "the data of $SERVICE cannot be identified" # never empty
     if [ "$(kind_of_backup)" = dump ]; then
-        guarded "$WORK" dump_into "$WORK/new" || die "the dump of $SERVICE has failed or is incomplete, and no backup was stored"
+        guarded -- dump_into "$WORK/new" || die "the dump of $SERVICE has failed or is incomplete, and no backup was stored"
         bytes=$(size_of -b "$WORK/new/dump")
-        (cd "$WORK/new" && snapshot "$mark" dump facts) || die "the dump cannot be stored in $REPOSITORY"
+        (cd "$WORK/new" && snapshot "$mark" dump facts folders) || die "the dump cannot be stored in $REPOSITORY"
     else
-        bytes=$(size_of -b "${paths[@]}")
+        bytes=$(size_of -b "${paths[@]}") # never empty
         # This pass uploads most of the data, so the stop is short.
         if [ "$METHOD" = stopped ]; then
-            snapshot early "$WORK/new/folders" "${paths[@]}" 2>/dev/null
+            snapshot early "$WORK/new/folders" "${paths[@]}" 2>/dev/null # never empty
             pause_service || die "$SERVICE cannot be stopped"
         fi
-        snapshot "$mark" "$WORK/new/folders" "${paths[@]}" || die "not all files could be stored, so this is no backup"
+        snapshot "$mark" "$WORK/new/folders" "${paths[@]}" || die "not all files could be stored, so this is no backup" # never empty
         if [ "$METHOD" = stopped ] && is_running; then die "$SERVICE was started during the copy, so this is no backup"; fi
         resume_service || die "$SERVICE cannot be started again"
     fi
-    with_restic --quiet tag --tag "unfinished=$mark" --set "backup=$time:$data:$bytes:$(size_of -k "${paths[@]}"):$(kind_of_backup)" >/dev/null
-    [[ $'\n'$(list_backups) == *$'\n'"$time "* ]] || die "$REPOSITORY does not list the new backup"
+    with_restic --quiet tag --tag "unfinished=$mark" --set "backup=$time:$data:$bytes:$total:$(kind_of_backup)" >/dev/null
+    all=$(snapshots)
+    [[ $'\n'$(finished <<<"$all") == *$'\n'"$time "* ]] || die "$REPOSITORY does not list the new backup"
     record last "$time" || die "$WORK cannot be written"
     echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes")) is in $REPOSITORY"
-    remove_expired || die "the backup is stored, but the expired ones cannot be removed"
+    remove_expired "$all" || die "the backup is stored, but the expired ones cannot be removed"
 }
 
 # --- the scratch copy ---------------------------------------------------------------------------------------------------
@@ -289,14 +339,14 @@ save() {
 
 SUFFIX=.rancher-gen-scratch
 
-scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
+scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else real_path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
 
 remove_scratch() {
     local folder
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
     if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
-    for folder in "${FOLDERS[@]}"; do
+    for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
             rm -rf "$(scratch_of "$folder")"{,.unpacking}
         else
@@ -321,11 +371,18 @@ create_scratch_folders() {
     done
 }
 
+# Prints FOLDER<tab>PATH<tab>KIB for each folder at the time of a backup.
+saved_folders() { # ID
+    if [ "$(kind_of_backup)" = copy ]; then read_repository dump "$1" "$WORK/new/folders"; else read_repository dump "$1" /folders; fi
+}
+
+saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }'; } # FOLDER NUMBER
+
 unpack_folders() { # ID
     local folder list source target pattern
-    list=$(read_repository dump "$1" "$WORK/new/folders") || return
-    for folder in "${FOLDERS[@]}"; do
-        source=$(folder=$folder awk -F'\t' '$1 == ENVIRON["folder"] { print $2 }' <<<"$list")
+    list=$(saved_folders "$1") || return
+    for folder in "${FOLDERS[@]}"; do # never empty
+        source=$(saved_column "$folder" 2 <<<"$list")
         [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$list" | paste -sd' ')"
         # shellcheck disable=SC2001 # `&` needs bash 5.2
         pattern=$(sed 's/[][*?\]/\\&/g' <<<"$source")
@@ -340,7 +397,7 @@ copy_other_mounts() {
     local at path target=$WORK/scratch/mounts
     mkdir "$target" || return
     for at in "${!OTHER_MOUNTS[@]}"; do
-        if ! path=$(path_of "${OTHER_MOUNTS[at]}" 2>/dev/null) || [ ! -e "$path" ] || [ "$(size_of -m "$path")" -gt 100 ]; then
+        if ! path=$(real_path_of "${OTHER_MOUNTS[at]}" 2>/dev/null) || [ ! -e "$path" ] || [ "$(size_of -m "$path")" -gt 100 ]; then
             mkdir -m 1777 "$target/$at"
         else
             cp -aT "$path" "$target/$at" && find "$target/$at" \( -type s -o -name '*.lock' -o -name '*.pid' \) -delete
@@ -360,16 +417,25 @@ copy_configuration() {
     [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
 }
 
-# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
+# shellcheck disable=SC2086
 create_container() (
     name=${SERVICE,,}
-    set -- "$WORK/scratch" $COMPOSE -p "rancher-gen-scratch_${name//./-}"
+    set -- "$WORK/scratch" --no-start $COMPOSE -p "rancher-gen-scratch_${name//./-}"
     installed_secrets
-    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
-        set -a
-        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
-        exec "$@" -f "$0/compose.yaml" up --no-start' "$@"
+    create_twin "$@"
 )
+
+# On a kernel without memory limits, `docker update` succeeds and does nothing. The container still has `oom_score_adj`.
+limit_memory() { # PERCENT of the available memory
+    local told memory
+    if [ "$(docker info -f '{{.MemoryLimit}}' 2>/dev/null)" = false ]; then
+        echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
+        return
+    fi
+    memory=$(awk -v percent="$1" '$1 == "MemAvailable:" { printf "%dm", $2 / 1024 * percent / 100 }' /proc/meminfo)
+    told=$(docker update --memory "$memory" --memory-swap "$memory" "$CONTAINER" 2>&1) ||
+        die "the scratch copy of $SERVICE was not started, because its memory cannot be limited to $memory: $told"
+}
 
 scratch_failed() { # PREDICATE
     is_running || docker logs --tail 10 "$CONTAINER" 2>&1 | sed 's/^/    /' >&2
@@ -389,12 +455,11 @@ stop_scratch() {
 
 # Loads the dump into a new server, restarts it, and compares the facts of a second dump with those of the first.
 fill_scratch() { # PERCENT of the available memory
-    local told memory missing
+    local told missing
     copy_other_mounts && copy_configuration || return
     told=$(create_container 2>&1) || die "the scratch copy of $SERVICE cannot be created: $told"
     CONTAINER=rancher-gen-scratch.$SERVICE SCRATCH=yes
-    memory=$(awk -v percent="$1" '$1 == "MemAvailable:" { printf "%dm", $2 / 1024 * percent / 100 }' /proc/meminfo)
-    told=$(docker update --memory "$memory" --memory-swap "$memory" "$CONTAINER" 2>&1) || echo "the memory of the scratch copy has no limit: $told"
+    limit_memory "$1"
     start_scratch
     load_dump || scratch_failed 'does not accept the dump'
     rm "$WORK/scratch/dump"
@@ -417,21 +482,36 @@ unpack() { # ID PERCENT
     fi
 }
 
+# Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
+add_needs() { # ID, KIB of all folders, [`restore`]
+    local folder list=${FOLDERS[0]}$'\t\t'$2 kib place present
+    if [ "${#FOLDERS[@]}" -gt 1 ]; then list=$(saved_folders "$1" 2>/dev/null); fi
+    for folder in "${FOLDERS[@]}"; do # never empty
+        kib=$(saved_column "$folder" 3 <<<"$list") place=$(dirname "$(scratch_of "$folder")")
+        if [ "$METHOD" = in-place ]; then
+            if [ -z "${3-}" ]; then kib=0; fi
+            if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
+        elif [[ -n ${3-} && $folder == /* ]] && mountpoint -q "$folder"; then
+            # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
+            present=$(size_of -k "$folder/")
+            if ((kib > present)); then needs+=("$((kib - present))" "$folder"); fi
+            kib=$((kib + present))
+        fi
+        needs+=("${kib:-0}" "$place") places+=("$place")
+    done
+}
+
 build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore`]
-    local time id bytes kib kind problem place
+    local time id bytes kib kind problem needs=() places=()
     read -r time id _ bytes kib kind <<<"$1"
     [ "$kind" = "$(kind_of_backup)" ] || die "the backup $id is a $kind. To restore it, give $SERVICE the \`copy\` that it had then"
     remove_scratch
     create_scratch_folders || die "the folders of the scratch copy cannot be created"
-    place=$(dirname "$(scratch_of "${FOLDERS[0]}")")
     if [ "$kind" = copy ]; then bytes=0; fi
-    if [ "$METHOD" = in-place ] && [ -z "${3-}" ]; then kib=0; fi
-    if [ "$METHOD" = in-place ] && [[ ${FOLDERS[0]} == /* && -d ${FOLDERS[0]} ]]; then place=${FOLDERS[0]}; fi
-    # A mount point cannot be renamed, so its present data is copied aside.
-    if [[ $METHOD != in-place && -n ${3-} && ${FOLDERS[0]} == /* ]] && mountpoint -q "${FOLDERS[0]}"; then kib=$((kib + $(size_of -k "${FOLDERS[0]}/"))); fi
-    problem=$(short_of_room "$((bytes / 1024))" "$WORK" "$kib" "$place")
+    add_needs "$id" "$kib" "${3-}"
+    problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
-    guarded "$place" unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored"
+    guarded "${places[@]}" -- unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored" # never empty
     if [ "$METHOD" = in-place ] || [ -n "${ACCEPTS_DIFFERENCES-}" ]; then
         echo "the backup $id of $SERVICE was read"
     else
@@ -451,10 +531,10 @@ check() {
 }
 
 stage() { # ID
-    local line
-    line=$(list_backups | grep -F " $1 ") || die "$REPOSITORY lists no backup $1"
+    local all line
+    { all=$(list_backups) && line=$(grep -F " $1 " <<<"$all"); } || die "$REPOSITORY lists no backup $1"
     build_scratch "$line" 90 restore
-    record_newest
+    record_newest "$all"
     sync
     echo "$1" >"$WORK/staged"
 }
@@ -468,8 +548,10 @@ lock() { # DESCRIPTOR SUBJECT
 }
 
 clean_up() {
+    local code=$?
     trap '' HUP INT PIPE TERM
     end_guarded
+    [ "$code" = 0 ] || end_scripts
     resume_service
     rm -rf "$WORK/new"
     [ -e "$WORK/staged" ] || remove_scratch

@@ -945,6 +945,27 @@ is_older() { # TIME SECONDS
     [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
 }
 
+# --- folders and volumes ---------------------------------------------------------------------------------------------
+# Owns their paths and identities, for install.sh and backup.sh.
+
+is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
+
+# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
+path_of() { # FOLDER|VOLUME
+    local volume
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    volume=$(docker volume inspect "$1") || exit 1
+    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
+    docker volume inspect -f '{{.Mountpoint}}' "$1"
+}
+
+# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
+identity_of() { # PATH
+    local birth inode
+    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
+    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
+}
+
 # --- stored data: SERVICE<tab>FOLDER, a line each -------------------------------------------------------------------
 # Owns the lists of the folders that services use or have left, and the owners of new folders.
 # Shares: ANONYMOUS
@@ -1242,13 +1263,6 @@ has_no_data() { # FOLDER|VOLUME
     path=$(locate_data "$1") && is_empty "$path"
 }
 
-# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
-identity_of() { # PATH
-    local birth inode
-    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
-    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
-}
-
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
     [ -e "$IDENTITIES" ] || return
@@ -1470,17 +1484,6 @@ SENT=/run/rancher-gen-sent
 # Extended attributes include ACLs and capabilities. The label of SELinux follows from the policy of each node.
 ATTRIBUTES=(--xattrs '--xattrs-include=*' --xattrs-exclude=security.selinux)
 
-is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
-
-# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
-path_of() { # FOLDER|VOLUME
-    local volume
-    if [[ $1 == /* ]]; then echo "$1" && return; fi
-    volume=$(docker volume inspect "$1") || exit 1
-    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
-    docker volume inspect -f '{{.Mountpoint}}' "$1"
-}
-
 # Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
 users_of() { # FOLDER
     local name unit ids
@@ -1490,9 +1493,10 @@ users_of() { # FOLDER
         case $(systemctl is-active "$unit") in inactive | failed) ;; *) echo "$unit" ;; esac
     done
     command -v docker >/dev/null || return 0
-    ids=$(docker ps -q) || die "Docker does not answer, so it is unknown whether a container uses $1"
+    # On a full disk, the states in this list can be out of date.
+    ids=$(docker ps -aq) || die "Docker does not answer, so it is unknown whether a container uses $1"
     # shellcheck disable=SC2016 # Docker expands it
-    echo "$ids" | xargs -r docker inspect -f '{{$id := .Id}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}' |
+    echo "$ids" | xargs -r docker inspect -f '{{$id := .Id}}{{if .State.Running}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}{{end}}' |
         folder=$1 awk 'substr($0, index($0, " ") + 1) == ENVIRON["folder"] { print $1 }'
 }
 
@@ -2809,7 +2813,7 @@ retire_processes() { # [all]
     if live && [ -z "${1-}" ] && [ -n "$member" ]; then
         for name in $PROCESSES; do record_applied "$name" healthy once; done
     fi
-    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}"; fi # never empty
+    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
     if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
     change rmdir "$ROOT$APPLIED" 2>/dev/null || true
 }
@@ -4176,12 +4180,16 @@ file_has_line() { # FILE LINE
     has_line "$text" "$2"
 }
 
+# systemd goes on listing a failed unit after its file is gone.
+reset_failed_units() { change systemctl -q reset-failed "$@" 2>/dev/null || true; } # UNITS
+
 # Stops a unit and its containers, and disables it.
 retire() { # UNIT
     local project
     # The engine would stop with its firewall or its disk.
     if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
         attempt systemctl stop "$1"
+        reset_failed_units "$1"
         project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
         if [ -n "$project" ]; then remove_containers "$project"; fi
     fi
@@ -4430,6 +4438,17 @@ restart_broken() {
     for name in $(waiting_for_restart); do
         # A single failed check can be chance.
         is_well "$name" || { sleep "$STEADY" && is_well "$name"; } || run docker restart "$name"
+    done
+}
+
+# If a container ends while the disk is full, Docker goes on listing it as running. Compose trusts that list, and never starts it.
+# An update of its settings corrects the list. A start could run a version or use data that this installation replaces.
+correct_listed_states() { # CONTAINERS
+    local name
+    for name; do
+        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "$(docker ps -q --no-trunc)" "${FACT[id]}"; then
+            attempt docker update --cpu-shares 0 "$name" # 0 keeps the value
+        fi
     done
 }
 
@@ -5868,13 +5887,17 @@ copy_stand_in_files() { # CONTAINER
     sed -i "s|^    image: .*|    image: \"$(repository_of "$image"):rancher-gen-$build\"|" "$folder/compose.yaml"
 }
 
-# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
-create_stand_in() { # CONTAINER
-    run_with_secrets bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
+# Creates a stand-in or a scratch copy, whose compose file and secrets are in a folder of its own.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
+    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
         set -a
         [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
-        exec "$@" -f "$0/compose.yaml" up -d' "$STAND_INS/$1" $COMPOSE -p "$(project_of "stand-in_$1")"
+        exec "${@:2}" -f "$0/compose.yaml" up "$1"' "$@"
 }
+
+# shellcheck disable=SC2086
+create_stand_in() { run_with_secrets create_twin "$STAND_INS/$1" -d $COMPOSE -p "$(project_of "stand-in_$1")"; } # CONTAINER
 
 # It has the checks of this folder. No later check comes before its first client, so it also has to run for some seconds.
 stand_in_is_well() { ETC=$HERE HOLDER='' RANCHER_GEN_SECRETS=$STAND_INS/$1/secrets.env is_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]; } # CONTAINER
@@ -6987,6 +7010,8 @@ install_all() {
     start_alerts
     use_pinned_builds
     if [ -z "$STILL" ]; then say "$NODE: $KIND"; fi
+    # shellcheck disable=SC2086
+    if [ -z "$DRY" ]; then correct_listed_states $names; fi
     change_containers
     change_processes late
     enable_processes
@@ -7363,6 +7388,7 @@ uninstall_all() {
     change rm -rf "$UNFINISHED" "$HOLD" "$JOBS" "$ROOT$PAUSED" "$ROOT$STOPPED"
     if live; then
         run systemctl daemon-reload
+        reset_failed_units 'rancher-gen-*'
         forget_addresses
         remove_account_key
         change rm -rf "$BACKUPS"/*/cache
