@@ -164,7 +164,6 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     lab.assert_nodes(&all, "v1.34.4");
     assert_ne!(lab.kubectl("get pods -l app=worker -o name"), worker);
     assert_says(&lab.0.ends_with(0, "status"), "v1.34.4+rke2r1");
-    lab.0.deploy_fails(TOPOLOGY, "", "cannot go back");
 
     let worker = lab.kubectl("get pods -l app=worker -o name");
     let node = lab.kubectl("get pods -l app=worker -o jsonpath={.items[0].spec.nodeName}");
@@ -173,6 +172,7 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     lab.0.run(&node, "test ! -e /run/before-reboot");
     lab.assert_nodes(&all, "v1.34.4");
     assert_ne!(lab.kubectl("get pods -l app=worker -o name"), worker);
+    lab.0.deploy_fails(TOPOLOGY, "", "cannot go back");
 
     lab.kubectl("delete configmap order");
     // The agent gets another password than the one in the snapshot, as a new machine would.
