@@ -125,3 +125,26 @@ fn sets<'u>(all: Vec<&'u str>, size: usize) -> Box<dyn Iterator<Item = Vec<&'u s
         })),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Page;
+    use crate::template::Templates;
+
+    #[test]
+    fn the_stored_parts_end_with_the_first_one_that_exceeds_the_room() {
+        let report = rancher_topology::validate::validate(
+            "name: a\nnodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}",
+        );
+        let templates = Templates::embedded();
+        let page = Page::rendered(&report, &templates, None).unwrap();
+        let questions: Vec<_> = (1..200).map(|port| format!("from=internet&to=a&port={port}")).collect();
+        let all = page.packed(&questions, usize::MAX);
+        assert_eq!(all.len(), 5);
+        for count in 1..all.len() {
+            let size = all[..count].concat().len();
+            assert_eq!(page.packed(&questions, size - 1), all[..count]);
+            assert_eq!(page.packed(&questions, size), all[..=count]);
+        }
+    }
+}
