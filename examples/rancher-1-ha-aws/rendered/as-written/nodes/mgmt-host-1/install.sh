@@ -5863,7 +5863,7 @@ end_stand_in() { # CONTAINER
     if docker inspect --type=container "$STAND_IN$1" >/dev/null 2>&1; then
         seconds=$(stand_in_setting "$1" stop)
         waiting_for "the stand-in of $1 to stop" '' change_quietly docker stop -t "${seconds:-10}" "$STAND_IN$1"
-        change_quietly docker rm -fv "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
+        change_quietly docker rm -f "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
     fi
     change rm -rf "${STAND_INS:?}/$1"
     change rmdir --ignore-fail-on-non-empty "$STAND_INS"
