@@ -300,3 +300,9 @@ fn explain_lists_and_describes_every_lint() {
     let loud = rancher_gen(Path::new("."), &["explain", "WORLD-OPEN"]);
     assert!(loud.err.contains("did you mean `world-open`?"), "{}", loud.err);
 }
+
+#[test]
+fn a_file_with_only_a_name_lacks_its_nodes() {
+    let findings = rancher_topology::validate::validate("name: shop").findings;
+    assert_eq!(findings[0].message, "`nodes` is missing");
+}

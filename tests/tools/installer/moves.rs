@@ -10,11 +10,11 @@ const DOCKER: &str = r#"
 docker() {
     echo "docker $*" >>calls
     case $* in
-    'ps -q') [ -e stopped ] || echo id ;;
+    'ps -aq') echo id ;;
     stop*) touch stopped ;;
     start*) rm stopped ;;
     rm*) mkdir removed ;;
-    inspect*'{{$id}}'*) echo 'id ~/old' ;;
+    inspect*'{{$id}}'*) [ -e stopped ] || echo 'id ~/old' ;;
     inspect*'{{$name}}'*) echo '/db ~/old' ;;
     'inspect -f {{.Name}} db') echo /db ;;
     esac

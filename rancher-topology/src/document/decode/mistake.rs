@@ -334,9 +334,3 @@ fn each_required_key_has_an_example() {
     all.retain(|(name, key)| example(name, key).contains('…'));
     assert_eq!(all, []);
 }
-
-#[test]
-fn a_file_with_only_a_name_lacks_its_nodes() {
-    let findings = crate::validate::validate("name: shop").findings;
-    assert_eq!(findings[0].message, "`nodes` is missing");
-}
