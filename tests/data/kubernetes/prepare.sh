@@ -4,8 +4,10 @@
 set -euo pipefail
 # The kubelet sets these for the real host, so files take their place. The stand-in does not start otherwise.
 for name in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oops kernel/keys/root_maxkeys kernel/keys/root_maxbytes; do
-    cat "/proc/sys/$name" >"/run/sysctl-${name##*/}"
-    mount --bind "/run/sysctl-${name##*/}" "/proc/sys/$name"
+    # The file outlasts a reboot, because systemd-sysctl is masked here.
+    file=/var/lib/sysctl-${name##*/}
+    [ -e "$file" ] || cat "/proc/sys/$name" >"$file"
+    mount --bind "$file" "/proc/sys/$name"
 done
 ln -sf /dev/null /dev/kmsg
 mount --make-rshared /
