@@ -1,30 +1,38 @@
-//! Spreads computations over the available cores.
+//! Spreads work over threads.
 
 use std::num::NonZero;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 /// The usual stack of a main thread. A deeply nested template then renders on any thread.
 const STACK: usize = 8 << 20;
 
-/// Returns the result of `work` for each item, in their order. The items also start in that order.
-pub(crate) fn map<T: Sync, R: Send + Sync>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let results: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect();
-    for_each(items.len(), &|position| {
-        results[position].get_or_init(|| work(&items[position]));
-    });
-    results.into_iter().filter_map(OnceLock::into_inner).collect()
+/// Like [`map_on`], with a thread for each core.
+pub(crate) fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    map_on(thread::available_parallelism().map_or(1, NonZero::get), items, work)
 }
 
-fn for_each(count: usize, work: &(dyn Fn(usize) + Sync)) {
+/// Returns the result of `work` for each item, in their order. The items also start in that order.
+pub(crate) fn map_on<T: Sync, R: Send>(threads: usize, items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    let results: Vec<Mutex<Option<R>>> = items.iter().map(|_| Mutex::new(None)).collect();
+    for_each(threads, items.len(), &|position| *locked(&results[position]) = Some(work(&items[position])));
+    results.iter().filter_map(|result| locked(result).take()).collect()
+}
+
+/// Locks a value. A thread that panics ends the program anyway.
+pub fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+    value.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn for_each(threads: usize, count: usize, work: &(dyn Fn(usize) + Sync)) {
     let next = AtomicUsize::new(0);
     let worker = || {
         let positions = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         positions.take_while(|position| *position < count).for_each(work);
     };
     thread::scope(|scope| {
-        for _ in 1..thread::available_parallelism().map_or(1, NonZero::get).min(count) {
+        for _ in 1..threads.min(count) {
             // If the system has no thread left, the others do the work.
             let _ = thread::Builder::new().stack_size(STACK).spawn_scoped(scope, worker);
         }

@@ -12,14 +12,13 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::exit::Exit;
-use crate::output;
+pub use crate::parallel::locked;
+use crate::{output, parallel};
 use rancher_topology::Topology;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::foreign::is_ssh_destination;
 use rancher_topology::topology::NodeId;
@@ -223,22 +222,7 @@ pub const MOST_AT_ONCE: usize = 64;
 
 /// Works on all items at the same time, and returns the results in their order.
 pub fn on_all<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let (next, results) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
-    std::thread::scope(|scope| {
-        for _ in 0..items.len().min(MOST_AT_ONCE) {
-            scope.spawn(|| {
-                loop {
-                    let position = next.fetch_add(1, Ordering::Relaxed);
-                    let Some(item) = items.get(position) else { break };
-                    let result = work(item);
-                    locked(&results).push((position, result));
-                }
-            });
-        }
-    });
-    let mut results = std::mem::take(&mut *locked(&results));
-    results.order_by_key(|(position, _)| *position);
-    results.into_iter().map(|(_, result)| result).collect()
+    parallel::map_on(MOST_AT_ONCE, items, work)
 }
 
 /// Starts a program. At the limit of open files, which is 256 on macOS, it waits up to a minute for others to end.
@@ -256,11 +240,6 @@ fn spawn(command: &mut Command) -> std::io::Result<Child> {
             result => return result,
         }
     }
-}
-
-/// Locks a value. A thread that panics ends the program anyway.
-pub fn locked<T>(value: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    value.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 /// Quotes a word for a shell. No argument can contain a NUL character, so it is dropped.
