@@ -7,7 +7,7 @@ real_path_of() { # FOLDER|VOLUME
 
 kind_of_backup() { if [[ $METHOD == dump || $METHOD == in-place ]]; then echo dump; else echo copy; fi; }
 
-# Without a script, the identity is that of the folders.
+# Without a script, the folders identify the data.
 identity_of_data() { # PATHS
     local path
     if [ -n "${SCRIPTS[identity]-}" ]; then
@@ -76,6 +76,6 @@ save() {
     all=$(snapshots)
     [[ $'\n'$(finished <<<"$all") == *$'\n'"$time "* ]] || die "$REPOSITORY does not list the new backup"
     record last "$time" || die "$WORK cannot be written"
-    echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes")) is in $REPOSITORY"
+    echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes" | sed 's/[A-Z]/ &/')) is in $REPOSITORY"
     remove_expired "$all" || die "the backup is stored, but the expired ones cannot be removed"
 }

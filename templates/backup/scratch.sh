@@ -2,6 +2,8 @@
 # The weekly check and a restore build the same copy. Each of its folders and volumes is beside the real one.
 
 SUFFIX=.rancher-gen-scratch
+# The result of `saved_folders` for the backup that is being restored.
+SAVED=''
 
 scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else real_path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
 
@@ -36,18 +38,23 @@ create_scratch_folders() {
 }
 
 # Prints FOLDER<tab>PATH<tab>KIB for each folder at the time of a backup.
-saved_folders() { # ID
-    if [ "$(kind_of_backup)" = copy ]; then read_repository dump "$1" "$WORK/new/folders"; else read_repository dump "$1" /folders; fi
+saved_folders() { # ID, KIB of all folders
+    if [ "$(kind_of_backup)" = copy ]; then
+        read_repository dump "$1" "$WORK/new/folders"
+    elif [ "${#FOLDERS[@]}" -gt 1 ]; then
+        read_repository dump "$1" /folders 2>/dev/null || true
+    else
+        printf '%s\t\t%s\n' "${FOLDERS[0]}" "$2"
+    fi
 }
 
-saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }'; } # FOLDER NUMBER
+saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }' <<<"$SAVED"; } # FOLDER NUMBER
 
 unpack_folders() { # ID
-    local folder list source target pattern
-    list=$(saved_folders "$1") || return
+    local folder source target pattern
     for folder in "${FOLDERS[@]}"; do # never empty
-        source=$(saved_column "$folder" 2 <<<"$list")
-        [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$list" | paste -sd' ')"
+        source=$(saved_column "$folder" 2)
+        [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$SAVED" | paste -sd' ')"
         # shellcheck disable=SC2001 # `&` needs bash 5.2
         pattern=$(sed 's/[][*?\]/\\&/g' <<<"$source")
         target=$(scratch_of "$folder") && mkdir -m 700 "$target.unpacking" &&
@@ -147,15 +154,14 @@ unpack() { # ID PERCENT
 }
 
 # Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
-add_needs() { # ID, KIB of all folders, [`restore`]
-    local folder list=${FOLDERS[0]}$'\t\t'$2 kib place present
-    if [ "${#FOLDERS[@]}" -gt 1 ]; then list=$(saved_folders "$1" 2>/dev/null); fi
+add_needs() { # `restore` or nothing
+    local folder kib place present
     for folder in "${FOLDERS[@]}"; do # never empty
-        kib=$(saved_column "$folder" 3 <<<"$list") place=$(dirname "$(scratch_of "$folder")")
+        kib=$(saved_column "$folder" 3) place=$(dirname "$(scratch_of "$folder")")
         if [ "$METHOD" = in-place ]; then
-            if [ -z "${3-}" ]; then kib=0; fi
+            if [ -z "$1" ]; then kib=0; fi
             if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
-        elif [[ -n ${3-} && $folder == /* ]] && mountpoint -q "$folder"; then
+        elif [[ -n $1 && $folder == /* ]] && mountpoint -q "$folder"; then
             # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
             present=$(size_of -k "$folder/")
             if ((kib > present)); then needs+=("$((kib - present))" "$folder"); fi
@@ -172,7 +178,8 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     remove_scratch
     create_scratch_folders || die "the folders of the scratch copy cannot be created"
     if [ "$kind" = copy ]; then bytes=0; fi
-    add_needs "$id" "$kib" "${3-}"
+    SAVED=$(saved_folders "$id" "$kib") || die "the backup $id of $SERVICE cannot be restored"
+    add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
     guarded "${places[@]}" -- unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored" # never empty

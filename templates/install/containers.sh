@@ -176,9 +176,9 @@ restart_broken() {
 # If a container ends while the disk is full, Docker goes on listing it as running. Compose trusts that list, and never starts it.
 # An update of its settings corrects the list. A start could run a version or use data that this installation replaces.
 correct_listed_states() { # CONTAINERS
-    local name
+    local name listed
     for name; do
-        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "$(docker ps -q --no-trunc)" "${FACT[id]}"; then
+        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "${listed=$(docker ps -q --no-trunc)}" "${FACT[id]}"; then
             attempt docker update --cpu-shares 0 "$name" # 0 keeps the value
         fi
     done

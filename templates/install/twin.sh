@@ -1,4 +1,4 @@
-# Creates a stand-in or a scratch copy, whose compose file and secrets are in a folder of its own.
+# Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
     bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"

@@ -42,6 +42,7 @@ pub(super) struct Errand {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Phase {
     pub(super) errands: Vec<Errand>,
+    pub(super) stops_users: bool,
     /// The service whose data is replaced. Of several members, only the active one does that.
     pub(super) replaces: Option<String>,
     /// The actions that then mark a restore as begun or as ended, each with its node.

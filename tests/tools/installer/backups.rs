@@ -42,7 +42,7 @@ fn check(setup: &str, table: &[(&str, &str)]) {
 
 #[test]
 fn the_disk_of_each_folder_needs_room_for_that_folder() {
-    // Each path is a disk with 50 MiB free, of which 10 are the reserve.
+    // Each path is a disk with 50 MiB free, including a reserve of 10 MiB.
     let setup = r#"df() { echo; for path in "${@:3}"; do if [ -e $path/full ]; then echo 204800 0 $path; else echo 204800 51200 $path; fi; done; }
         read_repository() { printf '%s\t-\t%s\n' ~/b/data $b ~/a/data $a; }
         mountpoint() { [ "$2" = "${mount-}" ]; }
@@ -90,7 +90,7 @@ fn only_a_complete_dump_is_stored() {
     check(
         setup,
         &[
-            ("dump='echo end' save", "backup tag list the backup of db (4B) is in box\nforget"),
+            ("dump='echo end' save", "backup tag list the backup of db (4 B) is in box\nforget"),
             ("dump='echo cut' save", refusal),
             ("dump='echo end; false' save", refusal),
             ("dump=true save", refusal),

@@ -103,7 +103,8 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
             .map(|()| super::tell(&format!("{} has the new image now\n", path.display()))),
         None => Ok(()),
     };
-    let run = Run::new(common, version.topology())?;
+    let mut run = Run::new(common, version.topology())?;
+    run.secrets = &args.secrets;
     if args.open_firewalls {
         return open_firewalls(&run, &version, options);
     }
@@ -130,9 +131,7 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
         }
         Ok(starts)
     })?;
-    run.finish_with(&report, |report, file, seconds| {
-        printer::with_secrets(&printer::summary(report, file, seconds), &args.secrets)
-    })
+    run.finish(&report)
 }
 
 fn open_firewalls(run: &Run<'_>, version: &Version, options: &Options) -> Result<Exit, Failure> {

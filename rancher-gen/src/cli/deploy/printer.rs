@@ -19,12 +19,11 @@ use crate::cli::{Failure, Format, json, print, tell};
 /// The width of the line that is overwritten. It must not wrap.
 const WIDTH: usize = 79;
 
-/// The words in an advice to run `restore` or `kubernetes restore`.
-const RESTORE: &str = " restore FILE";
-
 /// A cluster whose events go to the terminal.
 pub(in crate::cli) struct Run<'a> {
     pub(in crate::cli) cluster: Cluster<'a>,
+    /// An advice to restore repeats these files, because a refused deployment leaves no secret on an empty machine.
+    pub(super) secrets: &'a [PathBuf],
     args: &'a CommonArgs,
     printer: Arc<Mutex<Printer>>,
 }
@@ -56,7 +55,7 @@ impl<'a> Run<'a> {
         let cluster =
             Cluster::open(topology, args.connection.access(), move |event| locked(&shared).show(event))?;
         terminal::on_interruption("no service was changed".to_owned());
-        Ok(Self { cluster, args, printer })
+        Ok(Self { cluster, secrets: &[], args, printer })
     }
 
     pub(in crate::cli) fn confirm(&self, plan: &Plan, moves_data: bool) -> Result<bool, Failure> {
@@ -81,8 +80,10 @@ impl<'a> Run<'a> {
     ) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.file(), printer.start.elapsed().as_secs());
-        // The planner does not know the name of the file.
-        let summary = summary.replace(RESTORE, &format!(" restore {}", self.args.file()));
+        // The planner and the nodes do not know the command line.
+        let add = |words: String, path: &PathBuf| words + " --secrets " + &quoted(&path.to_string_lossy());
+        let words = self.secrets.iter().fold(self.args.file(), add);
+        let summary = summary.replace(" restore FILE", &format!(" restore {words}"));
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));
@@ -227,12 +228,6 @@ pub(super) fn summary(report: &Report, file: &str, seconds: u64) -> String {
             )
         }
     }
-}
-
-/// Repeats `--secrets` in an advice to restore, because a refused deployment leaves no secret on an empty machine.
-pub(super) fn with_secrets(summary: &str, files: &[PathBuf]) -> String {
-    let add = |words: String, path: &PathBuf| words + " --secrets " + &quoted(&path.to_string_lossy());
-    summary.replace(RESTORE, &files.iter().fold(RESTORE.to_owned(), add))
 }
 
 fn healthy(Report { nodes, certificates, .. }: &Report) -> String {

@@ -151,7 +151,7 @@ impl<'a> Restore<'a> {
                 description: description.clone(),
             };
             let errands = self.targets(backup).into_iter().map(errand).collect();
-            Phase { errands, replaces: (action != "stage").then(|| name.to_string()), marks: Vec::new() }
+            Phase { errands, replaces: (action != "stage").then(|| name.to_string()), ..Phase::default() }
         })
     }
 
@@ -176,7 +176,9 @@ impl<'a> Restore<'a> {
             if backup.is_in_place() { &mut loads } else { &mut replacements }.push(replace);
         }
         let errands: Vec<Errand> = self.nodes().into_iter().filter_map(|node| self.stop(node)).collect();
-        steps.extend((!errands.is_empty()).then_some(Step::Restore(Phase { errands, ..Phase::default() })));
+        if !errands.is_empty() {
+            steps.push(Step::Restore(Phase { errands, stops_users: true, ..Phase::default() }));
+        }
         // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
         if replacements.len() + loads.len() > 1 {
             self.mark(&mut steps, "begin");
@@ -225,8 +227,7 @@ impl<'a> Restore<'a> {
                 steps.iter().position(|step| matches!(step, Step::Restore(phase) if is_it(phase)))?;
             Some((position + 1).to_string())
         };
-        let stop =
-            first_step(&plan.steps, &|phase| phase.errands.iter().any(|one| one.words.starts_with("stop ")));
+        let stop = first_step(&plan.steps, &|phase| phase.stops_users);
         for (backup, _) in &self.chosen {
             let name = &topology[backup.service].name;
             plan.is_final = true;
