@@ -30,6 +30,7 @@ mod support {
     pub mod wait;
 }
 
+mod backups;
 mod bridges;
 mod compose;
 mod containers;
