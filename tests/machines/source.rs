@@ -7,7 +7,6 @@ use crate::shop::MACHINES;
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
-use crate::support::tools::{installed, run};
 
 /// It sets each kind of value that belongs to a build, because this machine and the nodes must compute the same one.
 const DOCKERFILE: &str = r#"FROM scratch AS app
@@ -137,18 +136,13 @@ backups: {to: /var/backups}";
 fn an_image_with_a_host_travels_through_its_registry() {
     let (Pair { mut cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
     let file = file.replace("{build:", "{image: '10.50.1.71:5000/app', build:");
-    let trust = r#"echo '{"insecure-registries": ["10.50.1.71:5000"]}' >/etc/docker/daemon.json && systemctl reload docker"#;
-    cluster.run(BUILDER, trust);
-    cluster.run("n-1", trust);
+    for machine in [BUILDER, "n-1"] {
+        cluster.trust_registry(machine, "10.50.1.71:5000");
+    }
     cluster.write_source("version", "1");
     cluster.deploy_fails(&file, "", "docker login 10.50.1.71:5000");
 
-    let start = r#"install /dev/stdin /root/registry && echo "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}}" >/root/config &&
-        systemd-run /root/registry serve /root/config"#;
-    run(cluster.machines[BUILDER]
-        .command(start)
-        .stdin(fs::File::open(installed("registry/usr/bin/docker-registry")).unwrap()));
-    cluster.wait_for(BUILDER, "ss -ltn | grep :5000");
+    cluster.start_registry();
     for version in ["1", "2"] {
         assert!(!release(&cluster, &file, version).contains("has received"));
     }

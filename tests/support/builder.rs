@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 
 use super::cluster::{Cluster, System};
-use super::tools::installed;
+use super::tools::{installed, run};
 
 /// The name of the machine with the operator's engine.
 pub const BUILDER: &str = "builder";
@@ -31,6 +31,23 @@ impl Cluster {
         ]);
         fs::create_dir_all(self.desk().join("app")).unwrap();
         fs::copy(installed("docker/bin/busybox"), self.desk().join("app/busybox")).unwrap();
+    }
+
+    /// Starts a registry without TLS on port 5000 of the builder.
+    pub fn start_registry(&self) {
+        let start = r#"install /dev/stdin /root/registry && echo "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}}" >/root/config &&
+            systemd-run /root/registry serve /root/config"#;
+        run(self.machines[BUILDER]
+            .command(start)
+            .stdin(fs::File::open(installed("registry/usr/bin/docker-registry")).unwrap()));
+        self.wait_for(BUILDER, "ss -ltn | grep :5000");
+    }
+
+    /// Lets a machine's engine use a registry without TLS.
+    pub fn trust_registry(&self, machine: &str, address: &str) {
+        let settings = serde_json::json!({"insecure-registries": [address]});
+        self.wait_for(machine, "docker info");
+        self.run(machine, &format!("echo '{settings}' >/etc/docker/daemon.json && systemctl reload docker"));
     }
 
     /// Writes a file of the source, for `build: app`.

@@ -176,6 +176,7 @@ impl Site {
         let mut bash = self.cluster.operator.command("bash");
         bash.args(["-c", script])
             .current_dir(self.folder.path())
+            .envs(self.cluster.variables.clone())
             .env("PATH", path)
             .env("CHECKPOINT_DISABLE", "1");
         bash.env("AWS_EC2_METADATA_DISABLED", "true");

@@ -1,9 +1,11 @@
 //! Releases from a CI runner that has only the topology file, the AWS CLI and `deploy_policy`.
 
 use std::fs;
+use std::os::unix::fs::symlink;
 
 use super::{Site, comes_up_without_a_login};
-use crate::support::cluster::Cluster;
+use crate::support::builder::BUILDER;
+use crate::support::cluster::{Cluster, System};
 use crate::support::terraform_state::resources;
 use crate::support::tools::{feed, installed, run};
 
@@ -92,13 +94,38 @@ fn a_replaced_node_boots_the_deployed_build_of_a_tag_that_has_moved() {
 }
 
 #[test]
-fn a_new_cluster_waits_for_its_first_build() {
+fn a_new_cluster_waits_for_its_first_build_and_a_new_machine_boots_the_last_one() {
+    const REGISTRY: &str = "10.50.1.71:5000";
     let head = include_str!("../../data/first_boot/site.yaml").split_once("load-balancers:").unwrap().0;
-    let app = "services: {app: {build: ., image: '127.0.0.1:5000/app', placement: n}}";
-    let mut site = Site::new(&(head.replace("count: 2", "count: 1") + app));
-    site.boot("n-1");
-    site.logged("n-1", "has to build the image 127.0.0.1:5000/app");
+    let web = format!(
+        "services: {{web: {{build: ., image: '{REGISTRY}/web', placement: n, command: /bin/sleep 3600, stop-signal: KILL}}}}"
+    );
+    let mut site = Site::new(&(head.replace("count: 2", "count: 1") + &web));
+    let trust = |cluster: &Cluster| cluster.trust_registry("n-1", REGISTRY);
+    site.boot_with("n-1", trust);
+    site.logged("n-1", &format!("has to build the image {REGISTRY}/web"));
     site.logged("n-1", "Deactivated successfully");
+
+    site.cluster.add_builder(System::Debian12, "10.50.1.71/24");
+    site.cluster.trust_registry(BUILDER, REGISTRY);
+    site.cluster.start_registry();
+    symlink(site.cluster.desk().join("app"), site.folder.path().join("runner")).unwrap();
+    symlink(installed("docker/usr/bin/docker"), site.folder.path().join("docker")).unwrap();
+    site.cluster.write_source(
+        "Dockerfile",
+        "FROM scratch\nCOPY busybox /bin/sleep\nCOPY busybox /bin/cat\nCOPY greeting /etc/",
+    );
+    for greeting in ["hello", "welcome"] {
+        site.cluster.write_source("greeting", greeting);
+        site.release(("", ""), "", 0, "all services on 1 node are healthy");
+        assert_eq!(site.greeting("n-1"), greeting);
+    }
+    site.release(("", ""), "", 0, "nothing to do");
+
+    site.boot_with("n-1", trust);
+    assert_eq!(site.greeting("n-1"), "welcome");
+    let rights = site.read("rights");
+    assert!(rights.contains("allowed ssm:SendCommand") && !rights.contains("denied"), "{rights}");
 }
 
 fn the_policy_of_0_1_2_serves_only_for_applied_files(site: &Site) {
