@@ -156,6 +156,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if report.worst() == Some(Severity::Error) {
         super::tell("the files were written, but the cluster will not work until the errors are fixed\n");
     }
+    // The program ends here, which frees the files faster than dropping each one.
+    std::mem::forget(tree);
     Ok(Exit::Done)
 }
 

@@ -14,7 +14,7 @@ pub fn sh(value: &str) -> Result<String, Unquotable> {
     if !value.is_empty() && value.bytes().all(plain) {
         return Ok(value.to_owned());
     }
-    Ok(format!("'{}'", value.replace('\'', "'\\''")))
+    Ok(["'", &value.replace('\'', "'\\''"), "'"].concat())
 }
 
 /// Quotes a string literal for MariaDB and MySQL, valid with and without `NO_BACKSLASH_ESCAPES`.

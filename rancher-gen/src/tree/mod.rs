@@ -86,8 +86,12 @@ impl Tree {
         let from = (Bound::Included(below.as_str()), Bound::Unbounded);
         let next = self.files.range::<str, _>(from).next();
         let is_folder = next.is_some_and(|(next, _)| next.as_str().starts_with(&below));
-        let under_a_file = path.ancestors().any(|folder| self.files.contains_key(folder));
-        if is_folder || under_a_file || self.files.contains_key(path.as_str()) {
+        let before =
+            self.files.range::<TreePath, _>(..=&path).next_back().map_or("", |(before, _)| before.as_str());
+        // The folders of another file cannot be files.
+        let is_new = |folder: &&str| !before.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
+        let under_a_file = path.ancestors().take_while(is_new).any(|folder| self.files.contains_key(folder));
+        if is_folder || under_a_file || before == path.as_str() {
             return Err(Taken(path));
         }
         self.files.insert(path, file);

@@ -315,6 +315,10 @@ fn split<'w>(
 pub(crate) fn as_one(ends: Vec<ReachEndpoint>) -> Vec<ReachEndpoint> {
     let mut all: Vec<ReachEndpoint> = Vec::new();
     for end in ends {
+        if matches!(end, ReachEndpoint::End(_)) {
+            all.push(end);
+            continue;
+        }
         let known = all.iter_mut().find_map(|known| match (known, &end) {
             (ReachEndpoint::Internet(known), ReachEndpoint::Internet(more))
             | (ReachEndpoint::Addresses(known), ReachEndpoint::Addresses(more)) => Some((known, more)),

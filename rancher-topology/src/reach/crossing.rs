@@ -2,16 +2,19 @@
 
 use std::sync::PoisonError;
 
-use super::answer::{Cause, Change, HopKind, ReachEndpoint, Refusal};
+use super::answer::{Admitted, Cause, Change, HopKind, ReachEndpoint, Refusal};
 use super::path::{Path, Question};
 use super::{Reach, words};
 use crate::document::{Provider, Scheme};
 use crate::flow::{ConnectionEndpoint, FlowEndpoint};
 use crate::policy::haproxy::balancer_endpoints;
 use crate::policy::private;
-use crate::policy::{Direction, Endpoints, Member, Passage, Passing, Unfixed, Verdict, is_large};
+use crate::policy::{Direction, Endpoints, Member, Passing, Unfixed, Verdict, is_large};
 use crate::scalar::Ports;
 use crate::topology::{LoadBalancerId, NodeId, ServiceNetwork};
+
+/// The verdict of the security groups at one end of a crossing, and the rules that allow it.
+pub(super) type Passage = (Verdict, Vec<Admitted>);
 
 /// The most passages that are remembered.
 const MOST_PASSAGES: usize = 4_096;
@@ -103,7 +106,11 @@ impl Reach<'_> {
             known.clear();
         }
         let entry = known.entry((direction, member, ports, peers));
-        entry.or_insert_with_key(|(.., peers)| self.gates.judge(direction, member, peers, ports)).clone()
+        let passage = entry.or_insert_with_key(|(.., peers)| {
+            let found = self.gates.judge(direction, member, peers, ports);
+            (found.verdict, found.by.iter().filter_map(|rule| words::admitted(self, *rule)).collect())
+        });
+        passage.clone()
     }
 
     /// Checks the last hop of `path` against the routes and security groups.
@@ -119,11 +126,11 @@ impl Reach<'_> {
             self.doubtful_route(client, server).map(str::to_owned).into_iter().collect();
         for (direction, member, peer) in self.gates_between(client, server) {
             let peers = self.seen(direction, peer, self.is_public(server));
-            let passage = self.passage(direction, member, peers, ports);
+            let (verdict, rules) = self.passage(direction, member, peers, ports);
             if matches!(peer, ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_)) {
                 path.cuts.extend(self.gates.admitted(direction, member, ports));
             }
-            match passage.verdict {
+            match verdict {
                 Verdict::No => {
                     let is_public = self.is_public(server);
                     refused.extend(words::no_rule(
@@ -135,11 +142,8 @@ impl Reach<'_> {
                         path.question,
                     ));
                 }
-                Verdict::Yes => {
-                    admitted.extend(passage.by.iter().filter_map(|rule| words::admitted(self, *rule)));
-                }
+                Verdict::Yes => admitted.extend(rules),
                 Verdict::Possible => {
-                    let rules = passage.by.iter().filter_map(|rule| words::admitted(self, *rule));
                     admitted.extend(rules);
                     doubts.push(match peer {
                         ReachEndpoint::Addresses(_) | ReachEndpoint::Internet(_) => {

@@ -31,8 +31,8 @@ pub use matrix::{Class, Listening, Matrix, Opening, Owner};
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
 use crate::policy::{
-    Direction, EffectiveRule, Endpoints, Gates, Member, Passage, RulePeer, SecurityPolicy, ServiceRange,
-    Services, Unfixed,
+    Direction, EffectiveRule, Endpoints, Gates, Member, RulePeer, SecurityPolicy, ServiceRange, Services,
+    Unfixed,
 };
 use crate::renamed::{renamed_enums, renamed_type};
 use crate::scalar::{PortRange, Ports, Protocol};
@@ -60,7 +60,7 @@ pub struct Reach<'t> {
     /// The listeners on host ports, computed on first use.
     answers: OnceLock<Answers>,
     /// The results of `Gates::judge`. All services of two nodes have the same few crossings.
-    passages: Mutex<BTreeMap<(Direction, Member, Ports, Endpoints), Passage>>,
+    passages: Mutex<BTreeMap<(Direction, Member, Ports, Endpoints), crossing::Passage>>,
     /// The port ranges of all rules.
     about: Vec<Ports>,
     has_public_nodes: bool,
@@ -275,7 +275,11 @@ impl<'t> Reach<'t> {
     fn pieces(&self, server: &ReachEndpoint, sockets: &[Ports], asked: Option<Ports>) -> Vec<Ports> {
         let listened = sockets.iter().fold(Services::default(), |all, own| all.union(&(*own).into()));
         let wanted = asked.map_or_else(|| listened.clone(), Services::from);
-        let inside = wanted.intersection(&listened);
+        let inside = ports_of(&wanted.intersection(&listened));
+        let outside = ports_of(&wanted.difference(&listened));
+        if inside.iter().all(|ports| ports.range.first() == ports.range.last()) {
+            return [inside, outside].concat();
+        }
         let mut bounds: BTreeSet<(Protocol, u16)> = BTreeSet::new();
         let ends = |ports: Ports| {
             let after = ports.range.last().checked_add(1).map(|next| (ports.protocol, next));
@@ -302,7 +306,7 @@ impl<'t> Reach<'t> {
             }
         }
         let mut pieces = Vec::new();
-        for ports in ports_of(&inside) {
+        for ports in inside {
             let mut first = ports.range.first();
             let within = bounds.range((ports.protocol, first)..=(ports.protocol, ports.range.last()));
             for (_, start) in within.filter(|(_, start)| *start > ports.range.first()) {
@@ -312,7 +316,7 @@ impl<'t> Reach<'t> {
             pieces
                 .extend(PortRange::new(first, ports.range.last()).ok().map(|range| Ports { range, ..ports }));
         }
-        pieces.extend(ports_of(&wanted.difference(&listened)));
+        pieces.extend(outside);
         pieces
     }
 }

@@ -152,7 +152,8 @@ impl Topology {
     }
 
     fn named(&self, word: &str) -> Result<Vec<Endpoint>, EndpointError> {
-        let names = self.endpoint_names();
+        // The many containers need formatted names, and only a word with `_` or a kind can mean one.
+        let names = self.endpoint_names(word.contains(['_', ':']));
         // A pool and its only node are not ambiguous, nor are a service and its only container.
         let precedence = [("pool", "node"), ("service", "container"), ("service", "pool")];
         names.find(word, &precedence).map_err(|error| match error {
@@ -167,6 +168,7 @@ impl Topology {
                 if let Some(mesh) = tunnel {
                     return EndpointError::Tunnel(self[mesh.carries].name.to_string());
                 }
+                let names = self.endpoint_names(true);
                 EndpointError::Unknown(nearest(name, names.all().chain(["internet"])).map(str::to_owned))
             }
             NameError::Ambiguous(mut words) => {
@@ -176,8 +178,8 @@ impl Topology {
         })
     }
 
-    /// Returns all endpoint names with their kinds.
-    fn endpoint_names(&self) -> Names<'_, Endpoint> {
+    /// Returns the endpoint names with their kinds.
+    fn endpoint_names(&self, with_containers: bool) -> Names<'_, Endpoint> {
         let mut all = Names::new();
         for id in self.pool_ids() {
             all.add("pool", self[id].name.as_str(), Endpoint::Pool(id));
@@ -201,7 +203,7 @@ impl Topology {
             if service.role != service.name {
                 all.add("service", service.role.as_str(), Endpoint::Service(id));
             }
-            if service.naming == crate::document::Naming::Numbered {
+            if with_containers && service.naming == crate::document::Naming::Numbered {
                 for instance in self.instances_of(id) {
                     all.add(
                         "container",
