@@ -118,7 +118,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         super::print(&lines.iter().flat_map(|line| [line, "\n"]).collect::<String>())?;
         return Ok(if differences.is_empty() { Exit::Done } else { Exit::No });
     }
-    let old = |path: &str| std::fs::read_to_string(args.out.join(path)).ok();
+    let exists = args.out.exists();
+    let old = |path: &str| exists.then(|| std::fs::read_to_string(args.out.join(path)).ok())?;
     let mut restarts = String::new();
     for own in recreated(topology, &tree, old) {
         let _ = writeln!(restarts, "note: install.sh will recreate containers: {}", restart(&own));

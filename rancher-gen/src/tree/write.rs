@@ -22,7 +22,7 @@ use super::{Entry, File, Mode, OWN_FOLDER, Tree, TreeError, TreePath};
 use crate::parallel;
 
 /// The files that a thread takes at a time.
-const BATCH: usize = 64;
+const BATCH: usize = 16;
 
 /// Options for writing a tree.
 pub struct Options<'s> {
@@ -109,11 +109,10 @@ fn locked(tree: &Tree, out: &Path, own: &Own, options: &Options<'_>) -> Result<W
     let old = Manifest::read(&own.manifest)?;
     let plan = plan(tree, &old, &mut Disk::new(out), options.force, options.scope)?;
     let summary = Written { placed: plan.place.len(), unchanged: plan.unchanged, removed: plan.remove.len() };
-    let new = new_manifest(tree, &plan, &old);
-    if plan.place.is_empty() && plan.remove.is_empty() && new == old {
+    if plan.place.is_empty() && plan.remove.is_empty() && new_manifest(tree, &plan, &old) == old {
         return Ok(summary);
     }
-    stage(tree, &plan, &new, own).inspect_err(|_| {
+    stage(tree, &plan, &old, own).inspect_err(|_| {
         let _ = fs::remove_dir_all(&own.stage);
     })?;
     finish(out, own, &plan.remove).map_err(|error| TreeError::Unfinished(error.into()))?;
@@ -181,11 +180,16 @@ fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
 }
 
 /// Stages the new files and manifest, then creates the journal atomically.
-fn stage(tree: &Tree, plan: &Plan<'_>, manifest: &Manifest, own: &Own) -> Result<(), TreeError> {
+fn stage(tree: &Tree, plan: &Plan<'_>, old: &Manifest, own: &Own) -> Result<(), TreeError> {
     make_folder(&own.staged_files)?;
-    let batches: Vec<_> = plan.place.chunks(BATCH).collect();
-    parallel::map(&batches, |paths| stage_files(tree, paths, own)).into_iter().collect::<Result<(), _>>()?;
-    put(&own.staged_manifest, manifest.text().as_bytes(), Mode::Plain)?;
+    let stage_manifest =
+        || put(&own.staged_manifest, new_manifest(tree, plan, old).text().as_bytes(), Mode::Plain);
+    let batches: Vec<_> = plan.place.chunks(BATCH).enumerate().collect();
+    // The manifest goes with the first batch, so the other threads write files meanwhile.
+    let results = parallel::map(&batches, |&(position, paths)| {
+        stage_files(tree, paths, own).and_then(|()| if position == 0 { stage_manifest() } else { Ok(()) })
+    });
+    if batches.is_empty() { stage_manifest() } else { results.into_iter().collect() }?;
     let text = serde_json::to_string(&Journal { remove: plan.remove.clone() }).unwrap_or_default();
     let staged_journal = own.stage.join("journal.json");
     put(&staged_journal, text.as_bytes(), Mode::Plain)?;
