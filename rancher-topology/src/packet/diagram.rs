@@ -4,7 +4,7 @@
 //! tests an irrelevant bit, and no two nodes of one [`Diagrams`] are equal. So two functions are equal exactly if their
 //! diagrams have the same number. The caller defines the meaning of bits and leaves.
 
-use std::hash::BuildHasher as _;
+use std::hash::{BuildHasher as _, Hasher as _};
 
 use hashbrown::{DefaultHashBuilder, HashMap, HashSet, HashTable};
 
@@ -15,13 +15,24 @@ pub(crate) struct Diagram(u32);
 /// The bit that a node tests. Bits are tested in ascending order.
 pub(crate) type Bit = u16;
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 struct Node {
     bit: Bit,
     /// The branch for 0.
     zero: Diagram,
     /// The branch for 1.
     one: Diagram,
+}
+
+impl Node {
+    /// Unlike `hash_one`, this is inlined in a build without LTO.
+    #[inline]
+    fn hash(self, builder: &DefaultHashBuilder) -> u64 {
+        let mut hasher = builder.build_hasher();
+        hasher
+            .write_u128(u128::from(self.bit) << 64 | u128::from(self.zero.0) << 32 | u128::from(self.one.0));
+        hasher.finish()
+    }
 }
 
 /// The store of diagram nodes. Each node is stored once and never freed.
@@ -89,10 +100,10 @@ impl Diagrams {
         }
         debug_assert!(bit < self.bit(zero) && bit < self.bit(one), "bits are tested in order");
         let node = Node { bit, zero, one };
-        let hash = self.hasher.hash_one(node);
+        let hash = node.hash(&self.hasher);
         let Self { nodes, unique, hasher, .. } = self;
         let entry =
-            unique.entry(hash, |&at| nodes[at as usize] == node, |&at| hasher.hash_one(nodes[at as usize]));
+            unique.entry(hash, |&at| nodes[at as usize] == node, |&at| nodes[at as usize].hash(hasher));
         let at = match entry {
             hashbrown::hash_table::Entry::Occupied(known) => *known.get(),
             hashbrown::hash_table::Entry::Vacant(free) => {

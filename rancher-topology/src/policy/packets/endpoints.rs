@@ -73,7 +73,14 @@ impl Endpoints {
     /// Single v4 addresses. Consecutive ones become one interval.
     #[must_use]
     pub fn hosts(addresses: impl IntoIterator<Item = Ipv4Addr>) -> Self {
-        Self { v4: Intervals::points(addresses.into_iter().map(number_v4)), ..Self::default() }
+        // Numbers of 32 bits sort much faster than intervals, and a pool's addresses form few runs.
+        let mut numbers: Vec<u32> = addresses.into_iter().map(u32::from).collect();
+        numbers.sort_unstable();
+        let runs = numbers.chunk_by(|one, next| next - one <= 1);
+        Self {
+            v4: Intervals::of(runs.map(|run| (run[0].into(), run[run.len() - 1].into())).collect()),
+            ..Self::default()
+        }
     }
 
     /// Creates a set from IPv4 addresses given as numbers.
