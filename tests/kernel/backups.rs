@@ -4,7 +4,7 @@ use crate::support::cli::assert_says;
 use crate::support::engine::Engine;
 use crate::support::examples::top;
 
-/// Runs the check on a node with 128 MiB available. The server takes `$1` MiB of memory, and is then ready.
+/// Starts a scratch copy on a node with 128 MiB available. The server takes `$1` MiB of memory, and is then ready.
 const CHECK: &str = r#"echo 'MemAvailable: 131072 kB' >"$WORK/meminfo" && mount --bind "$WORK/meminfo" /proc/meminfo || exit
 . backup/backup.sh
 SERVICE=db-$1
@@ -17,8 +17,13 @@ load_dump() { die 'the dump is loaded'; }
 fill_scratch 50"#;
 
 #[test]
-fn a_scratch_copy_gets_half_of_the_available_memory() {
+fn a_scratch_copy_gets_only_its_share_of_the_available_memory() {
     let (engine, work) = (Engine::new(), tempfile::tempdir().unwrap());
+    assert_eq!(
+        engine.docker(&["info", "-f", "{{.MemoryLimit}}"]),
+        "true",
+        "this test needs the memory controller of cgroups"
+    );
     engine.image("db:1", false);
     for (mib, expected) in [("32", "the dump is loaded"), ("96", "has ended, because it had no more memory")]
     {

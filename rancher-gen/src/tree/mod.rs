@@ -88,7 +88,7 @@ impl Tree {
         let is_folder = next.is_some_and(|(next, _)| next.as_str().starts_with(&below));
         let before =
             self.files.range::<TreePath, _>(..=&path).next_back().map_or("", |(before, _)| before.as_str());
-        // The folders of another file cannot be files.
+        // Folders shared with the preceding file were already checked.
         let is_new = |folder: &&str| !before.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
         let under_a_file = path.ancestors().take_while(is_new).any(|folder| self.files.contains_key(folder));
         if is_folder || under_a_file || before == path.as_str() {

@@ -182,14 +182,16 @@ fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
 /// Stages the new files and manifest, then creates the journal atomically.
 fn stage(tree: &Tree, plan: &Plan<'_>, old: &Manifest, own: &Own) -> Result<(), TreeError> {
     make_folder(&own.staged_files)?;
-    let stage_manifest =
-        || put(&own.staged_manifest, new_manifest(tree, plan, old).text().as_bytes(), Mode::Plain);
-    let batches: Vec<_> = plan.place.chunks(BATCH).enumerate().collect();
-    // The manifest goes with the first batch, so the other threads write files meanwhile.
+    let mut batches: Vec<_> = plan.place.chunks(BATCH).enumerate().collect();
+    batches.resize(batches.len().max(1), (0, &[]));
     let results = parallel::map(&batches, |&(position, paths)| {
-        stage_files(tree, paths, own).and_then(|()| if position == 0 { stage_manifest() } else { Ok(()) })
+        // The manifest goes with the first batch, so a small write needs no thread.
+        if position == 0 {
+            put(&own.staged_manifest, new_manifest(tree, plan, old).text().as_bytes(), Mode::Plain)?;
+        }
+        stage_files(tree, paths, own)
     });
-    if batches.is_empty() { stage_manifest() } else { results.into_iter().collect() }?;
+    results.into_iter().collect::<Result<(), _>>()?;
     let text = serde_json::to_string(&Journal { remove: plan.remove.clone() }).unwrap_or_default();
     let staged_journal = own.stage.join("journal.json");
     put(&staged_journal, text.as_bytes(), Mode::Plain)?;

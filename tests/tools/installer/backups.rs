@@ -53,6 +53,8 @@ fn the_disk_of_each_folder_needs_room_for_that_folder() {
         setup,
         &[
             ("try 30000 30000", "the backup id of db was restored…"),
+            ("read_repository() { false; }; try 1 1", "…the backup id of db cannot be restored"),
+            ("read_repository() { false; }; METHOD=dump try 1 1", "the backup id of db was restored…"),
             ("try 1 45000", "…no room…~/b has 50 MiB free, and needs 54 MiB"),
             ("FOLDERS=(~/a/renamed); METHOD=dump try 45000 0", "…no room…~/a has…"),
             ("mount=~/b/data try 1 30000", "the backup id of db was restored…"),

@@ -224,7 +224,7 @@ pub fn port(word: &str) -> Result<Ports, InvalidQuestion> {
 #[non_exhaustive]
 pub enum Detail {
     Everything,
-    /// Only the first of `ways`, neither `clients` nor `servers`, and `reason` only without `ports`.
+    /// Only the first of `ways`, and neither `clients` nor `servers`. `reason` is empty if there are `ports`.
     BestPath,
 }
 

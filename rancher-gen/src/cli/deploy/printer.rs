@@ -22,7 +22,7 @@ const WIDTH: usize = 79;
 /// A cluster whose events go to the terminal.
 pub(in crate::cli) struct Run<'a> {
     pub(in crate::cli) cluster: Cluster<'a>,
-    /// An advice to restore repeats these files, because a refused deployment leaves no secret on an empty machine.
+    /// The advice to restore repeats these files, because a refused deployment leaves no secret on an empty machine.
     pub(super) secrets: &'a [PathBuf],
     args: &'a CommonArgs,
     printer: Arc<Mutex<Printer>>,

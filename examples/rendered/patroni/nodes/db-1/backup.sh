@@ -43,7 +43,7 @@ identity_of() { # PATH
     if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
 }
 
-# Creates a stand-in or a scratch copy, whose compose file and secrets are in a folder of its own.
+# Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
     bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
@@ -261,7 +261,7 @@ real_path_of() { # FOLDER|VOLUME
 
 kind_of_backup() { if [[ $METHOD == dump || $METHOD == in-place ]]; then echo dump; else echo copy; fi; }
 
-# Without a script, the identity is that of the folders.
+# Without a script, the folders identify the data.
 identity_of_data() { # PATHS
     local path
     if [ -n "${SCRIPTS[identity]-}" ]; then
@@ -330,7 +330,7 @@ save() {
     all=$(snapshots)
     [[ $'\n'$(finished <<<"$all") == *$'\n'"$time "* ]] || die "$REPOSITORY does not list the new backup"
     record last "$time" || die "$WORK cannot be written"
-    echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes")) is in $REPOSITORY"
+    echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes" | sed 's/[A-Z]/ &/')) is in $REPOSITORY"
     remove_expired "$all" || die "the backup is stored, but the expired ones cannot be removed"
 }
 
@@ -338,6 +338,8 @@ save() {
 # The weekly check and a restore build the same copy. Each of its folders and volumes is beside the real one.
 
 SUFFIX=.rancher-gen-scratch
+# The result of `saved_folders` for the backup that is being restored.
+SAVED=''
 
 scratch_of() { if [[ $1 == /* ]]; then echo "$(readlink -m "$1")$SUFFIX"; else real_path_of "$1$SUFFIX"; fi; } # FOLDER|VOLUME
 
@@ -372,18 +374,23 @@ create_scratch_folders() {
 }
 
 # Prints FOLDER<tab>PATH<tab>KIB for each folder at the time of a backup.
-saved_folders() { # ID
-    if [ "$(kind_of_backup)" = copy ]; then read_repository dump "$1" "$WORK/new/folders"; else read_repository dump "$1" /folders; fi
+saved_folders() { # ID, KIB of all folders
+    if [ "$(kind_of_backup)" = copy ]; then
+        read_repository dump "$1" "$WORK/new/folders"
+    elif [ "${#FOLDERS[@]}" -gt 1 ]; then
+        read_repository dump "$1" /folders 2>/dev/null || true
+    else
+        printf '%s\t\t%s\n' "${FOLDERS[0]}" "$2"
+    fi
 }
 
-saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }'; } # FOLDER NUMBER
+saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }' <<<"$SAVED"; } # FOLDER NUMBER
 
 unpack_folders() { # ID
-    local folder list source target pattern
-    list=$(saved_folders "$1") || return
+    local folder source target pattern
     for folder in "${FOLDERS[@]}"; do # never empty
-        source=$(saved_column "$folder" 2 <<<"$list")
-        [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$list" | paste -sd' ')"
+        source=$(saved_column "$folder" 2)
+        [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$SAVED" | paste -sd' ')"
         # shellcheck disable=SC2001 # `&` needs bash 5.2
         pattern=$(sed 's/[][*?\]/\\&/g' <<<"$source")
         target=$(scratch_of "$folder") && mkdir -m 700 "$target.unpacking" &&
@@ -483,15 +490,14 @@ unpack() { # ID PERCENT
 }
 
 # Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
-add_needs() { # ID, KIB of all folders, [`restore`]
-    local folder list=${FOLDERS[0]}$'\t\t'$2 kib place present
-    if [ "${#FOLDERS[@]}" -gt 1 ]; then list=$(saved_folders "$1" 2>/dev/null); fi
+add_needs() { # `restore` or nothing
+    local folder kib place present
     for folder in "${FOLDERS[@]}"; do # never empty
-        kib=$(saved_column "$folder" 3 <<<"$list") place=$(dirname "$(scratch_of "$folder")")
+        kib=$(saved_column "$folder" 3) place=$(dirname "$(scratch_of "$folder")")
         if [ "$METHOD" = in-place ]; then
-            if [ -z "${3-}" ]; then kib=0; fi
+            if [ -z "$1" ]; then kib=0; fi
             if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
-        elif [[ -n ${3-} && $folder == /* ]] && mountpoint -q "$folder"; then
+        elif [[ -n $1 && $folder == /* ]] && mountpoint -q "$folder"; then
             # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
             present=$(size_of -k "$folder/")
             if ((kib > present)); then needs+=("$((kib - present))" "$folder"); fi
@@ -508,7 +514,8 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     remove_scratch
     create_scratch_folders || die "the folders of the scratch copy cannot be created"
     if [ "$kind" = copy ]; then bytes=0; fi
-    add_needs "$id" "$kib" "${3-}"
+    SAVED=$(saved_folders "$id" "$kib") || die "the backup $id of $SERVICE cannot be restored"
+    add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     [ -z "$problem" ] || die "there is no room to restore the backup $id beside the present data: $problem"
     guarded "${places[@]}" -- unpack "$id" "$2" || die "the backup $id of $SERVICE cannot be restored" # never empty

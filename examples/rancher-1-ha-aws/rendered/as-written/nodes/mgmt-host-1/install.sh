@@ -4444,9 +4444,9 @@ restart_broken() {
 # If a container ends while the disk is full, Docker goes on listing it as running. Compose trusts that list, and never starts it.
 # An update of its settings corrects the list. A start could run a version or use data that this installation replaces.
 correct_listed_states() { # CONTAINERS
-    local name
+    local name listed
     for name; do
-        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "$(docker ps -q --no-trunc)" "${FACT[id]}"; then
+        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "${listed=$(docker ps -q --no-trunc)}" "${FACT[id]}"; then
             attempt docker update --cpu-shares 0 "$name" # 0 keeps the value
         fi
     done
@@ -5887,7 +5887,7 @@ copy_stand_in_files() { # CONTAINER
     sed -i "s|^    image: .*|    image: \"$(repository_of "$image"):rancher-gen-$build\"|" "$folder/compose.yaml"
 }
 
-# Creates a stand-in or a scratch copy, whose compose file and secrets are in a folder of its own.
+# Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
     bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
