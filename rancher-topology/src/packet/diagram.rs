@@ -29,10 +29,14 @@ impl Node {
     #[inline]
     fn hash(self, builder: &DefaultHashBuilder) -> u64 {
         let mut hasher = builder.build_hasher();
-        hasher
-            .write_u128(u128::from(self.bit) << 64 | u128::from(self.zero.0) << 32 | u128::from(self.one.0));
+        hasher.write_u128(packed(self.bit.into(), self.zero, self.one));
         hasher.finish()
     }
+}
+
+/// Returns a key that is hashed in one step.
+fn packed(first: u32, second: Diagram, third: Diagram) -> u128 {
+    u128::from(first) << 64 | u128::from(second.0) << 32 | u128::from(third.0)
 }
 
 /// The store of diagram nodes. Each node is stored once and never freed.
@@ -289,7 +293,7 @@ impl Diagrams {
         which: Diagram,
         one: Diagram,
         zero: Diagram,
-        done: &mut HashMap<(Diagram, Diagram, Diagram), Diagram>,
+        done: &mut HashMap<u128, Diagram>,
     ) -> Diagram {
         if self.is_full() {
             return Diagram::leaf(0);
@@ -300,7 +304,8 @@ impl Diagrams {
         if let Some(number) = which.as_leaf() {
             return if number == 0 { zero } else { one };
         }
-        if let Some(&result) = done.get(&(which, one, zero)) {
+        let key = packed(which.0, one, zero);
+        if let Some(&result) = done.get(&key) {
             return result;
         }
         let bit = self.bit(which).min(self.bit(one)).min(self.bit(zero));
@@ -310,7 +315,7 @@ impl Diagrams {
         let low = self.choose_known(which_zero, one_zero, zero_zero, done);
         let high = self.choose_known(which_one, one_one, zero_one, done);
         let result = if (low, high) == (one_zero, one_one) { one } else { self.node(bit, low, high) };
-        done.insert((which, one, zero), result);
+        done.insert(key, result);
         result
     }
 
@@ -489,6 +494,8 @@ impl Diagrams {
     /// Lets the cache of results grow with the number of nodes, within limits.
     fn keep_more_results(&mut self) {
         if self.nodes.len() > 4 * self.results.len() && self.results.len() < RESULTS.1 {
+            // Each growth of this table hashes all nodes again, so it skips every second size.
+            self.unique.reserve(2 * self.nodes.len(), |&at| self.nodes[at as usize].hash(&self.hasher));
             let before = std::mem::take(&mut self.results);
             let nothing = Known { operation: 0, ..before[0] };
             self.results = vec![nothing; before.len() * 4];
