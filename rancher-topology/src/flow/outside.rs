@@ -27,7 +27,15 @@ impl FlowGraph {
             }
         }
         let declared = declared.into_iter().map(|((server, ..), ports)| (server, ports));
-        let published = topology.service_ids().flat_map(|id| published(topology, id));
+        let mut guests: BTreeMap<ServiceId, Vec<ServiceId>> = BTreeMap::new();
+        for id in topology.service_ids() {
+            if let ServiceNetwork::Of(owner) = topology[id].network {
+                guests.entry(owner).or_default().push(id);
+            }
+        }
+        let published = topology
+            .service_ids()
+            .flat_map(|id| published(topology, id, guests.remove(&id).unwrap_or_default()));
         let mut all: BTreeMap<ServiceId, BTreeSet<BTreeSet<u16>>> = BTreeMap::new();
         for (id, ports) in declared.chain(published) {
             if !ports.is_empty()
@@ -45,8 +53,12 @@ fn each(range: PortRange) -> impl Iterator<Item = u16> {
     (range.first()..=range.last()).filter(move |_| usize::from(range.last() - range.first()) < LONGEST_RANGE)
 }
 
-/// Returns each port that the file publishes on `owner`, with the service in its namespace that listens there.
-fn published(topology: &Topology, owner: ServiceId) -> impl Iterator<Item = (ServiceId, BTreeSet<u16>)> {
+/// Returns each port that the file publishes on `owner`, with the service that listens there. `guests` use its network.
+fn published(
+    topology: &Topology,
+    owner: ServiceId,
+    guests: Vec<ServiceId>,
+) -> impl Iterator<Item = (ServiceId, BTreeSet<u16>)> {
     let service = &topology[owner];
     // A product publishes all its ports, also those that nobody uses.
     let is_stated = service.product.as_ref().is_none_or(|product| !product.publishes);
@@ -54,10 +66,8 @@ fn published(topology: &Topology, owner: ServiceId) -> impl Iterator<Item = (Ser
         own.protocol == Protocol::Tcp && is_stated && service.network != ServiceNetwork::Host
     });
     all.flat_map(|own| each(own.container)).map(move |port| {
-        let listens = |own: &Service| {
-            own.network == ServiceNetwork::Of(owner) && own.listen.iter().any(|own| own.range.contains(port))
-        };
-        (topology.service_ids().find(|id| listens(&topology[*id])).unwrap_or(owner), [port].into())
+        let listens = |own: &Service| own.listen.iter().any(|own| own.range.contains(port));
+        (guests.iter().copied().find(|id| listens(&topology[*id])).unwrap_or(owner), [port].into())
     })
 }
 

@@ -8,6 +8,7 @@ mod mend;
 mod port_lists;
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 pub use example::complete;
 pub(crate) use mend::largest;
@@ -170,9 +171,7 @@ fn report(
     let allowances = document.allowances();
     let mut used = vec![false; allowances.len()];
     let mut report = Report { findings: refused, ..Report::default() };
-    for finding in &mut found {
-        drop_fix_of_derived(document, finding);
-    }
+    drop_fixes_of_derived(document, &mut found);
     for finding in found {
         let silenced = allowances.iter().position(|allow| silences(allow, &finding));
         match silenced {
@@ -201,14 +200,16 @@ fn report(
     report
 }
 
-/// Drops a fix that would edit a value from `kubernetes`, `domain` or an omitted `placement`. The file has no text for those.
-fn drop_fix_of_derived(document: &Document, finding: &mut Diagnostic) {
+/// Drops each fix that would edit a value from `kubernetes`, `domain` or an omitted `placement`. The file has no text for those.
+fn drop_fixes_of_derived(document: &Document, findings: &mut [Diagnostic]) {
     let services = || document.services.values();
+    let domains: BTreeSet<Span> = services().flat_map(|own| &own.domain).map(|own| own.span).collect_btree();
+    let placements: BTreeSet<Span> =
+        services().flat_map(|own| &own.placement).map(|own| own.span).collect_btree();
     let is_derived = |span: &Span| {
         document.kubernetes.as_ref().is_some_and(|cluster| Kubernetes::is_at(cluster, *span))
-            || services().flat_map(|own| &own.domain).any(|own| own.span == *span)
-            || span.start == span.end
-                && services().flat_map(|own| &own.placement).any(|own| own.span == *span)
+            || domains.contains(span)
+            || span.start == span.end && placements.contains(span)
     };
     let edits_derived = |edit: &Edit| match edit {
         Edit::Replace { span, .. } | Edit::Remove { span } | Edit::Insert { after: span, .. } => {
@@ -216,11 +217,12 @@ fn drop_fix_of_derived(document: &Document, finding: &mut Diagnostic) {
         }
         Edit::Set { within, keys, .. } | Edit::Append { within, keys, .. } => {
             within.as_ref().is_some_and(is_derived)
-                || keys.iter().take(2).eq(["load-balancers", LoadBalancer::SITES])
-                    && services().any(|own| !own.domain.is_empty())
+                || keys.iter().take(2).eq(["load-balancers", LoadBalancer::SITES]) && !domains.is_empty()
         }
     };
-    finding.fix.take_if(|fix| fix.edits.iter().any(edits_derived));
+    for finding in findings {
+        finding.fix.take_if(|fix| fix.edits.iter().any(edits_derived));
+    }
 }
 
 fn place(finding: &Diagnostic) -> Option<Span> {
