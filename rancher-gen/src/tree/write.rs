@@ -12,6 +12,7 @@ use std::fs::{self, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
@@ -109,10 +110,11 @@ fn locked(tree: &Tree, out: &Path, own: &Own, options: &Options<'_>) -> Result<W
     let old = Manifest::read(&own.manifest)?;
     let plan = plan(tree, &old, &mut Disk::new(out), options.force, options.scope)?;
     let summary = Written { placed: plan.place.len(), unchanged: plan.unchanged, removed: plan.remove.len() };
-    if plan.place.is_empty() && plan.remove.is_empty() && new_manifest(tree, &plan, &old) == old {
+    let manifest = LazyLock::new(|| new_manifest(tree, &plan, &old));
+    if plan.place.is_empty() && plan.remove.is_empty() && *manifest == old {
         return Ok(summary);
     }
-    stage(tree, &plan, &old, own).inspect_err(|_| {
+    stage(tree, &plan, || manifest.text(), own).inspect_err(|_| {
         let _ = fs::remove_dir_all(&own.stage);
     })?;
     finish(out, own, &plan.remove).map_err(|error| TreeError::Unfinished(error.into()))?;
@@ -180,14 +182,19 @@ fn new_manifest(tree: &Tree, plan: &Plan<'_>, old: &Manifest) -> Manifest {
 }
 
 /// Stages the new files and manifest, then creates the journal atomically.
-fn stage(tree: &Tree, plan: &Plan<'_>, old: &Manifest, own: &Own) -> Result<(), TreeError> {
+fn stage(
+    tree: &Tree,
+    plan: &Plan<'_>,
+    manifest: impl Fn() -> String + Sync,
+    own: &Own,
+) -> Result<(), TreeError> {
     make_folder(&own.staged_files)?;
     let mut batches: Vec<_> = plan.place.chunks(BATCH).enumerate().collect();
     batches.resize(batches.len().max(1), (0, &[]));
     let results = parallel::map(&batches, |&(position, paths)| {
         // The manifest goes with the first batch, so a small write needs no thread.
         if position == 0 {
-            put(&own.staged_manifest, new_manifest(tree, plan, old).text().as_bytes(), Mode::Plain)?;
+            put(&own.staged_manifest, manifest().as_bytes(), Mode::Plain)?;
         }
         stage_files(tree, paths, own)
     });
