@@ -152,8 +152,7 @@ impl Topology {
     }
 
     fn named(&self, word: &str) -> Result<Vec<Endpoint>, EndpointError> {
-        // The many containers need formatted names, and only a word with `_` or a kind can mean one.
-        let names = self.endpoint_names(word.contains(['_', ':']));
+        let names = self.endpoint_names();
         // A pool and its only node are not ambiguous, nor are a service and its only container.
         let precedence = [("pool", "node"), ("service", "container"), ("service", "pool")];
         names.find(word, &precedence).map_err(|error| match error {
@@ -168,7 +167,6 @@ impl Topology {
                 if let Some(mesh) = tunnel {
                     return EndpointError::Tunnel(self[mesh.carries].name.to_string());
                 }
-                let names = self.endpoint_names(true);
                 EndpointError::Unknown(nearest(name, names.all().chain(["internet"])).map(str::to_owned))
             }
             NameError::Ambiguous(mut words) => {
@@ -179,7 +177,7 @@ impl Topology {
     }
 
     /// Returns the endpoint names with their kinds.
-    fn endpoint_names(&self, with_containers: bool) -> Names<'_, Endpoint> {
+    fn endpoint_names(&self) -> Names<'_, Endpoint> {
         let mut all = Names::new();
         for id in self.pool_ids() {
             all.add("pool", self[id].name.as_str(), Endpoint::Pool(id));
@@ -203,7 +201,7 @@ impl Topology {
             if service.role != service.name {
                 all.add("service", service.role.as_str(), Endpoint::Service(id));
             }
-            if with_containers && service.naming == crate::document::Naming::Numbered {
+            if service.naming == crate::document::Naming::Numbered {
                 for instance in self.instances_of(id) {
                     all.add(
                         "container",

@@ -224,7 +224,7 @@ pub fn port(word: &str) -> Result<Ports, InvalidQuestion> {
 #[non_exhaustive]
 pub enum Detail {
     Everything,
-    /// Only the first of `ways`, and neither `clients` nor `servers`. `reason` is empty if there are `ports`.
+    /// Only the first of `ways`, and neither `clients` nor `servers`.
     BestPath,
 }
 
@@ -293,7 +293,6 @@ fn group(analysis: &Analysis<'_>, alike: &Alike, detail: Detail) -> Group {
     let (clients, servers) = (names(topology, &alike.clients), names(topology, &alike.servers));
     let on = alike.ports.map_or_else(String::new, |ports| format!(" on {ports}"));
     let verdict = Said::of(alike.verdict);
-    let needs_reason = detail == Detail::Everything || alike.ports.is_none();
     Group {
         clients: all(&alike.clients),
         servers: all(&alike.servers),
@@ -307,7 +306,7 @@ fn group(analysis: &Analysis<'_>, alike: &Alike, detail: Detail) -> Group {
             words::verb(topology, alike)
         ),
         names: [clients, servers + limit],
-        reason: if needs_reason { words::reason(analysis, alike) } else { String::new() },
+        reason: words::reason(analysis, alike),
         first_pair: alike.first_pair.clone(),
     }
 }
