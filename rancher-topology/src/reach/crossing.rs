@@ -14,10 +14,10 @@ use crate::scalar::Ports;
 use crate::topology::{LoadBalancerId, NodeId, ServiceNetwork};
 
 /// The verdict of the security groups at one end of a crossing, and the rules that allow it.
-pub(super) type Passage = (Verdict, Vec<Admitted>);
+pub(super) type GroupDecision = (Verdict, Vec<Admitted>);
 
-/// The most passages that are remembered.
-const MOST_PASSAGES: usize = 4_096;
+/// The most decisions that are remembered.
+const MOST_DECISIONS: usize = 4_096;
 
 impl Reach<'_> {
     /// Appends the hops from `client` to `server`, and checks their routes and security groups.
@@ -100,17 +100,23 @@ impl Reach<'_> {
         haproxy.zip(self.node(client)).is_some_and(|(own, node)| own.nodes.contains(&node))
     }
 
-    fn passage(&self, direction: Direction, member: Member, peers: Endpoints, ports: Ports) -> Passage {
-        let mut known = self.passages.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.len() == MOST_PASSAGES {
+    fn decision(
+        &self,
+        direction: Direction,
+        member: Member,
+        peers: Endpoints,
+        ports: Ports,
+    ) -> GroupDecision {
+        let mut known = self.decisions.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.len() == MOST_DECISIONS {
             known.clear();
         }
         let entry = known.entry((direction, member, ports, peers));
-        let passage = entry.or_insert_with_key(|(.., peers)| {
+        let decision = entry.or_insert_with_key(|(.., peers)| {
             let found = self.gates.judge(direction, member, peers, ports);
             (found.verdict, found.by.iter().filter_map(|rule| words::admitted(self, *rule)).collect())
         });
-        passage.clone()
+        decision.clone()
     }
 
     /// Checks the last hop of `path` against the routes and security groups.
@@ -126,7 +132,7 @@ impl Reach<'_> {
             self.doubtful_route(client, server).map(str::to_owned).into_iter().collect();
         for (direction, member, peer) in self.gates_between(client, server) {
             let peers = self.seen(direction, peer, self.is_public(server));
-            let (verdict, rules) = self.passage(direction, member, peers, ports);
+            let (verdict, rules) = self.decision(direction, member, peers, ports);
             if matches!(peer, ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_)) {
                 path.cuts.extend(self.gates.admitted(direction, member, ports));
             }

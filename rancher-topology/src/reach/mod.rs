@@ -60,7 +60,7 @@ pub struct Reach<'t> {
     /// The listeners on host ports, computed on first use.
     answers: OnceLock<Answers>,
     /// The results of `Gates::judge`. All services of two nodes have the same few crossings.
-    passages: Mutex<BTreeMap<(Direction, Member, Ports, Endpoints), crossing::Passage>>,
+    decisions: Mutex<BTreeMap<(Direction, Member, Ports, Endpoints), crossing::GroupDecision>>,
     /// The port ranges of all rules.
     about: Vec<Ports>,
     has_public_nodes: bool,
@@ -80,7 +80,7 @@ impl<'t> Reach<'t> {
             topology,
             flows,
             policy,
-            passages: Mutex::default(),
+            decisions: Mutex::default(),
             about: gates.ports(),
             has_public_nodes: topology.nodes.iter().any(|node| !node.public.is_empty()),
             gates,

@@ -7,8 +7,7 @@ mod example;
 mod mend;
 mod port_lists;
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use example::complete;
 pub(crate) use mend::largest;
