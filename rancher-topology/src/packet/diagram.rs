@@ -42,6 +42,7 @@ fn packed(first: u32, second: Diagram, third: Diagram) -> u128 {
 /// The store of diagram nodes. Each node is stored once and never freed.
 pub(crate) struct Diagrams {
     nodes: Vec<Node>,
+    /// The positions of the nodes that do not directly follow their newer branch.
     unique: HashTable<u32>,
     hasher: DefaultHashBuilder,
     /// A cache for the running operations. Losing an entry only costs time.
@@ -104,21 +105,21 @@ impl Diagrams {
         }
         debug_assert!(bit < self.bit(zero) && bit < self.bit(one), "bits are tested in order");
         let node = Node { bit, zero, one };
-        let hash = node.hash(&self.hasher);
         let Self { nodes, unique, hasher, .. } = self;
-        let entry =
-            unique.entry(hash, |&at| nodes[at as usize] == node, |&at| nodes[at as usize].hash(hasher));
-        let at = match entry {
-            hashbrown::hash_table::Entry::Occupied(known) => *known.get(),
-            hashbrown::hash_table::Entry::Vacant(free) => {
-                let at = u32::try_from(nodes.len()).unwrap_or(LEAF);
-                assert!(at < LEAF, "2³¹ nodes are more than this machine's memory");
-                nodes.push(node);
-                free.insert(at);
-                at
-            }
-        };
-        self.keep_more_results();
+        let end = u32::try_from(nodes.len()).unwrap_or(LEAF);
+        assert!(end < LEAF, "2³¹ nodes are more than this machine's memory");
+        // Most nodes are created right after one of their branches. They are found there, without a cache miss.
+        let after = |branch: Diagram| if branch.as_leaf().is_some() { 0 } else { branch.0 + 1 };
+        let mut at = after(zero).max(after(one));
+        if at < end && nodes[at as usize] != node {
+            let rehash = |at: &u32| nodes[*at as usize].hash(hasher);
+            let entry = unique.entry(node.hash(hasher), |&at| nodes[at as usize] == node, rehash);
+            at = *entry.or_insert(end).get();
+        }
+        if at == end {
+            nodes.push(node);
+            self.keep_more_results();
+        }
         Diagram(at)
     }
 
@@ -494,8 +495,6 @@ impl Diagrams {
     /// Lets the cache of results grow with the number of nodes, within limits.
     fn keep_more_results(&mut self) {
         if self.nodes.len() > 4 * self.results.len() && self.results.len() < RESULTS.1 {
-            // Each growth of this table hashes all nodes again, so it skips every second size.
-            self.unique.reserve(2 * self.nodes.len(), |&at| self.nodes[at as usize].hash(&self.hasher));
             let before = std::mem::take(&mut self.results);
             let nothing = Known { operation: 0, ..before[0] };
             self.results = vec![nothing; before.len() * 4];
