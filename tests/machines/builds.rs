@@ -154,6 +154,10 @@ fn run_pinned_builds(node: &Node) {
     node.run(&push());
     let first = node.build(1);
     node.run("install");
+    // Each installation starts these units, and by default systemd allows five starts in ten seconds.
+    for unit in ["network@services", "waiting@person"] {
+        node.run(&format!("for _ in $(seq 12); do systemctl restart --job-mode=ignore-dependencies rancher-gen-{unit} || exit; done"));
+    }
     let (all, database) = (node.starts("db web worker"), node.starts("db"));
 
     // The same contents are the same build, although Docker has a new id for them.

@@ -109,6 +109,7 @@ pub(super) struct Unit {
     has_service_network: bool,
     /// The name of each bridge, followed by the command that creates it.
     bridges: Vec<Vec<String>>,
+    since_230: bool,
 }
 
 /// Returns the view for the unit, or `None` if the node has no network to create.
@@ -136,5 +137,6 @@ pub(super) fn unit(topology: &Topology, node: NodeId) -> Result<Option<Unit>, Un
         bridges: created.into_iter().map(creation).collect(),
         bridge: bridge(topology),
         range: range.to_string(),
+        since_230: topology.pool_of(node).systemd >= 230,
     }))
 }
