@@ -1,7 +1,7 @@
 //! Benchmarks rule set queries by size: `cargo bench -p rancher-gen --bench rule_sets`.
 //!
 //! Criterion measures up to 10,000 rules. An extra table covers each kind up to 50,000 rules. It shows the seconds for
-//! a matrix and for a comparison, the diagram nodes (24 bytes each, including the index), and the slowdown when the
+//! a matrix and for a comparison, the diagram nodes (up to 24 bytes each, with the index), and the slowdown when the
 //! number of rules doubles.
 
 #![allow(clippy::print_stdout, clippy::unwrap_used, missing_docs)]
