@@ -158,9 +158,7 @@ fn run_pinned_builds(node: &Node) {
     for unit in ["network@services", "waiting@person"] {
         node.run(&format!("for _ in $(seq 12); do systemctl restart --job-mode=ignore-dependencies rancher-gen-{unit} || exit; done"));
     }
-    node.run(
-        "timeout 120 sh -c 'while systemctl -q is-active rancher-gen-waiting@person; do sleep 0.2; done'",
-    );
+    node.0.cluster.wait_for("n-1", "! systemctl -q is-active rancher-gen-waiting@person");
     let (all, database) = (node.starts("db web worker"), node.starts("db"));
 
     // The same contents are the same build, although Docker has a new id for them.
