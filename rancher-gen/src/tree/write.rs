@@ -192,7 +192,7 @@ fn stage(
     let mut batches: Vec<_> = plan.place.chunks(BATCH).enumerate().collect();
     batches.resize(batches.len().max(1), (0, &[]));
     let results = parallel::map(&batches, |&(position, paths)| {
-        // The manifest goes with the first batch, so it needs no thread of its own.
+        // The manifest goes with the first batch, so it needs no separate thread.
         if position == 0 {
             put(&own.staged_manifest, manifest().as_bytes(), Mode::Plain)?;
         }
