@@ -255,11 +255,17 @@ fn members(lab: &mut Lab) {
         assert_eq!(lab.etcd_processes(), before);
     });
     lab.cluster.wait_for("monitor", "promtool query instant http://localhost:9090 'sum(up)' | grep '=> 13 '");
-    lab.during("a replaced machine", |lab| {
-        lab.replace(MACHINES[2]);
+    lab.wait_for_replicas();
+    lab.during("a replaced leader", |lab| {
+        let leader = lab.leader();
+        let position = MACHINES.iter().position(|(name, _)| *name == leader).unwrap();
+        let (address, other) = (MACHINES[position].1.trim_end_matches("/16"), MACHINES[(position + 1) % 3].0);
+        lab.replace(MACHINES[position]);
         for step in ["etcdctl member remove", "etcdctl member add db-3"] {
-            lab.cluster.wait_for("db-1", &with_variables(&documented(step)));
+            let command = documented(step).replace("db-3", leader).replace("10.60.1.13", address);
+            lab.cluster.wait_for(other, &with_variables(&command));
         }
+        eventually("the failover", || lab.leader() != leader);
         lab.deploy();
     });
     lab.assert_etcd_members(4);
@@ -277,7 +283,15 @@ fn the_example_restores_a_backup_into_its_leader_and_after_the_loss_of_all_membe
     lab.cluster.ends_with(0, "restore patroni --yes");
     assert_eq!(lab.query("table kept"), "42");
     assert_eq!(lab.query("select count(*) from pg_database where datname ~ $$^before-restore$$"), "1");
-    MACHINES[..3].iter().for_each(|machine| lab.replace(*machine));
+    lab.replace(MACHINES[2]);
+    for node in ["db-1", "db-2"] {
+        lab.cluster.run(node, "systemctl stop patroni");
+    }
+    let refusal =
+        lab.cluster.ends_with(1, "deploy --yes --secrets secrets.yaml --secrets pki/certificates.yaml");
+    assert_says(&refusal, "The data is still on db-1, db-2");
+    assert_says(&refusal, "A restore discards the writes");
+    MACHINES[..2].iter().for_each(|machine| lab.replace(*machine));
     lab.cluster.ends_with(
         0,
         "restore patroni --leave etcd --yes --secrets secrets.yaml --secrets pki/certificates.yaml",

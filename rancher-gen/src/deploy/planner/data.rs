@@ -234,7 +234,8 @@ impl Data {
             } else {
                 "Attach its disk, or restore the data there. If it is only a cache, list it in `disposable` of the service."
             };
-            let obstacle = Obstacle::new("data-gone", format!("{problem}.\n{remedy}"));
+            let wait = wait_for_members(context, id, machine).unwrap_or_default();
+            let obstacle = Obstacle::new("data-gone", format!("{problem}.\n{wait}{remedy}"));
             self.obstacles.push(if options.rolls_back() {
                 obstacle
             } else {
@@ -287,17 +288,30 @@ fn restore_command(Context { topology, survey, options }: Context<'_>, id: Servi
 }
 
 /// Returns the reason why a service can start on a machine without its data.
-fn excuse(
-    Context { topology, survey, options }: Context<'_>,
-    id: ServiceId,
-    machine: &Machine,
-) -> Option<&'static str> {
+fn excuse(context: Context<'_>, id: ServiceId, machine: &Machine) -> Option<&'static str> {
+    let Context { topology, survey, options } = context;
     if let Some(cluster) = topology.kubernetes.as_ref().filter(|_| topology.is_of_kubernetes(id)) {
         let has_members = survey.machines.iter().any(|one| one.reply.kubernetes.has_joined);
         if cluster.has_datastore || cluster.server_service != id || has_members || options.restores() {
             return Some("It joins the cluster again");
         }
     }
+    let others = other_holders(context, id, machine);
+    match data_need(topology, id) {
+        DataNeed::AnyMember if others.iter().any(|(name, one)| one.reply.runs(name)) => {
+            Some("It gets a copy from the other members")
+        }
+        DataNeed::None if !others.is_empty() => Some("Its other replicas keep theirs"),
+        _ => None,
+    }
+}
+
+/// Returns the other machines that have data of a service, each with the name of its member.
+fn other_holders<'a>(
+    Context { topology, survey, .. }: Context<'a>,
+    id: ServiceId,
+    machine: &Machine,
+) -> Vec<(&'a str, &'a Machine)> {
     // The other members of a product can be other services.
     let members = topology[id].product.as_ref().map_or(std::slice::from_ref(&id), |own| &own.members);
     let others = members
@@ -305,16 +319,28 @@ fn excuse(
         .flat_map(|id| topology[*id].placement.iter().map(|node| (topology[*id].name.as_str(), *node)));
     let others =
         others.map(|(name, node)| (name, survey.of(node))).filter(|(_, one)| one.host != machine.host);
-    let mut others = others.filter(|(name, one)| {
+    let others = others.filter(|(name, one)| {
         one.reply.data.iter().any(|[_, owner, path]| owner == name && !one.reply.lost_data.contains(path))
     });
-    match data_need(topology, id) {
-        DataNeed::AnyMember if others.any(|(name, one)| one.reply.runs(name)) => {
-            Some("It gets a copy from the other members")
-        }
-        DataNeed::None if others.next().is_some() => Some("Its other replicas keep theirs"),
-        _ => None,
+    others.collect()
+}
+
+/// Returns the advice to wait, if other members still have the data.
+fn wait_for_members(context: Context<'_>, id: ServiceId, machine: &Machine) -> Option<String> {
+    let nodes: BTreeSet<_> =
+        other_holders(context, id, machine).iter().map(|(_, one)| one.host.name.as_str()).collect();
+    if data_need(context.topology, id) != DataNeed::AnyMember || nodes.is_empty() {
+        return None;
     }
+    let mut advice = format!(
+        "The data is still on {}, but no member there is healthy.\n\
+         If a failover is in progress, wait for it. Otherwise repair a member. Then run the command again.\n",
+        Vec::from_iter(nodes).join(", ")
+    );
+    if context.topology.backup_of(id).is_some() {
+        advice.push_str("A restore discards the writes since the backup, so use it only as a last resort.\n");
+    }
+    Some(advice)
 }
 
 fn machine_of<'s>(survey: &'s Survey, folder: &Folder) -> Option<&'s Machine> {

@@ -140,6 +140,28 @@ fn a_service_starts_without_its_data_only_if_it_can_do_without() {
 }
 
 #[test]
+fn a_refusal_names_the_unhealthy_members_that_still_have_the_data() {
+    let etcd = "quay.io/coreos/etcd:v3.5.21";
+    let cases: [(&str, &str, &[u8], Option<&str>); 4] = [
+        (etcd, "placement: [d, n]", &[21], Some("n-1, n-2")),
+        (etcd, "placement: [d, n]", &[21, 11], Some("n-2")),
+        (etcd, "placement: [d, n-1]", &[21, 11], None),
+        ("postgres:17.6", "placement: [d, n]", &[21], None),
+    ];
+    for (image, placement, lost, expected) in cases {
+        let edits = [("postgres:17.6", image), ("placement: d", placement)];
+        let nodes = running(&edits);
+        locked(&nodes.0).nodes.retain(|own, _| !lost.contains(&own.octets()[3]));
+        locked(&nodes.0).nodes.values_mut().for_each(|node| node.containers.clear());
+        let (outcome, text) = deploy(&nodes, &shop(&edits), &options());
+        let refusal = outcome.plan.obstacles.iter().find(|one| one.id == "data-gone").expect(&text);
+        let advice = refusal.reason.lines().nth(1).unwrap().strip_prefix("The data is still on ");
+        assert_eq!(advice.and_then(|rest| rest.split(", but").next()), expected, "{refusal}");
+        assert!(!refusal.reason.contains("backup"), "{refusal}");
+    }
+}
+
+#[test]
 fn a_reattached_disk_is_the_data_and_another_name_hides_no_loss() {
     let nodes = running(&[]);
     let disk = locked(&nodes.0).nodes.remove(&address(21)).unwrap().disk;
