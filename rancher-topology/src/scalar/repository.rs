@@ -61,31 +61,51 @@ fn is_plain(text: &str) -> bool {
     !text.starts_with('-') && text.chars().all(|sign| sign.is_alphanumeric() || "/._-+=~ ".contains(sign))
 }
 
-fn server(text: &str, default: u16) -> Option<(String, u16)> {
+fn server(text: &str, default: u16) -> Result<(String, u16), &'static str> {
     let (host, port) = text.split_once(':').map_or((text, Ok(default)), |(host, port)| (host, port.parse()));
-    let is_host = host.parse::<Ipv4Addr>().is_ok() || host.parse::<DnsName>().is_ok();
-    Some((host.to_owned(), port.ok().filter(|port| is_host && *port > 0)?))
+    if host.parse::<Ipv4Addr>().is_err() && host.parse::<DnsName>().is_err() {
+        return Err("the host must be an IPv4 address, or a DNS name with letters, digits, `-` and `.`");
+    }
+    let port = port.ok().filter(|port| *port > 0).ok_or("the port must be a number from 1 to 65535")?;
+    Ok((host.to_owned(), port))
 }
 
 /// Returns the storage and the path in it. Source: restic's manual, "Preparing a new repository".
-fn split(text: &str) -> Option<(Storage, &str)> {
+fn split(text: &str) -> Result<(Storage, &str), &'static str> {
+    if text.starts_with("s3:") && text.contains('@') {
+        return Err("the address may have no `@`: credentials belong in secrets");
+    }
     if let Some(path) = text.strip_prefix("s3://") {
-        return Some((Storage::Aws(path.split('/').next()?.parse().ok()?), path));
+        let bucket = path.split_once('/').map_or(path, |(bucket, _)| bucket);
+        return Ok((
+            Storage::Aws(bucket.parse().or(Err("the name of the bucket is not valid on AWS"))?),
+            path,
+        ));
     }
     if let Some(url) = text.strip_prefix("s3:") {
         let port = if url.starts_with("http://") { 80 } else { 443 };
-        let (host, path) =
-            url.trim_start_matches("http://").trim_start_matches("https://").split_once('/')?;
+        let rest = url.trim_start_matches("http://").trim_start_matches("https://");
+        if rest.contains("://") {
+            return Err("the scheme must be `https` or `http`");
+        }
+        let (host, path) = rest.split_once('/').ok_or("the host or the bucket is missing")?;
         return server(host, port).map(|(host, port)| (Storage::S3(host, port), path));
     }
     if let Some(rest) = text.strip_prefix("sftp:") {
-        let (login, path) =
-            rest.strip_prefix("//").map_or_else(|| rest.split_once(':'), |url| url.split_once('/'))?;
-        let (_, host) =
-            login.split_once('@').filter(|(user, _)| is_plain(user) && !user.contains([' ', '/']))?;
+        let parts = rest.strip_prefix("//").map_or_else(|| rest.split_once(':'), |url| url.split_once('/'));
+        let (login, path) = parts
+            .filter(|(_, path)| !path.is_empty())
+            .ok_or("expected `HOST:PATH`, with a path other than `/`")?;
+        if path.split_once(':').is_some_and(|(port, _)| port.parse::<u16>().is_ok()) {
+            return Err("a port needs the form `sftp://USER@HOST:PORT/PATH`");
+        }
+        let (_, host) = login
+            .rsplit_once('@')
+            .filter(|(user, _)| !user.is_empty() && is_plain(user) && !user.contains([' ', '/']))
+            .ok_or("expected a user name before the host, without a password or a second `@`")?;
         return server(host, 22).map(|(host, port)| (Storage::Sftp(host, port), path));
     }
-    Some((Storage::Folder, text.strip_prefix('/')?))
+    Ok((Storage::Folder, text.strip_prefix('/').ok_or("this is no place for backups")?))
 }
 
 impl FromStr for Repository {
@@ -94,9 +114,12 @@ impl FromStr for Repository {
     // The error does not repeat the text, which can have a password.
     fn from_str(text: &str) -> Result<Self, InvalidBackups> {
         let written = text.trim().trim_end_matches('/');
-        let found =
-            split(written).filter(|(_, path)| !path.is_empty() && is_plain(path) && !path.contains(".."));
-        let (storage, _) = found.ok_or(InvalidBackups("this is no place for backups"))?;
+        let (storage, path) = split(written).map_err(InvalidBackups)?;
+        if !is_plain(path) || path.contains("..") {
+            return Err(InvalidBackups(
+                "the path may have letters, digits, spaces and `/._-+=~`, without `..` or a leading `-`",
+            ));
+        }
         Ok(Self { written: written.to_owned(), storage })
     }
 }
@@ -156,15 +179,33 @@ mod tests {
         ] {
             assert_eq!(storage(text), Some(expected), "{text}");
         }
-        for text in [
-            "/",
-            "backups",
-            "s3:https://a.example.com",
-            "s3:https://a:b@c.example.com/d",
-            "sftp:-o@a.example.com:b",
-            "/a/../b",
+    }
+
+    #[test]
+    fn a_refusal_names_the_wrong_part() {
+        for (text, cause) in [
+            ("/", "no place"),
+            ("backups", "no place"),
+            ("s3://a_b", "name of the bucket"),
+            ("s3:https://a.example.com/", "bucket is missing"),
+            ("s3:https://a:b@c.example.com/d", "credentials"),
+            ("s3:https://a:b/c@d.example.com/e", "credentials"),
+            ("s3://a:b@bucket", "credentials"),
+            ("s3:htps://a.example.com/b", "scheme"),
+            ("s3:https://[fd00::1]/b", "IPv4"),
+            ("s3:https://a_b.example.com/b", "DNS name"),
+            ("s3:https://a.example.com:0/b", "the port"),
+            ("sftp:-o@a.example.com:b", "user name"),
+            ("sftp://u:p@a.example.com/b", "without a password"),
+            ("sftp:u@a.example.com:", "HOST:PATH"),
+            ("sftp:u@a.example.com:/", "other than `/`"),
+            ("sftp:u@a.example.com:22:/b", "a port needs"),
+            ("sftp:@a.example.com:b", "user name"),
+            ("sftp:u@v@a.example.com:b", "second `@`"),
+            ("/a/../b", "`..`"),
         ] {
-            assert_eq!(storage(text), None, "{text}");
+            let error = text.parse::<Repository>().unwrap_err().to_string();
+            assert!(error.contains(cause), "{text}: {error}");
         }
     }
 }
