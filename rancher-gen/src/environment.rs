@@ -55,7 +55,11 @@ pub fn check_folder(folder: &Path, chosen: Option<&str>) -> Result<(), Error> {
             let example = chosen.unwrap_or("other");
             Err(Error::said(Exit::Usage, message)
                 .and(format!("each environment needs a folder of its own, such as rendered/{example}"))
-                .and("to rename an environment, see docs/environments.md"))
+                .and(concat!(
+                    "to rename an environment, see ",
+                    env!("CARGO_PKG_REPOSITORY"),
+                    "/blob/main/docs/environments.md#environments-do-not-mix"
+                )))
         }
         _ => Ok(()),
     }

@@ -1,4 +1,4 @@
-//! The links in all pages resolve.
+//! The links in all pages and messages resolve.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -6,7 +6,9 @@ use std::sync::PoisonError;
 
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
+use crate::support::examples::top;
 use crate::support::fixtures::readme::{PAGES, pages};
+use crate::support::tree::on_disk;
 
 #[test]
 fn relative_links_and_anchors_resolve() {
@@ -31,6 +33,20 @@ fn relative_links_and_anchors_resolve() {
         }
     }
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
+}
+
+#[test]
+fn messages_link_to_sections_of_the_manual() {
+    let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
+    for folder in ["rancher-topology/src", "rancher-gen/src"] {
+        let code: String = on_disk(&top().join(folder)).into_values().collect();
+        let links: Vec<_> = code.split('"').filter_map(|text| text.strip_prefix("/blob/main/")).collect();
+        assert!(!links.is_empty(), "{folder}");
+        for link in links {
+            let (page, anchor) = link.split_once('#').expect(link);
+            assert!(anchors(&fs::read_to_string(top().join(page)).expect(link)).contains(anchor), "{link}");
+        }
+    }
 }
 
 #[test]

@@ -165,8 +165,12 @@ impl Topology {
                 ))
             }),
         ];
-        let removal = "its data is lost except for a final snapshot, and its node is stopped. `prevent_destroy` stops the plan only \
-                       while the pool has a `data-disk`. First move the services, and see \"Remove a disk\" in docs/aws-disks.md";
+        let removal = concat!(
+            "its data is lost except for a final snapshot, and its node is stopped. `prevent_destroy` stops the plan only \
+             while the pool has a `data-disk`. First move the services, and see ",
+            env!("CARGO_PKG_REPOSITORY"),
+            "/blob/main/docs/aws-disks.md#remove-a-disk"
+        );
         [
             described("data disk", "aws_ebs_volume", volume, Some((Effect::Deleted, removal))),
             described("disk attachment", "aws_volume_attachment", attachment, None),

@@ -184,7 +184,11 @@ pub(super) fn remedy(change: &ResourceChange) -> Option<&'static str> {
         (Resource::Setup(_), _, Cause::Changed(Setting::TopologyName, ..)) => {
             "set the variable secrets_path to the present path, which `terraform output secrets` shows"
         }
-        (Resource::Setup(_), ..) => "after the apply, join each existing node as docs/aws.md describes",
+        (Resource::Setup(_), ..) => concat!(
+            "after the apply, join each existing node: see ",
+            env!("CARGO_PKG_REPOSITORY"),
+            "/blob/main/docs/aws.md#join-nodes-that-exist-already"
+        ),
         (_, Effect::Endangered, Cause::Changed(Setting::BackupDays, ..)) => {
             "to keep a backup, first copy it to a manual snapshot"
         }

@@ -87,7 +87,8 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
         ));
     }
     if has_bucket {
-        let reminder = |name| format!("# put the secret {name} into Parameter Store: see docs/secrets.md");
+        let manual = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/secrets.md#in-parameter-store");
+        let reminder = |name| format!("# put the secret {name} into Parameter Store: see {manual}");
         all.extend(planned.secrets.keys().filter(|name| !planned.nodes_supply(name)).map(reminder));
     }
     if applies {

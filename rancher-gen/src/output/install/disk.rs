@@ -13,6 +13,9 @@ struct Disk<'t> {
     size: u32,
     /// The units that must not start without the disk.
     units: Vec<String>,
+    since_230: bool,
+    /// The URL of the steps for a folder that has files.
+    manual: &'static str,
 }
 
 pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
@@ -26,7 +29,17 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         _ => None,
     });
     let units = pool.has_docker().then(|| "docker.service".to_owned()).into_iter().chain(processes).collect();
-    let view = Disk { device: DataDisk::DEVICE, mount: &disk.mount, size: disk.size, units };
+    let view = Disk {
+        device: DataDisk::DEVICE,
+        mount: &disk.mount,
+        size: disk.size,
+        units,
+        since_230: pool.systemd >= 230,
+        manual: concat!(
+            env!("CARGO_PKG_REPOSITORY"),
+            "/blob/main/docs/aws-disks.md#add-a-disk-to-running-nodes"
+        ),
+    };
     let folder = format!("nodes/{}", topology[node].name);
     out.file(&format!("{folder}/disk.sh"), cx.templates.render("disk/disk.sh.j2", &view)?, Mode::Executable)?;
     out.template(cx, &format!("{folder}/systemd/rancher-gen-disk.service"), "disk/disk.service.j2", &view)

@@ -41,8 +41,12 @@ impl Comparison<'_> {
             let [from, to] = [old, new]
                 .map(|own| own.network.id.as_ref().map_or_else(|| "none".to_owned(), ResourceId::to_string));
             let remedy = if old.network.id.is_none() {
-                "Terraform deletes the VPC that it has created, even if the new id names that VPC. To hand it to another \
-                 configuration, first follow \"Hand a network over\" in docs/aws-networks.md"
+                concat!(
+                    "Terraform deletes the VPC that it has created, even if the new id names that VPC. To hand it to another \
+                     configuration, first follow ",
+                    env!("CARGO_PKG_REPOSITORY"),
+                    "/blob/main/docs/aws-networks.md#hand-a-network-over"
+                )
             } else {
                 "the former VPC stays, and all resources in it are created again in the other one. Apply the new topology as a \
                  second cluster instead, and move the data there"

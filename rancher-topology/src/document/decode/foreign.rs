@@ -77,16 +77,20 @@ const TYPES: &[(&str, Rows)] = &[
 const OWN_TERRAFORM: Foreign = Help(
     "this is not supported: write the resource in a .tf file of your own beside the rendered ones. The outputs have the ids",
 );
-const OVERRIDE: Foreign = Help(
-    "this setting is not supported: set it in a file NAME_override.tf beside the rendered Terraform, as docs/aws.md shows",
-);
+const OVERRIDE: Foreign = Help(concat!(
+    "this setting is not supported: set it in a file NAME_override.tf beside the rendered Terraform. See ",
+    env!("CARGO_PKG_REPOSITORY"),
+    "/blob/main/docs/aws.md#apply"
+));
 const KMS_KEY: (&str, Foreign) =
     ("kms kms_key kms_key_id kms_key_arn kms_key_alias encryption_key", OVERRIDE);
 const ACCOUNT: (&str, Foreign) = (
     "account account_id aws_account aws_account_id allowed_account_ids profile aws_profile assume_role role_arn",
-    Help(
-        "your credentials select the account: set `allowed_account_ids`, `profile` or `assume_role` in provider_override.tf, as docs/aws.md shows",
-    ),
+    Help(concat!(
+        "your credentials select the account: set `allowed_account_ids`, `profile` or `assume_role` in provider_override.tf. See ",
+        env!("CARGO_PKG_REPOSITORY"),
+        "/blob/main/docs/aws.md#apply"
+    )),
 );
 const TAGS: Foreign =
     Help("only pools have `tags`. The Terraform variable `tags` sets tags on all resources");
