@@ -242,3 +242,46 @@ fn the_playbook_moves_data_only_on_request_and_keeps_its_owner() {
     assert_eq!(site.cluster.run("n-2", LOG), "start one n-1 high a b\nstart one n-2 high a b");
     site.run("! systemctl is-active ledger");
 }
+
+const BOX: &str =
+    "  box: {image: 'lab/servers:1', command: sleep infinity, placement: n-1, stop-signal: KILL}";
+
+#[test]
+fn repeated_restarts_leave_the_services_running() {
+    let site = Site::new(System::Debian12, 1);
+    site.copy("docker-20.10.24", BOX);
+    site.run(&format!("{INSTALL} --no-way-back"));
+    // A slow machine would not reach five starts in the default ten seconds.
+    site.run("echo DefaultStartLimitIntervalSec=1h >>/etc/systemd/system.conf && systemctl daemon-reexec");
+    for unit in ["person", "firewall"] {
+        let restart = format!("systemctl restart --job-mode=ignore-dependencies rancher-gen-{unit}");
+        site.run(&format!("for _ in $(seq 6); do {restart} || exit; done"));
+    }
+    site.run("docker exec box true");
+}
+
+#[test]
+fn a_unit_that_cannot_start_names_its_failed_dependency() {
+    let site = Site::new(System::Debian12, 1);
+    site.copy("docker-20.10.24", BOX);
+    site.run(
+        r"cd /etc/systemd/system && mkdir rancher-gen-person.service.d
+        needs() { printf '[Unit]\nRequires=%s\nAfter=%s\n' $1 $1; }
+        needs storage.target >rancher-gen-person.service.d/own.conf
+        needs 'file\x2dshare.service' >storage.target
+        printf '[Unit]\nRequires=storage.target\n[Service]\nType=oneshot\nExecStart=/bin/false\n' >'file\x2dshare.service'",
+    );
+    let output = site.run(&format!("! {INSTALL} --no-way-back"));
+    assert_says(&output, r"rancher-gen-person.service requires file\x2dshare.service, which has failed");
+    assert_says(&output, "share.service: Main process exited");
+}
+
+#[test]
+fn a_health_command_runs_in_the_same_folder_for_the_installer_as_for_the_timer() {
+    let site = Site::new(System::Debian12, 1);
+    site.copy(
+        "none",
+        "  own: {run: sleep infinity, placement: n-1, health: {probe: {command: [test, ., -ef, /]}}}",
+    );
+    site.run(&format!("cd /root && {INSTALL} --no-way-back && {INSTALL} --health"));
+}

@@ -108,6 +108,7 @@ impl Output for Systemd {
         let has_engine = topology.pool_of(node).has_docker();
 
         let firewall = Plain {
+            since_230: version >= 230,
             node: name.clone(),
             has_engine,
             sandbox: directives::sandbox(version, directives::Needs::Network),
@@ -167,6 +168,7 @@ impl Output for Systemd {
 
 #[derive(Serialize)]
 struct Plain {
+    since_230: bool,
     has_engine: bool,
     node: String,
     sandbox: Vec<Raw>,

@@ -49,7 +49,8 @@ ask() { # CONTAINER SECONDS PORT [PATH HOST [FOLDER]]: one check; REASON says wh
 
 execute() { # SECONDS COMMAND...: one check; REASON says why it failed
     local output
-    output=$(timeout -k 1 "$@" 2>&1 </dev/null) && return
+    # The result must not depend on the caller's folder. The timer starts in /.
+    output=$(cd / && timeout -k 1 "$@" 2>&1 </dev/null) && return
     case $? in
     124 | 137) REASON="its command does not end within $1 s" ;;
     *) REASON="its command exits with $?${output:+: ${output##*$'\n'}}" ;;
