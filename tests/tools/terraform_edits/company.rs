@@ -24,6 +24,8 @@ const CACHE: &str = "production:
     databases: {sessions: {engine: redis-7.1, password: {secret: CACHE_PASSWORD}}}
     services: {site: {traffic-to: sessions, environment: {AUTH: {secret: CACHE_PASSWORD}}}}";
 
+const MOCK_ACCOUNT: &str = "123456789012";
+
 /// The password of the cache, which company.tf stores.
 const PASSWORD: &str = "only-in-the-parameter";
 
@@ -54,6 +56,12 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
 
     render(&text, "production");
     render(&text, "staging");
+    let mut blocks = include_str!("../../../docs/aws.md").split("```");
+    let settings = blocks.find(|block| block.starts_with("hcl\nprovider")).unwrap().trim_start_matches("hcl");
+    let own_file = project.path().join("staging/terraform/provider_override.tf");
+    fs::write(&own_file, settings).unwrap();
+    assert_says(&refused(&format!("{staging} plan -no-color")), "account ID not allowed");
+    fs::write(&own_file, settings.replace("111122223333", MOCK_ACCOUNT)).unwrap();
     shell(&format!("terraform fmt -check -diff -recursive; {staging} apply & {production} apply && wait $!"));
     let before = state();
     let cache = values(&before, "aws_elasticache_replication_group.sessions");
