@@ -50,7 +50,7 @@ pub(super) fn why_no_stand_in(name: &str, reply: &Reply) -> Option<&'static str>
         .put
         .iter()
         .any(|path| path.contains("/rancher-gen-network@"))
-        .then_some("the Docker networks of its node change")
+        .then_some("the unit that creates its node's Docker networks changes")
 }
 
 fn on(version: &Version, node: NodeId, reply: &Reply, redefined: &[String], builds: &Builds) -> Change {
