@@ -117,35 +117,6 @@ control() { # ACTION UNIT: ends when systemd has done it
     unit_failed "$2"
 }
 
-# Prints the failed units that a unit requires, directly or through other inactive ones.
-failed_dependencies() { # UNIT
-    local found=("$1") required next unit
-    for ((next = 0; next < ${#found[@]}; next++)); do
-        # systemctl can quote a name with a backslash, such as that of a mount.
-        required=$(systemctl show -p Requires -- "${found[next]}" 2>/dev/null | sed 's/"//g; s/\\\\/\\/g')
-        for unit in ${required#Requires=}; do
-            if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
-            found+=("$unit")
-            if systemctl -q is-failed -- "$unit"; then echo "$unit"; fi
-        done
-    done
-}
-
-show_journal() { # UNIT
-    journalctl -u "$1" --since "$BEGAN" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
-}
-
-unit_failed() { # UNIT
-    local unit
-    echo "install.sh: $1 failed. Its last lines:" >&2
-    show_journal "$1"
-    for unit in $(failed_dependencies "$1"); do
-        echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
-        show_journal "$unit"
-    done
-    advise
-}
-
 change_containers() {
     local stack unit
     for stack in $(started_stacks); do

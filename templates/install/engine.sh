@@ -84,5 +84,13 @@ install_engine() {
     if [ -n "$DRY" ]; then return; fi
     if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
     run systemctl enable docker
-    run systemctl start docker
+    start_engine
+}
+
+start_engine() {
+    local told
+    say '  systemctl start docker'
+    waiting_for "\`systemctl start docker\`" '' change_quietly systemctl start docker && return
+    explain_unit docker.service
+    die "this failed: systemctl start docker${told:+: $told}"
 }

@@ -82,7 +82,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
         2) ;;
         *)
             # health.sh says: unhealthy: web (port 80 refuses connections)
-            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/')"
+            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
             return 1
             ;;
         esac
@@ -96,7 +96,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     CMD-SHELL) check=(sh -c "$(printf '%s\n' "${check[@]:1}")") ;;
     esac
     told=$(timeout -k 1 30 docker exec "$1" "${check[@]}" 2>&1) && return # never empty
-    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1)}"
+    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1 | without_secrets)}"
     return 1
 }
 
@@ -238,6 +238,7 @@ explain() { # NAME REASON
     if [ -n "$unit" ]; then
         echo "  the last lines of \`journalctl -u $unit\`:"
         journalctl -u "$unit" -n 20 -o cat --no-pager 2>&1 | without_secrets | sed 's/^/    /'
+        explain_dependencies "$unit"
     else
         echo "  the last lines of \`docker logs $1\`:"
         docker logs --tail 12 "$1" 2>&1 | without_secrets | sed 's/^/    /'

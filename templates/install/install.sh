@@ -165,6 +165,8 @@ set -u
 
 . install/units.sh
 
+. install/failed-units.sh
+
 . install/containers.sh
 
 . install/replacements.sh

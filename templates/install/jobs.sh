@@ -291,6 +291,7 @@ start_job() { # JOB
     fi
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
     job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
+    explain_dependencies "$unit"
     die "the job $1 $ending"
 }
 

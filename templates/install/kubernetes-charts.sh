@@ -70,7 +70,7 @@ wait_for_release() { # CHART NAMESPACE STALE_JOB STALE_REVISION FIRST_OWN_REVISI
         elif [[ $job == *' True' && ${job% *} != "$3" && ($last == '0 none' || ($last == *' deployed' && ${last% *} -gt $stale)) ]]; then
             return
         elif [ "$((SECONDS - begin))" -ge "$PATIENCE" ]; then
-            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | sed 's/^/    /' >&2
+            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | without_secrets | sed 's/^/    /' >&2
             die "the chart $1 is not installed after $PATIENCE s. To see why: kubectl -n kube-system logs job/helm-install-$1"
         fi
         sleep 2

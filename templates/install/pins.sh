@@ -42,7 +42,7 @@ pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
 provide_pinned_builds() {
     local image build source id
     if [ ! -e "$PINS" ] || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
-    engine_answers || run systemctl start docker
+    engine_answers || start_engine
     keep_running_builds
     while read -r image build source; do
         find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null

@@ -25,7 +25,7 @@ report_layers() {
         install_kernel_modules
         mount_disk
         install_engine
-        run systemctl start docker
+        start_engine
     fi
     while read -r layers; do
         if [[ $layers == '['* ]]; then report_item layers "$layers"; fi

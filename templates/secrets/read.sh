@@ -109,6 +109,11 @@ read_secrets() { # FILE: a later entry of a name wins
 without_secrets() {
     local LC_ALL=C text value encoding part FILLED parts=()
     text=$(cat)
+    # An action such as a restart has had no other reason to read the secrets.
+    if [[ -n $text && ${#ALL_VALUES[@]} == 0 && -r ${SECRETS_FILE-} ]]; then
+        read_secrets "$SECRETS_FILE"
+        if read -r part <<<"$SECRET_PROBLEMS" && [ -n "$part" ]; then text="not shown, because the secrets to mask cannot be read: $part"; fi
+    fi
     for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
         for encoding in url json shell ''; do
             FILLED='' && encode "$encoding" "$value"

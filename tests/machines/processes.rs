@@ -7,6 +7,9 @@ use crate::support::fixtures::processes::{topology, with_files};
 
 const INSTALL: &str = "/root/rendered/nodes/n-1/install.sh";
 
+/// Makes an installer give up early on an unhealthy service.
+const IMPATIENT: &str = "echo PATIENCE=5 >>/root/rendered/nodes/n-1/node.conf";
+
 const LOG: &str = "cat /var/lib/ledger/log";
 
 const LEDGER: &str = "  ledger:
@@ -224,7 +227,7 @@ fn a_new_quorum_is_installed_node_by_node() {
         "none",
         "  store: {unit: etcd, placement: [n-1, n-2], quorum: majority, listen: 9, health: {probe: {tcp: 9}}}",
     );
-    site.run("echo PATIENCE=5 >>/root/rendered/nodes/n-1/node.conf");
+    site.run(IMPATIENT);
     for _ in 0..2 {
         assert_says(&site.run(&format!("! {INSTALL} --no-way-back")), "not healthy: store");
     }
@@ -262,18 +265,42 @@ fn repeated_restarts_leave_the_services_running() {
 
 #[test]
 fn a_unit_that_cannot_start_names_its_failed_dependency() {
+    let mut unexplained = Vec::new();
+    for (unit, service, option) in [
+        ("rancher-gen-person", BOX, "--no-way-back"),
+        ("docker", BOX, "--layers"),
+        ("own", "  own: {unit: own, placement: n-1}", "--no-way-back"),
+        ("rancher-gen-job@once", "  once: {run: sleep 0, placement: n-1, job: true}", "--no-way-back"),
+    ] {
+        let site = Site::new(System::Debian12, 1);
+        site.copy(if service == BOX { "docker-20.10.24" } else { "none" }, service);
+        site.run(&format!(
+            r"cd /etc/systemd/system && mkdir -p {unit}.service.d
+            printf '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >own.service
+            needs() {{ printf '[Unit]\nRequires=%s\nAfter=%s\n' $1 $1; }}
+            needs storage.target >{unit}.service.d/own.conf
+            needs 'file\x2dshare.service' >storage.target
+            printf '[Unit]\nRequires=storage.target\n[Service]\nType=oneshot\nExecStart=/bin/false\n' >'file\x2dshare.service'
+            systemctl daemon-reload && systemctl stop docker.socket docker"
+        ));
+        let output = site.run(&format!("{IMPATIENT} && ! {INSTALL} {option}"));
+        if !output.contains(&format!(r"{unit}.service requires file\x2dshare.service, which has failed"))
+            || !output.contains("share.service: Main process exited")
+        {
+            unexplained.push(format!("{unit}:\n{output}"));
+        }
+    }
+    assert!(unexplained.is_empty(), "{}", unexplained.join("\n\n"));
+}
+
+#[test]
+fn an_engine_that_cannot_start_shows_its_own_error() {
     let site = Site::new(System::Debian12, 1);
     site.copy("docker-20.10.24", BOX);
-    site.run(
-        r"cd /etc/systemd/system && mkdir rancher-gen-person.service.d
-        needs() { printf '[Unit]\nRequires=%s\nAfter=%s\n' $1 $1; }
-        needs storage.target >rancher-gen-person.service.d/own.conf
-        needs 'file\x2dshare.service' >storage.target
-        printf '[Unit]\nRequires=storage.target\n[Service]\nType=oneshot\nExecStart=/bin/false\n' >'file\x2dshare.service'",
-    );
-    let output = site.run(&format!("! {INSTALL} --no-way-back"));
-    assert_says(&output, r"rancher-gen-person.service requires file\x2dshare.service, which has failed");
-    assert_says(&output, "share.service: Main process exited");
+    site.run("systemctl stop docker.socket docker && echo '{,' >/etc/docker/daemon.json");
+    let output = site.run(&format!("! {INSTALL} --layers --result"));
+    assert_says(&output, "daemon.json: invalid character");
+    assert_says(output.lines().last().unwrap(), "this failed: systemctl start docker");
 }
 
 #[test]
@@ -284,4 +311,19 @@ fn a_health_command_runs_in_the_same_folder_for_the_installer_as_for_the_timer()
         "  own: {run: sleep infinity, placement: n-1, health: {probe: {command: [test, ., -ef, /]}}}",
     );
     site.run(&format!("cd /root && {INSTALL} --no-way-back && {INSTALL} --health"));
+}
+
+#[test]
+fn the_log_of_a_failed_restart_has_no_secrets() {
+    let site = Site::new(System::Debian12, 1);
+    site.run("echo TOKEN=correct-horse >/root/secrets.env && echo 'exec sleep infinity' >/opt/own");
+    site.copy("none", "  own: {run: sh /opt/own, placement: n-1, environment: {TOKEN: {secret: TOKEN}}}");
+    site.run(&format!("{INSTALL} --no-way-back --secrets /root/secrets.env"));
+    // The journal can lose the unit of a process that ends at once.
+    site.run("echo 'echo refused $TOKEN; sleep 0.5; exit 1' >/opt/own");
+    site.run(IMPATIENT);
+    for work in ["restart=own", "wait"] {
+        let output = site.run(&format!("! {INSTALL} --maintain {work}"));
+        assert!(output.contains("refused ***") && !output.contains("correct-horse"), "{work}: {output}");
+    }
 }

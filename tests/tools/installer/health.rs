@@ -93,3 +93,52 @@ update() { write_file "$UNFINISHED"; expect_replacements; finish_unless_replacin
         ],
     );
 }
+
+#[test]
+fn the_output_of_other_programs_is_masked_in_an_action_that_needs_no_secrets() {
+    let setup = r#"
+write_file "$SECRETS_FILE" TOKEN=correct-horse
+leak() { echo refused correct-horse; return 1; }
+docker() { leak; }; timeout() { leak; }; journalctl() { leak; }; ask_api() { leak; }
+FACT[pid]=1 FACT[health]=unhealthy
+"#;
+    Node::new().check(
+        setup,
+        &[
+            ("explain web crashed", "…refused ***"),
+            (r#"health_of web; echo "$WHY""#, "its health check fails: refused ***"),
+            (
+                r#"export -f leak; write_file $ETC/health.sh leak; health_of web; echo "$WHY""#,
+                "its health check fails: refused ***",
+            ),
+            ("last_revision() { :; }; PATIENCE=0; wait_for_release app own old 0 1", "…refused ***…"),
+            (
+                "write_file $SECRETS_FILE 'TOKEN=correct-horse # new'; leak | without_secrets",
+                "not shown, because the secrets to mask cannot be read: …on a line of its own",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_dependency_is_explained_if_it_keeps_restarting_or_failed_before_this_run() {
+    let setup = r#"
+systemctl() {
+    case $* in
+    *Requires*web) echo Requires=share ;;
+    *SubState*share) echo "SubState=$SHARE" ;;
+    *) false ;;
+    esac
+}
+journalctl() { [[ $* == *--since* || $* == --sync ]] || echo 'no route'; }
+"#;
+    let explained = "install.sh: web requires share, which has failed. Its last lines:\n    no route";
+    Node::new().check(
+        setup,
+        &[
+            ("SHARE=failed; explain_dependencies web", explained),
+            ("SHARE=auto-restart; explain_dependencies web", explained),
+            ("SHARE=dead; explain_dependencies web; echo end", "end"),
+        ],
+    );
+}

@@ -1848,6 +1848,11 @@ read_secrets() { # FILE: a later entry of a name wins
 without_secrets() {
     local LC_ALL=C text value encoding part FILLED parts=()
     text=$(cat)
+    # An action such as a restart has had no other reason to read the secrets.
+    if [[ -n $text && ${#ALL_VALUES[@]} == 0 && -r ${SECRETS_FILE-} ]]; then
+        read_secrets "$SECRETS_FILE"
+        if read -r part <<<"$SECRET_PROBLEMS" && [ -n "$part" ]; then text="not shown, because the secrets to mask cannot be read: $part"; fi
+    fi
     for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
         for encoding in url json shell ''; do
             FILLED='' && encode "$encoding" "$value"
@@ -2338,7 +2343,7 @@ pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
 provide_pinned_builds() {
     local image build source id
     if [ ! -e "$PINS" ] || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
-    engine_answers || run systemctl start docker
+    engine_answers || start_engine
     keep_running_builds
     while read -r image build source; do
         find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null
@@ -2446,7 +2451,7 @@ report_layers() {
         install_kernel_modules
         mount_disk
         install_engine
-        run systemctl start docker
+        start_engine
     fi
     while read -r layers; do
         if [[ $layers == '['* ]]; then report_item layers "$layers"; fi
@@ -2701,7 +2706,15 @@ install_engine() {
     if [ -n "$DRY" ]; then return; fi
     if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
     run systemctl enable docker
-    run systemctl start docker
+    start_engine
+}
+
+start_engine() {
+    local told
+    say '  systemctl start docker'
+    waiting_for "\`systemctl start docker\`" '' change_quietly systemctl start docker && return
+    explain_unit docker.service
+    die "this failed: systemctl start docker${told:+: $told}"
 }
 
 # --- kernel parameters ----------------------------------------------------------------------------------------------
@@ -3517,7 +3530,7 @@ wait_for_release() { # CHART NAMESPACE STALE_JOB STALE_REVISION FIRST_OWN_REVISI
         elif [[ $job == *' True' && ${job% *} != "$3" && ($last == '0 none' || ($last == *' deployed' && ${last% *} -gt $stale)) ]]; then
             return
         elif [ "$((SECONDS - begin))" -ge "$PATIENCE" ]; then
-            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | sed 's/^/    /' >&2
+            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | without_secrets | sed 's/^/    /' >&2
             die "the chart $1 is not installed after $PATIENCE s. To see why: kubectl -n kube-system logs job/helm-install-$1"
         fi
         sleep 2
@@ -4266,6 +4279,48 @@ remind() { # [SECONDS]: until the old rules come back
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
 }
 
+# --- failed units ---------------------------------------------------------------------------------------------------
+# Owns the explanation of a unit that does not start.
+
+# Prints the failed units that a unit requires, directly or through other inactive ones.
+failed_dependencies() { # UNIT
+    local found=("$1") required next unit
+    for ((next = 0; next < ${#found[@]}; next++)); do
+        # systemctl can quote a name with a backslash, such as that of a mount.
+        required=$(systemctl show -p Requires -- "${found[next]}" 2>/dev/null | sed 's/"//g; s/\\\\/\\/g')
+        for unit in ${required#Requires=}; do
+            if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
+            found+=("$unit")
+            if [[ $(property "$unit" SubState) =~ ^(failed|auto-restart) ]]; then echo "$unit"; fi
+        done
+    done
+}
+
+show_journal() { # UNIT OPTIONS of journalctl
+    journalctl --sync 2>/dev/null
+    journalctl -u "$@" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
+}
+
+explain_dependencies() { # UNIT
+    local unit
+    for unit in $(failed_dependencies "$1"); do
+        echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
+        # It can have failed during the boot, before this run.
+        show_journal "$unit" -b -n 12
+    done
+}
+
+explain_unit() { # UNIT
+    echo "install.sh: $1 failed. Its last lines:" >&2
+    show_journal "$1" --since "$BEGAN"
+    explain_dependencies "$1"
+}
+
+unit_failed() { # UNIT
+    explain_unit "$1"
+    advise
+}
+
 # --- containers ---------------------------------------------------------------------------------------------------
 # Owns the start, the restart and the removal of containers.
 
@@ -4383,35 +4438,6 @@ control() { # ACTION UNIT: ends when systemd has done it
         ;;
     esac
     unit_failed "$2"
-}
-
-# Prints the failed units that a unit requires, directly or through other inactive ones.
-failed_dependencies() { # UNIT
-    local found=("$1") required next unit
-    for ((next = 0; next < ${#found[@]}; next++)); do
-        # systemctl can quote a name with a backslash, such as that of a mount.
-        required=$(systemctl show -p Requires -- "${found[next]}" 2>/dev/null | sed 's/"//g; s/\\\\/\\/g')
-        for unit in ${required#Requires=}; do
-            if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
-            found+=("$unit")
-            if systemctl -q is-failed -- "$unit"; then echo "$unit"; fi
-        done
-    done
-}
-
-show_journal() { # UNIT
-    journalctl -u "$1" --since "$BEGAN" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
-}
-
-unit_failed() { # UNIT
-    local unit
-    echo "install.sh: $1 failed. Its last lines:" >&2
-    show_journal "$1"
-    for unit in $(failed_dependencies "$1"); do
-        echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
-        show_journal "$unit"
-    done
-    advise
 }
 
 change_containers() {
@@ -4860,7 +4886,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
         2) ;;
         *)
             # health.sh says: unhealthy: web (port 80 refuses connections)
-            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/')"
+            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
             return 1
             ;;
         esac
@@ -4874,7 +4900,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     CMD-SHELL) check=(sh -c "$(printf '%s\n' "${check[@]:1}")") ;;
     esac
     told=$(timeout -k 1 30 docker exec "$1" "${check[@]}" 2>&1) && return # never empty
-    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1)}"
+    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1 | without_secrets)}"
     return 1
 }
 
@@ -5016,6 +5042,7 @@ explain() { # NAME REASON
     if [ -n "$unit" ]; then
         echo "  the last lines of \`journalctl -u $unit\`:"
         journalctl -u "$unit" -n 20 -o cat --no-pager 2>&1 | without_secrets | sed 's/^/    /'
+        explain_dependencies "$unit"
     else
         echo "  the last lines of \`docker logs $1\`:"
         docker logs --tail 12 "$1" 2>&1 | without_secrets | sed 's/^/    /'
@@ -6623,6 +6650,7 @@ start_job() { # JOB
     fi
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
     job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
+    explain_dependencies "$unit"
     die "the job $1 $ending"
 }
 
