@@ -29,6 +29,17 @@ const MOCK_ACCOUNT: &str = "123456789012";
 /// The password of the cache, which company.tf stores.
 const PASSWORD: &str = "only-in-the-parameter";
 
+/// Checks that the manual's provider override refuses another account, and then allows that of the mock.
+fn restrict_staging(project: &Project, account: &Account) {
+    let mut blocks = include_str!("../../../docs/aws.md").split("```");
+    let settings = blocks.find(|block| block.starts_with("hcl\nprovider")).unwrap().trim_start_matches("hcl");
+    let own_file = project.path().join("staging/terraform/provider_override.tf");
+    fs::write(&own_file, settings).unwrap();
+    let refusal = account.shell("terraform -chdir=staging/terraform plan -no-color").output().unwrap();
+    assert_says(&String::from_utf8(refusal.stderr).unwrap(), "account ID not allowed");
+    fs::write(&own_file, settings.replace("111122223333", MOCK_ACCOUNT)).unwrap();
+}
+
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
@@ -56,12 +67,7 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
 
     render(&text, "production");
     render(&text, "staging");
-    let mut blocks = include_str!("../../../docs/aws.md").split("```");
-    let settings = blocks.find(|block| block.starts_with("hcl\nprovider")).unwrap().trim_start_matches("hcl");
-    let own_file = project.path().join("staging/terraform/provider_override.tf");
-    fs::write(&own_file, settings).unwrap();
-    assert_says(&refused(&format!("{staging} plan -no-color")), "account ID not allowed");
-    fs::write(&own_file, settings.replace("111122223333", MOCK_ACCOUNT)).unwrap();
+    restrict_staging(&project, &account);
     shell(&format!("terraform fmt -check -diff -recursive; {staging} apply & {production} apply && wait $!"));
     let before = state();
     let cache = values(&before, "aws_elasticache_replication_group.sessions");
