@@ -29,7 +29,7 @@ const MOCK_ACCOUNT: &str = "123456789012";
 /// The password of the cache, which company.tf stores.
 const PASSWORD: &str = "only-in-the-parameter";
 
-/// Checks that the manual's provider override refuses another account, and then allows that of the mock.
+/// Checks that the manual's provider override refuses another account, and then allows the mock's account.
 fn restrict_staging(project: &Project, account: &Account) {
     let mut blocks = include_str!("../../../docs/aws.md").split("```");
     let settings = blocks.find(|block| block.starts_with("hcl\nprovider")).unwrap().trim_start_matches("hcl");

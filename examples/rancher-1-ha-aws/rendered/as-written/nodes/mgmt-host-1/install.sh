@@ -4286,7 +4286,7 @@ remind() { # [SECONDS]: until the old rules come back
 failed_dependencies() { # UNIT
     local found=("$1") required next unit
     for ((next = 0; next < ${#found[@]}; next++)); do
-        # systemctl can quote a name with a backslash, such as that of a mount.
+        # systemctl can quote a name with a backslash, such as a mount's name.
         required=$(systemctl show -p Requires -- "${found[next]}" 2>/dev/null | sed 's/"//g; s/\\\\/\\/g')
         for unit in ${required#Requires=}; do
             if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
