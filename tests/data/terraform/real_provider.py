@@ -5,6 +5,7 @@
 Prints one line of JSON with the environment for Terraform, and runs until its standard input is closed. One provider
 process serves all commands, because its start takes seconds. The mock has none of the policies that AWS manages.
 """
+import functools
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import threading
 import uuid
 from concurrent import futures
 from xml.etree import ElementTree
@@ -146,6 +148,30 @@ def complete_caches():
     ElastiCacheResponse.describe_user_groups = lambda own: ActionResult({"UserGroups": [groups[own._get_param("UserGroupId")]]})
 
 
+def run_calls_once():
+    """Answers the retry of a successful call with the first response.
+
+    The provider's SDK sometimes loses a response and retries, also a call that creates something:
+    https://github.com/aws/aws-sdk-go-v2/issues/2737
+    """
+    from moto.server import DomainDispatcherApplication
+    from werkzeug import Response
+
+    dispatch = DomainDispatcherApplication.__call__
+    responses, lock = {}, threading.Lock()
+
+    def respond(application, request, start_response):
+        call = request.get("HTTP_AMZ_SDK_INVOCATION_ID")
+        # A retry can arrive while the first attempt still runs.
+        with lock:
+            response = responses.get(call) or Response.from_app(functools.partial(dispatch, application), request, buffered=True)
+            if call and response.status_code < 300:
+                responses[call] = response
+        return response(request, start_response)
+
+    DomainDispatcherApplication.__call__ = respond
+
+
 def record_calls(path):
     """Writes the IAM action of each call into a file, with its password. The names of REST calls, such as those of S3, are not in the request."""
     from moto.core.responses import BaseResponse
@@ -196,6 +222,7 @@ def serve(provider, folder):
     url = mock_aws.start()
     correct_mock()
     complete_caches()
+    run_calls_once()
     record_calls(os.path.join(folder, "calls"))
     # The proxy catches every request that ignores the endpoint, so that none leaves this machine.
     environment = {
