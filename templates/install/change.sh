@@ -18,17 +18,23 @@ change_lock() { DRY=$DRY_RUN change "$@"; } # COMMAND...
 # Sets `told` of the caller to the output.
 change_quietly() { told=$(change "$@" 2>&1); } # COMMAND...
 
-run() { # COMMAND...: it is printed, and has to succeed
-    local told shown="$*"
+try_to_run() { # COMMAND...: it is printed; a failure sets `told` of the caller to the error message
+    local shown="$*"
     shown=${shown/#apt_get/apt-get}
     say "  $shown"
-    waiting_for "\`$shown\`" '' change_quietly "$@" || die "this failed: $shown${told:+: $told}"
+    waiting_for "\`$shown\`" '' change_quietly "$@" && return
+    told="this failed: $shown${told:+: $(printf %s "$told" | without_secrets)}"
+    return 1
+}
+
+run() { # COMMAND...: it is printed, and has to succeed
+    local told
+    try_to_run "$@" || die "$told"
 }
 
 attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
     local told
-    say "  $*"
-    waiting_for "\`$*\`" '' change_quietly "$@" || true
+    try_to_run "$@" || true
 }
 
 cannot_write() { # PATH

@@ -89,8 +89,7 @@ install_engine() {
 
 start_engine() {
     local told
-    say '  systemctl start docker'
-    waiting_for "\`systemctl start docker\`" '' change_quietly systemctl start docker && return
+    try_to_run systemctl start docker && return
     explain_unit docker.service
-    die "this failed: systemctl start docker${told:+: $told}"
+    die "$told"
 }

@@ -17,7 +17,7 @@ failed_dependencies() { # UNIT
 
 show_journal() { # UNIT OPTIONS of journalctl
     journalctl --sync 2>/dev/null
-    journalctl -u "$@" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
+    journalctl -u "$@" -o cat --no-pager 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
 }
 
 explain_dependencies() { # UNIT
@@ -25,7 +25,7 @@ explain_dependencies() { # UNIT
     for unit in $(failed_dependencies "$1"); do
         echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
         # It can have failed during the boot, before this run.
-        show_journal "$unit" -b -n 12
+        show_journal "$unit" -b -n 20
     done
 }
 

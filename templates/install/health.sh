@@ -66,7 +66,7 @@ looked_well() { # CONTAINER
         WHY="it ended with exit code $code"
         if [ "$restarting" = true ]; then WHY="$WHY, and Docker starts it again and again"; fi
         if [ "${FACT[out_of_memory]}" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
-        if [ -n "${FACT[error]}" ]; then WHY="$WHY: ${FACT[error]}"; fi
+        if [ -n "${FACT[error]}" ]; then WHY="$WHY: $(printf %s "${FACT[error]}" | without_secrets)"; fi
     fi
     return 1
 }
@@ -237,7 +237,7 @@ explain() { # NAME REASON
     if [[ $2 == 'it waits for its turn in '* ]]; then unit=${2##* }; fi
     if [ -n "$unit" ]; then
         echo "  the last lines of \`journalctl -u $unit\`:"
-        journalctl -u "$unit" -n 20 -o cat --no-pager 2>&1 | without_secrets | sed 's/^/    /'
+        show_journal "$unit" -n 20
         explain_dependencies "$unit"
     else
         echo "  the last lines of \`docker logs $1\`:"

@@ -150,7 +150,7 @@ kubernetes_rotate_token() {
     write_private "$copy" "$old"
     say "  $K8S_PROGRAM token rotate"
     told=$(export "${K8S_PROGRAM^^}_TOKEN=$old" && change "$K8S_BINARY" token rotate --new-token "$new" 2>&1) ||
-        die "the token cannot be rotated: $(without_secrets <<<"$told")"
+        die "the token cannot be rotated: $(printf %s "$told" | without_secrets)"
     write_private "$K8S_STATE/new-token" "$new"
     say "  note: earlier snapshots need the earlier token, which is in $copy"
 }

@@ -32,7 +32,8 @@ control_users() { # start|stop NAMES
     shift
     for name; do
         case $name in *.service) program=systemctl ;; *) program=docker ;; esac
-        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" || die "this failed: $action $name: $told"
+        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" ||
+            die "this failed: $action $name: $(printf %s "$told" | without_secrets)"
     done
 }
 

@@ -13,7 +13,7 @@ backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/back
 call_backup() { # SUBJECT [NAME=VALUE...] bash SCRIPT WORDS
     local code=0
     waiting_for "$1" '' change_quietly run_with_secrets env "${@:2}" </dev/null || code=$?
-    told=$(without_secrets <<<"${told//backup.sh: /}")
+    told=$(printf %s "$told" | without_secrets | sed 's/backup\.sh: //g')
     return "$code"
 }
 
@@ -23,7 +23,7 @@ list_backups() { # SERVICE
         if [ -n "$DRY" ]; then report pull true && return; fi
         install_packages
     fi
-    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")
+    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(printf %s "$told" | without_secrets)
 Check the server, its login and BACKUP_PASSWORD"
     while read -r time id data bytes _; do
         report_item snapshots "{\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes}"

@@ -125,7 +125,7 @@ give_up_stand_in() { # CONTAINER REASON
     local lines
     if lines=$(docker logs --tail 12 "$STAND_IN$1" 2>&1) && [ -n "$lines" ]; then
         echo "install.sh: the last lines of the new $1:" >&2
-        without_secrets <<<"$lines" | sed 's/^/    /' >&2
+        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
     fi
     end_stand_in "$1"
     die "the new version of $1 $2. The old container was not changed, and has all clients"

@@ -7,7 +7,7 @@ declare -A SECRET_VALUES=() SECRET_LINES=()
 ENTRY_NAMES=() ENTRY_LINES=()
 # All values, also the replaced ones, which a log can still contain.
 ALL_VALUES=()
-# A line for each entry that has no clear meaning. It never quotes the entry.
+# A line for each unreadable file and each ambiguous entry. It never quotes the entry.
 SECRET_PROBLEMS=''
 
 unescape() { # TEXT SIGNS: sets VALUE to the text without the backslashes before these signs, and without continued line ends
@@ -60,6 +60,10 @@ read_secrets() { # FILE: a later entry of a name wins
     local LC_ALL=C line number=0 first name text exported VALUE PROBLEM IS_PORTABLE TRIMMED FILLED
     local -A earlier=()
     local entry='^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*(.*)$' comment='^[[:blank:]]*([#;](.*))?$'
+    if [ ! -r "$1" ]; then
+        SECRET_PROBLEMS+="  $1: it is missing, or this user may not read it"$'\n'
+        return
+    fi
     if command -v iconv >/dev/null && ! iconv -f UTF-8 -t UTF-8 "$1" >/dev/null 2>&1; then
         SECRET_PROBLEMS+="  $1: it cannot be read as UTF-8. Save it with this encoding"$'\n'
         return
@@ -106,13 +110,17 @@ read_secrets() { # FILE: a later entry of a name wins
 }
 
 # Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+# If a secret cannot be read, it prints that error instead.
 without_secrets() {
     local LC_ALL=C text value encoding part FILLED parts=()
     text=$(cat)
+    if [ -z "$text" ]; then return; fi
     # An action such as a restart has had no other reason to read the secrets.
-    if [[ -n $text && ${#ALL_VALUES[@]} == 0 && -r ${SECRETS_FILE-} ]]; then
-        read_secrets "$SECRETS_FILE"
-        if read -r part <<<"$SECRET_PROBLEMS" && [ -n "$part" ]; then text="not shown, because the secrets to mask cannot be read: $part"; fi
+    if [[ ${#ALL_VALUES[@]} == 0 && -e ${SECRETS_FILE-} ]]; then read_secrets "$SECRETS_FILE"; fi
+    if [ -n "$SECRET_PROBLEMS" ]; then
+        read -r part < <(printf %s "$SECRET_PROBLEMS")
+        echo "not shown, because the secrets to mask cannot be read: $part"
+        return
     fi
     for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
         for encoding in url json shell ''; do
@@ -124,5 +132,5 @@ without_secrets() {
         done
     done
     for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
-    if [ -n "$text" ]; then printf '%s\n' "$text"; fi
+    printf '%s\n' "$text"
 }

@@ -99,13 +99,20 @@ fn the_output_of_other_programs_is_masked_in_an_action_that_needs_no_secrets() {
     let setup = r#"
 write_file "$SECRETS_FILE" TOKEN=correct-horse
 leak() { echo refused correct-horse; return 1; }
-docker() { leak; }; timeout() { leak; }; journalctl() { leak; }; ask_api() { leak; }
+docker() { leak; }; timeout() { leak; }; journalctl() { [ "$1" = --sync ] || leak; }; ask_api() { leak; }
 FACT[pid]=1 FACT[health]=unhealthy
 "#;
     Node::new().check(
         setup,
         &[
             ("explain web crashed", "…refused ***"),
+            ("run docker start web", "…this failed: docker start web: refused ***…"),
+            (
+                r#"facts_of() { :; }
+FACT+=([running]=false [restarting]=false [code]=127 [policy]=always [restarts]=0 [started]=2020 [id]=a)
+FACT[out_of_memory]=false FACT[error]=$(leak); looked_well web; echo "$WHY""#,
+                "it ended with exit code 127: refused ***",
+            ),
             (r#"health_of web; echo "$WHY""#, "its health check fails: refused ***"),
             (
                 r#"export -f leak; write_file $ETC/health.sh leak; health_of web; echo "$WHY""#,
@@ -115,6 +122,18 @@ FACT[pid]=1 FACT[health]=unhealthy
             (
                 "write_file $SECRETS_FILE 'TOKEN=correct-horse # new'; leak | without_secrets",
                 "not shown, because the secrets to mask cannot be read: …on a line of its own",
+            ),
+            (
+                "write_file $SECRETS_FILE OTHER=secret 'TOKEN=correct-horse # new'; job_log migrate 20",
+                "not shown, because the secrets to mask cannot be read: …secrets.env:2: …",
+            ),
+            (
+                "write_file $SECRETS_FILE broken; read_secrets $SECRETS_FILE; : | without_secrets; echo end",
+                "end",
+            ),
+            (
+                "rm $SECRETS_FILE; read_secrets $SECRETS_FILE; leak | without_secrets",
+                "not shown, …secrets.env: it is missing, or this user may not read it",
             ),
         ],
     );

@@ -395,17 +395,23 @@ change_lock() { DRY=$DRY_RUN change "$@"; } # COMMAND...
 # Sets `told` of the caller to the output.
 change_quietly() { told=$(change "$@" 2>&1); } # COMMAND...
 
-run() { # COMMAND...: it is printed, and has to succeed
-    local told shown="$*"
+try_to_run() { # COMMAND...: it is printed; a failure sets `told` of the caller to the error message
+    local shown="$*"
     shown=${shown/#apt_get/apt-get}
     say "  $shown"
-    waiting_for "\`$shown\`" '' change_quietly "$@" || die "this failed: $shown${told:+: $told}"
+    waiting_for "\`$shown\`" '' change_quietly "$@" && return
+    told="this failed: $shown${told:+: $(printf %s "$told" | without_secrets)}"
+    return 1
+}
+
+run() { # COMMAND...: it is printed, and has to succeed
+    local told
+    try_to_run "$@" || die "$told"
 }
 
 attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
     local told
-    say "  $*"
-    waiting_for "\`$*\`" '' change_quietly "$@" || true
+    try_to_run "$@" || true
 }
 
 cannot_write() { # PATH
@@ -1505,7 +1511,8 @@ control_users() { # start|stop NAMES
     shift
     for name; do
         case $name in *.service) program=systemctl ;; *) program=docker ;; esac
-        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" || die "this failed: $action $name: $told"
+        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" ||
+            die "this failed: $action $name: $(printf %s "$told" | without_secrets)"
     done
 }
 
@@ -1746,7 +1753,7 @@ declare -A SECRET_VALUES=() SECRET_LINES=()
 ENTRY_NAMES=() ENTRY_LINES=()
 # All values, also the replaced ones, which a log can still contain.
 ALL_VALUES=()
-# A line for each entry that has no clear meaning. It never quotes the entry.
+# A line for each unreadable file and each ambiguous entry. It never quotes the entry.
 SECRET_PROBLEMS=''
 
 unescape() { # TEXT SIGNS: sets VALUE to the text without the backslashes before these signs, and without continued line ends
@@ -1799,6 +1806,10 @@ read_secrets() { # FILE: a later entry of a name wins
     local LC_ALL=C line number=0 first name text exported VALUE PROBLEM IS_PORTABLE TRIMMED FILLED
     local -A earlier=()
     local entry='^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*(.*)$' comment='^[[:blank:]]*([#;](.*))?$'
+    if [ ! -r "$1" ]; then
+        SECRET_PROBLEMS+="  $1: it is missing, or this user may not read it"$'\n'
+        return
+    fi
     if command -v iconv >/dev/null && ! iconv -f UTF-8 -t UTF-8 "$1" >/dev/null 2>&1; then
         SECRET_PROBLEMS+="  $1: it cannot be read as UTF-8. Save it with this encoding"$'\n'
         return
@@ -1845,13 +1856,17 @@ read_secrets() { # FILE: a later entry of a name wins
 }
 
 # Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+# If a secret cannot be read, it prints that error instead.
 without_secrets() {
     local LC_ALL=C text value encoding part FILLED parts=()
     text=$(cat)
+    if [ -z "$text" ]; then return; fi
     # An action such as a restart has had no other reason to read the secrets.
-    if [[ -n $text && ${#ALL_VALUES[@]} == 0 && -r ${SECRETS_FILE-} ]]; then
-        read_secrets "$SECRETS_FILE"
-        if read -r part <<<"$SECRET_PROBLEMS" && [ -n "$part" ]; then text="not shown, because the secrets to mask cannot be read: $part"; fi
+    if [[ ${#ALL_VALUES[@]} == 0 && -e ${SECRETS_FILE-} ]]; then read_secrets "$SECRETS_FILE"; fi
+    if [ -n "$SECRET_PROBLEMS" ]; then
+        read -r part < <(printf %s "$SECRET_PROBLEMS")
+        echo "not shown, because the secrets to mask cannot be read: $part"
+        return
     fi
     for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
         for encoding in url json shell ''; do
@@ -1863,7 +1878,7 @@ without_secrets() {
         done
     done
     for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
-    if [ -n "$text" ]; then printf '%s\n' "$text"; fi
+    printf '%s\n' "$text"
 }
 
 # The node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
@@ -2711,10 +2726,9 @@ install_engine() {
 
 start_engine() {
     local told
-    say '  systemctl start docker'
-    waiting_for "\`systemctl start docker\`" '' change_quietly systemctl start docker && return
+    try_to_run systemctl start docker && return
     explain_unit docker.service
-    die "this failed: systemctl start docker${told:+: $told}"
+    die "$told"
 }
 
 # --- kernel parameters ----------------------------------------------------------------------------------------------
@@ -3715,7 +3729,7 @@ kubernetes_rotate_token() {
     write_private "$copy" "$old"
     say "  $K8S_PROGRAM token rotate"
     told=$(export "${K8S_PROGRAM^^}_TOKEN=$old" && change "$K8S_BINARY" token rotate --new-token "$new" 2>&1) ||
-        die "the token cannot be rotated: $(without_secrets <<<"$told")"
+        die "the token cannot be rotated: $(printf %s "$told" | without_secrets)"
     write_private "$K8S_STATE/new-token" "$new"
     say "  note: earlier snapshots need the earlier token, which is in $copy"
 }
@@ -4298,7 +4312,7 @@ failed_dependencies() { # UNIT
 
 show_journal() { # UNIT OPTIONS of journalctl
     journalctl --sync 2>/dev/null
-    journalctl -u "$@" -o cat --no-pager 2>/dev/null | tail -n 12 | without_secrets | sed 's/^/    /' >&2
+    journalctl -u "$@" -o cat --no-pager 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
 }
 
 explain_dependencies() { # UNIT
@@ -4306,7 +4320,7 @@ explain_dependencies() { # UNIT
     for unit in $(failed_dependencies "$1"); do
         echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
         # It can have failed during the boot, before this run.
-        show_journal "$unit" -b -n 12
+        show_journal "$unit" -b -n 20
     done
 }
 
@@ -4870,7 +4884,7 @@ looked_well() { # CONTAINER
         WHY="it ended with exit code $code"
         if [ "$restarting" = true ]; then WHY="$WHY, and Docker starts it again and again"; fi
         if [ "${FACT[out_of_memory]}" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
-        if [ -n "${FACT[error]}" ]; then WHY="$WHY: ${FACT[error]}"; fi
+        if [ -n "${FACT[error]}" ]; then WHY="$WHY: $(printf %s "${FACT[error]}" | without_secrets)"; fi
     fi
     return 1
 }
@@ -5041,7 +5055,7 @@ explain() { # NAME REASON
     if [[ $2 == 'it waits for its turn in '* ]]; then unit=${2##* }; fi
     if [ -n "$unit" ]; then
         echo "  the last lines of \`journalctl -u $unit\`:"
-        journalctl -u "$unit" -n 20 -o cat --no-pager 2>&1 | without_secrets | sed 's/^/    /'
+        show_journal "$unit" -n 20
         explain_dependencies "$unit"
     else
         echo "  the last lines of \`docker logs $1\`:"
@@ -5964,7 +5978,7 @@ give_up_stand_in() { # CONTAINER REASON
     local lines
     if lines=$(docker logs --tail 12 "$STAND_IN$1" 2>&1) && [ -n "$lines" ]; then
         echo "install.sh: the last lines of the new $1:" >&2
-        without_secrets <<<"$lines" | sed 's/^/    /' >&2
+        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
     fi
     end_stand_in "$1"
     die "the new version of $1 $2. The old container was not changed, and has all clients"
@@ -6778,7 +6792,7 @@ backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/back
 call_backup() { # SUBJECT [NAME=VALUE...] bash SCRIPT WORDS
     local code=0
     waiting_for "$1" '' change_quietly run_with_secrets env "${@:2}" </dev/null || code=$?
-    told=$(without_secrets <<<"${told//backup.sh: /}")
+    told=$(printf %s "$told" | without_secrets | sed 's/backup\.sh: //g')
     return "$code"
 }
 
@@ -6788,7 +6802,7 @@ list_backups() { # SERVICE
         if [ -n "$DRY" ]; then report pull true && return; fi
         install_packages
     fi
-    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(without_secrets <<<"$told")
+    told=$(run_with_secrets bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) || die "the backups of $1 cannot be listed: $(printf %s "$told" | without_secrets)
 Check the server, its login and BACKUP_PASSWORD"
     while read -r time id data bytes _; do
         report_item snapshots "{\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes}"
