@@ -184,6 +184,10 @@ pub struct Service {
     /// the node: `disposable: [thumbnails, /srv/cache]`. An update neither copies them nor stops for them.
     #[serde(default)]
     pub disposable: OneOrMany<Spanned<String>>,
+    /// Folders of the image with files that have a hash in their name: `assets: /app/public/assets`. The containers also
+    /// get the files of the previous version there, so that a page that is open during a release still loads them.
+    #[serde(default)]
+    pub assets: OneOrMany<Spanned<String>>,
     /// The times at which a database is dumped to `backups`: `"30 2 * * *"`. For other data, write
     /// `{schedule: "30 2 * * *", copy: stopped}`.
     #[serde(default)]
