@@ -12,9 +12,18 @@ haproxy_targets() {
 }
 
 set_target() { # BACKEND/SERVER drain|ready
-    local answer
-    answer=$(change ask_haproxy "set server $1 state $2") && [ -z "$answer" ]
+    local answer state=$2
+    # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
+    if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
+    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
 }
+
+is_sticky() { # BACKEND
+    awk -v name="$1" '$1 == "backend" { inside = $2 == name } inside && $1 == "cookie" { found = 1 } END { exit !found }' /etc/haproxy/haproxy.cfg 2>/dev/null
+}
+
+# Messages leave out the backend that gets the requests while no target of another backend passes its check.
+is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
 
 drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
 
@@ -48,7 +57,7 @@ drain_node() { # ADDRESS SECONDS
     while read -r target; do
         if has_other_target "$target" "$targets"; then
             drained+=("$target")
-        else
+        elif ! is_fallback "$target"; then
             say "$target stays, because it is the only healthy target"
         fi
     done < <(awk -v address="$1" '$2 == address && $3 == "in" { print $1 }' <<<"$targets")
@@ -57,7 +66,7 @@ drain_node() { # ADDRESS SECONDS
     write_file "$DRAINED/$1" "$HOLDER" "$2" "${drained[@]}" # never empty
     if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 7>&- 8>&- & fi
     for target in "${drained[@]}"; do # never empty
-        say "  draining $target"
+        is_fallback "$target" || say "  draining $target"
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
@@ -138,7 +147,7 @@ poll_targets() { # TARGETS SECONDS
     while waiting=$(haproxy_targets | awk '$3 == "out" { print $1 }' | grep -xF -- "$1") && [ "$SECONDS" -lt "$until" ]; do
         sleep 0.2
     done
-    for target in $waiting; do
+    for target in $(printf '%s\n' "$waiting" | sed 's|:busy/|/|' | sort -u); do
         say "$target does not pass its health check"
         report_text failing-listeners "${target%/*}"
     done

@@ -74,6 +74,7 @@ mod rule_sets;
 mod secrets;
 mod shared_account;
 mod simulate;
+mod sites;
 mod systemd;
 mod terraform;
 mod terraform_edits;

@@ -57,6 +57,7 @@ mod quoting;
 mod readers;
 mod rented_servers;
 mod secrets;
+mod sites;
 mod systemd;
 mod take_over;
 mod tree;

@@ -2,7 +2,7 @@
 
 use rancher_topology::Topology;
 use rancher_topology::document::LoadBalancerKind;
-use rancher_topology::topology::{Listener, LoadBalancer, TargetGroup};
+use rancher_topology::topology::{Listener, LoadBalancer, RuleSettings, TargetGroup};
 
 use super::Shown;
 use super::values::{Fields, known, places, subnets, text, word};
@@ -23,6 +23,9 @@ pub(super) fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Sho
         own.add("placement", places(topology, &haproxy.nodes));
         own.maybe("address", haproxy.virtual_address().as_ref().map(text));
         own.list("trusted-proxies", haproxy.trusted_proxies.iter().map(text));
+    }
+    if balancer.listeners.iter().any(|listener| listener.logs_all) {
+        own.add("access-log", text(&"all"));
     }
     own.add("targets", places(topology, &balancer.targets));
     own.list(
@@ -80,6 +83,8 @@ fn listener_v2(own: &mut Fields, topology: &Topology, kind: LoadBalancerKind, li
     if let Some(group) = listener.default_group() {
         targets(own, group);
     }
+    let redirects = listener.host_redirects.iter();
+    own.named("host-redirects", redirects.map(|redirect| (redirect.from.to_string(), text(&redirect.to))));
     own.list(
         "rules",
         listener.rules.iter().map(|rule| {
@@ -88,6 +93,7 @@ fn listener_v2(own: &mut Fields, topology: &Topology, kind: LoadBalancerKind, li
             own.list("path", rule.paths.iter().map(text));
             own.add("forward", text(&listener.group_of(rule).forward));
             targets(&mut own, listener.group_of(rule));
+            rule_settings(&mut own, &rule.settings, listener.group_of(rule));
             own.done()
         }),
     );
@@ -99,4 +105,30 @@ fn listener_v2(own: &mut Fields, topology: &Topology, kind: LoadBalancerKind, li
     }
     own.maybe("tls-policy", listener.tls_policy.as_ref().map(|policy| known(policy, text)));
     own.list("extra-certificates", listener.extra_certificates.iter().map(text));
+}
+
+fn rule_settings(fields: &mut Fields, settings: &RuleSettings, group: &TargetGroup) {
+    fields.list("clients", settings.clients.iter().map(|client| text(&client.name)));
+    let passwords = settings.users.iter().map(|(user, secret)| {
+        let mut password = Fields::default();
+        password.add("secret", text(secret));
+        (user.clone(), password.done())
+    });
+    fields.named("basic-auth", passwords);
+    if settings.is_in_maintenance {
+        let page = settings.maintenance_page.as_ref();
+        fields.add("maintenance", page.map_or(Shown::Truth(true), |page| text(&page.source)));
+    }
+    fields.maybe("error-page", group.error_page.as_ref().map(|page| text(&page.source)));
+    let headers = settings.response_headers.iter();
+    fields.named("response-headers", headers.map(|(name, value)| (name.clone(), text(value))));
+    if group.compresses {
+        fields.add("compress", Shown::Truth(true));
+    }
+    if group.is_sticky {
+        fields.add("sticky", Shown::Truth(true));
+    }
+    if settings.logs_all {
+        fields.add("access-log", text(&"all"));
+    }
 }

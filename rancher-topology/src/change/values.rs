@@ -7,7 +7,7 @@ use super::ends::{Matched, by_key};
 use crate::collections::CollectBTree as _;
 use crate::document::Scheme;
 use crate::policy::{Direction, RulePeer, SecurityPolicy};
-use crate::topology::{Listener, LoadBalancer, Node, NodeId, Pool, SubnetId, Topology};
+use crate::topology::{Listener, ListenerRule, LoadBalancer, Node, NodeId, Pool, SubnetId, Topology};
 
 pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
     let mut all = Values::of(old, new);
@@ -213,8 +213,11 @@ fn listener_details(listeners: &[Listener]) -> BTreeMap<String, String> {
         for (number, rule) in (1..).zip(&listener.rules) {
             all.insert(
                 format!("rule {number} on {port}"),
-                format!("{}: {}", rule.condition(), listener.group_of(rule).key()),
+                format!("{}: {}", rule.condition(), rule_details(listener, rule).join(", ")),
             );
+        }
+        for redirect in &listener.host_redirects {
+            all.insert(format!("redirect from {} on {port}", redirect.from), redirect.to.to_string());
         }
         let source = if *listener.preserve_client_address { ", with the client's address" } else { "" };
         let host = listener.health_check_host.as_ref().map(|host| format!(" as {host}")).unwrap_or_default();
@@ -232,6 +235,23 @@ fn listener_details(listeners: &[Listener]) -> BTreeMap<String, String> {
         );
     }
     all
+}
+
+fn rule_details(listener: &Listener, rule: &ListenerRule) -> Vec<String> {
+    let (group, settings) = (listener.group_of(rule), &rule.settings);
+    let mut details = vec![group.key()];
+    details.extend(settings.restrictions());
+    details.extend(settings.users.iter().map(|(user, _)| format!("user {user}")));
+    details.extend(settings.maintenance_page.iter().map(|page| format!("page {}", page.source)));
+    details.extend(group.error_page.iter().map(|page| format!("error page {}", page.source)));
+    details.extend(settings.response_headers.iter().map(|(name, value)| format!("{name}: {value}")));
+    if group.compresses {
+        details.push("compressed".to_owned());
+    }
+    if settings.logs_all {
+        details.push("all requests logged".to_owned());
+    }
+    details
 }
 
 /// Compares the IPv6 rules of security groups. Nodes have no IPv6 addresses in a topology.

@@ -104,14 +104,14 @@ constructor! {
     /// Creates a load balancer in front of a pool, without listeners.
     LoadBalancer(targets: Name) {targets: one(targets)}
     kind placement address listeners subnets groups scheme health_check idle_timeout drain_timeout title allow
-    renamed_from health_check_host trusted_proxies
+    renamed_from health_check_host trusted_proxies access_log
 }
 
 constructor! {
     /// Creates a listener. Set its `forward`, `redirect` or `rules`.
     Listener(listen: ListenerPort) {listen: listen.into(), forward: super::entry::no_forward()}
     health_check proxy_protocol certificate extra_certificates tls_policy targets redirect rules
-    preserve_client_address allow domain zone health_check_host certificate_secret
+    preserve_client_address allow domain zone health_check_host certificate_secret host_redirects
 }
 
 constructor! {

@@ -2,13 +2,14 @@
 
 use std::net::Ipv4Addr;
 
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Allow, OneOrMany, Spanned};
 use crate::diagnostic::Span;
 use crate::scalar::{
-    DatabaseEngine, Duration, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber, Text,
+    DatabaseEngine, Duration, HealthTarget, Key, ListenerPort, ListenerProtocol, Name, PortNumber, Text,
 };
 
 /// A load balancer.
@@ -52,7 +53,11 @@ pub struct LoadBalancer {
     /// `X-Forwarded-For` and similar headers.
     #[serde(default)]
     pub trusted_proxies: OneOrMany<Spanned<crate::scalar::AddressRange>>,
-    /// The time until an idle connection is closed. Default: `60s`, or `350s` for the kind `network`.
+    /// For the kind `haproxy`: the HTTP requests that it logs. Default: `failed`.
+    #[serde(default)]
+    pub access_log: Option<Spanned<super::AccessLog>>,
+    /// The time until an idle connection is closed, which also limits the wait for a response. Default: `60s`, or `350s`
+    /// for the kind `network`.
     #[serde(default)]
     pub idle_timeout: Option<Spanned<Duration>>,
     /// The time that open connections get when a target leaves. Default: `60s` for the kinds `application` and
@@ -124,8 +129,8 @@ pub enum Scheme {
 pub struct Listener {
     /// The port and protocol on the load balancer: `443/ssl`.
     pub listen: Spanned<ListenerPort>,
-    /// The port and protocol on the targets: `8080/tcp`. Required unless the listener has `redirect`, or `rules` in the
-    /// kind `haproxy`.
+    /// The port and protocol on the targets: `8080/tcp`. Required unless the listener has `redirect` or `rules`. With
+    /// only `rules`, other requests get the status 404.
     #[serde(default = "no_forward", skip_serializing_if = "is_no_forward")]
     pub forward: Spanned<ListenerPort>,
     /// The health check for this listener's targets; not for the kind `classic`. Default: that of the load balancer,
@@ -160,6 +165,10 @@ pub struct Listener {
     /// Redirects requests to another listener instead of forwarding them: `443/https`. Kinds `application` and `haproxy`.
     #[serde(default)]
     pub redirect: Option<Spanned<ListenerPort>>,
+    /// Redirects the requests for some host names to other names, before any rule: `{www.example.com: example.com}`.
+    /// Kinds `application` and `haproxy`.
+    #[serde(default)]
+    pub host_redirects: IndexMap<Spanned<crate::scalar::DnsName>, Spanned<crate::scalar::DnsName>>,
     /// Sends some requests to other targets or ports. The first matching rule applies. Kinds `application` and `haproxy`.
     #[serde(default)]
     pub rules: Vec<Spanned<ListenerRule>>,
@@ -215,6 +224,32 @@ pub struct ListenerRule {
     /// The health check for these targets. Default: a request for `/` at the `forward` port.
     #[serde(default)]
     pub health_check: Option<Spanned<HealthTarget>>,
+    /// The only entries of `endpoints` that may send these requests: `clients: office`. Others get the status 403. Default: everyone.
+    #[serde(default)]
+    pub clients: OneOrMany<Spanned<String>>,
+    /// The users that may send these requests, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
+    #[serde(default)]
+    pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
+    /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
+    #[serde(default)]
+    pub maintenance: Option<Spanned<super::Maintenance>>,
+    /// The HTML file that the proxy sends when it gets no response, relative to the topology file: `pages/down.html`.
+    /// Not on AWS.
+    #[serde(default)]
+    pub error_page: Option<Spanned<String>>,
+    /// Headers for every response: `response-headers: {Strict-Transport-Security: max-age=31536000}`. An empty value
+    /// removes the header. Not on AWS.
+    #[serde(default)]
+    pub response_headers: IndexMap<Spanned<Key>, String>,
+    /// If `true`, the proxy compresses text with gzip. Not on AWS.
+    #[serde(default)]
+    pub compress: Option<Spanned<bool>>,
+    /// If `true`, a cookie keeps each client with one replica.
+    #[serde(default)]
+    pub sticky: Option<Spanned<bool>>,
+    /// The requests that the proxy logs. Default: as its load balancer says, or else `failed`. Not on AWS.
+    #[serde(default)]
+    pub access_log: Option<Spanned<super::AccessLog>>,
 }
 
 /// A database or cache that does not run on the nodes; on AWS an RDS instance or an ElastiCache replication group.

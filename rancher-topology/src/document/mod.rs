@@ -35,6 +35,7 @@ mod renamed;
 mod schema;
 mod security;
 mod services;
+mod sites;
 pub(crate) mod source;
 mod spanned;
 mod syntax;
@@ -75,6 +76,7 @@ pub use services::{
     Environment, FromModel, Health, Naming, OnChange, Probe, Quorum, Restart, Scope, Service, Starter,
     Stated, TrafficTo, Tunnel, Update,
 };
+pub use sites::{AccessLog, Maintenance, SitePassword};
 pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
 pub use vpc::{Access, Nat, VpcEndpoint};

@@ -120,11 +120,43 @@ pub struct Service {
     /// The ports that the process listens on: `listen: [5432]`. Default: the container ports of `publish`.
     #[serde(default)]
     pub listen: Option<Vec<Spanned<Ports>>>,
-    /// The public host names of the service: `domain: shop.example.com`. The load balancer `sites` serves them over HTTPS,
-    /// and forwards to the first port of `listen`.
-    #[serde(default, deserialize_with = "super::spanned::domains")]
-    #[schemars(with = "OneOrMany<crate::scalar::DomainName>")]
+    /// The public host names of the service: `domain: shop.example.com`. With a path, as in `shop.example.com/api`, it gets
+    /// only the requests at and below that path. The load balancer `sites` forwards them to the first port of `listen`.
+    #[serde(default, deserialize_with = "super::spanned::site_addresses")]
+    #[schemars(with = "OneOrMany<crate::scalar::SiteAddress>")]
     pub domain: OneOrMany<Spanned<crate::scalar::DnsName>>,
+    /// Further host names that redirect to the first `domain`: `redirect-from: www.example.com`.
+    #[serde(default)]
+    pub redirect_from: OneOrMany<Spanned<crate::scalar::DnsName>>,
+    /// If `false`, the site is served over plain HTTP on port 80, and gets no certificate. Default: `true`.
+    #[serde(default)]
+    pub https: Option<Spanned<bool>>,
+    /// The only entries of `endpoints` that get the site: `clients: office`. Others get the status 403. Default: everyone.
+    #[serde(default)]
+    pub clients: OneOrMany<Spanned<String>>,
+    /// The users that may see the site, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
+    #[serde(default)]
+    pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
+    /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
+    #[serde(default)]
+    pub maintenance: Option<Spanned<super::Maintenance>>,
+    /// The HTML file that the proxy sends when it gets no response, relative to the topology file: `pages/down.html`.
+    /// Not on AWS.
+    #[serde(default)]
+    pub error_page: Option<Spanned<String>>,
+    /// Headers for every response: `response-headers: {Strict-Transport-Security: max-age=31536000}`. An empty value
+    /// removes the header. Not on AWS.
+    #[serde(default)]
+    pub response_headers: IndexMap<Spanned<Key>, String>,
+    /// If `true`, the proxy compresses text with gzip. Not on AWS.
+    #[serde(default)]
+    pub compress: Option<Spanned<bool>>,
+    /// If `true`, a cookie keeps each client with one replica.
+    #[serde(default)]
+    pub sticky: Option<Spanned<bool>>,
+    /// The requests that the proxy logs. Default: as its load balancer says, or else `failed`. Not on AWS.
+    #[serde(default)]
+    pub access_log: Option<Spanned<super::AccessLog>>,
     /// The servers that the service connects to: `traffic-to: ["cache:6379", "internet:443"]`.
     #[serde(default)]
     pub traffic_to: OneOrMany<Spanned<TrafficTo>>,

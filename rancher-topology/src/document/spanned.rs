@@ -127,6 +127,14 @@ pub(super) fn domains<'de, D: Deserializer<'de>>(
     Ok(all.0.into_iter().map(|own| Spanned::new(own.value.0, own.span)).collect())
 }
 
+/// Deserializes host names that can also end with a path.
+pub(super) fn site_addresses<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<OneOrMany<Spanned<DnsName>>, D::Error> {
+    let all = OneOrMany::<Spanned<crate::scalar::SiteAddress>>::deserialize(deserializer)?;
+    Ok(all.0.into_iter().map(|address| Spanned::new(address.value.0, address.span)).collect())
+}
+
 impl From<Spanned<PortNumber>> for Spanned<u16> {
     fn from(port: Spanned<PortNumber>) -> Self {
         Self::new(port.value.into(), port.span)

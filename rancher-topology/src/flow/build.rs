@@ -108,6 +108,17 @@ impl FlowGraph {
                     });
                 }
             }
+            for client in listener.clients() {
+                self.add(Flow {
+                    client: FlowEndpoint::External(client.id),
+                    server: FlowEndpoint::LoadBalancer(id),
+                    ports: tcp(listener.listen.port),
+                    route: Route::Direct,
+                    scope: Scope::EveryNode,
+                    reason: Reason::Stated,
+                    span: client.span,
+                });
+            }
             for group in &listener.target_groups {
                 for socket in group.forward.sockets() {
                     self.towards_targets(

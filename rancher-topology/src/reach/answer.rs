@@ -201,6 +201,8 @@ pub enum Cause {
     NotPublished,
     /// The port has no listener.
     NothingListens,
+    /// A load balancer forwards these requests only for other `clients`.
+    NotAmongClients,
 }
 
 /// A suggested addition to the topology file.

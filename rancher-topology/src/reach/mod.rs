@@ -9,6 +9,7 @@
 mod answer;
 mod assertion;
 mod classes;
+mod clients;
 mod crossing;
 mod external;
 mod isolation;

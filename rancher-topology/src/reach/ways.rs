@@ -10,7 +10,7 @@ use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner, Route};
 use crate::policy::private;
 use crate::policy::{DirectRouting, Endpoints, Member};
 use crate::scalar::{ListenerProtocol, PortNumber, PortRange, Ports, Protocol, Publish};
-use crate::topology::{InstanceId, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceNetwork};
+use crate::topology::{InstanceId, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceNetwork, TargetGroup};
 
 const LOCALHOST: Ipv4Addr = Ipv4Addr::LOCALHOST;
 
@@ -55,7 +55,9 @@ impl Reach<'_> {
                 vec![self.to_outside(question)]
             }
         };
-        ways.order_by_key(|way| (way.verdict, way.refusals().count()));
+        // For a private site, the useful answer is its `clients`, and not a rule that would open its host port.
+        let lacks_client = |way: &Way| way.refusals().any(|refusal| refusal.cause == Cause::NotAmongClients);
+        ways.order_by_key(|way| (way.verdict, way.refusals().count(), !lacks_client(way)));
         ways
     }
 
@@ -499,17 +501,16 @@ impl Reach<'_> {
         }
         for id in topology.load_balancer_ids() {
             for listener in &topology[id].listeners {
-                if !listener
-                    .target_groups
-                    .iter()
-                    .any(|own| own.has(node) && own.forward.sockets().any(|own| own == ports))
-                {
+                let leads_here =
+                    |group: &TargetGroup| group.has(node) && group.forward.sockets().any(|own| own == ports);
+                if !listener.target_groups.iter().any(leads_here) {
                     continue;
                 }
                 let balancer = ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id));
                 let listen = Ports { range: single(listener.listen.port), ..ports };
                 let path = self.cross(Path::new(question), client, &balancer, listen);
                 let path = path.taken_by(topology[id].name.to_string());
+                let path = self.among_clients(path, id, listener, leads_here);
                 let mut path = self.cross(path, &balancer, &there, ports);
                 if *listener.preserve_client_address {
                     path = self.with_client_address(path, id, node);
@@ -541,7 +542,12 @@ impl Reach<'_> {
             let socket = |port| Ports { range: single(port), ..ports };
             let balanced = ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(balancer));
             let path = self.cross(Path::new(question), client, &balanced, socket(listen));
-            let path = path.taken_by(topology[balancer].name.to_string());
+            let mut path = path.taken_by(topology[balancer].name.to_string());
+            if let Some(listener) = topology[balancer].listeners.iter().find(|own| own.listen.port == listen)
+            {
+                let leads_here = |group: &TargetGroup| group.forward.port == forward && group.has(node);
+                path = self.among_clients(path, balancer, listener, leads_here);
+            }
             let path = self.cross(
                 path,
                 &balanced,

@@ -131,6 +131,7 @@ pub(super) fn interruptions(
     unchecked.extend(left_groups(old, new, moves));
     unchecked.extend(kept_behind_new_rules(new, steps));
     unchecked.extend(super::stand_ins::doubts(old, new, steps));
+    unchecked.extend(super::sites::closed_sites(old, new));
     let (down, degraded): (Vec<_>, Vec<_>) = stale.into_iter().partition(|one| lacks_requirement(new, one));
     all.extend(down);
     all.extend(indirect(new, &all));

@@ -19,6 +19,7 @@ pub mod planning;
 mod ports;
 mod rounds;
 mod settings;
+mod sites;
 mod stand_ins;
 mod timeline;
 mod unchecked;

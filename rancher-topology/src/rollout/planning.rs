@@ -17,6 +17,7 @@ use crate::topology::{NodeId, Service, ServiceId, Topology};
 pub use super::clients::{caching_clients, users_of};
 pub use super::outline::Outline;
 pub use super::rounds::has_rounds;
+pub use super::sites::opened_sites;
 pub use super::stand_ins::{is_switched, switched_ports};
 
 /// The effect on a container or a host process.

@@ -45,6 +45,14 @@ pub enum Unchecked {
     },
     /// This service starts first, while its proxies still have their earlier settings for it.
     ProxyChanges(Name),
+    /// A site goes into maintenance, or gets fewer `clients` or its first password.
+    #[non_exhaustive]
+    SiteCloses {
+        /// Its host and path.
+        site: String,
+        /// Its new restrictions, such as `only for office`.
+        restrictions: Vec<String>,
+    },
 }
 
 impl fmt::Display for Unchecked {
@@ -59,6 +67,9 @@ impl fmt::Display for Unchecked {
                 f,
                 "{service} starts first, but its `update` or its health check changes too. Requests can fail until the proxies have reloaded"
             ),
+            Self::SiteCloses { site, restrictions } => {
+                write!(f, "{site} closes to clients that it has now. It will be {}", restrictions.join(", "))
+            }
             Self::Source(path) => write!(
                 f,
                 "the earlier contents of {} are unknown; to compare them, pass OLD as REV:PATH or as a rendered folder",

@@ -19,6 +19,9 @@ pub enum InvalidAddress {
     /// Not a DNS name.
     #[error("`{0}` is not a DNS name")]
     Name(String),
+    /// Not the path of a site.
+    #[error("`{0}` is not a path prefix")]
+    Path(String),
 }
 
 impl Refusal for InvalidAddress {
@@ -26,6 +29,12 @@ impl Refusal for InvalidAddress {
         match self {
             Self::Range(word) if means_internet(word) => Some("`internet`".to_owned()),
             Self::Range(word) => word.parse::<DnsName>().ok().map(|name| format!("`host: {name}`")),
+            Self::Path(_) => {
+                Some("up to 120 letters, digits and `-._~/`, as in `example.com/api`".to_owned())
+            }
+            Self::Name(word) if word.starts_with("http://") => Some(
+                "the name without scheme. For a site with plain HTTP, write `https: false` beside `domain`".to_owned(),
+            ),
             Self::Name(word) => {
                 word.parse::<AddressRange>().ok().map(|range| format!("a name such as `app.example.com`; only an entry of `endpoints` can have `addresses: {range}` instead"))
             }
@@ -69,7 +78,7 @@ super::one_word!(
 );
 
 /// A host name in lower case, without a final dot. Source: RFC 1123, section 2.1.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DnsName(String);
 
 impl DnsName {
@@ -77,6 +86,16 @@ impl DnsName {
     #[must_use]
     pub fn is_wildcard(&self) -> bool {
         self.0.starts_with('*')
+    }
+
+    /// Returns the name without its path. Only the `domain` of a service in a document can have one.
+    pub(crate) fn host(&self) -> Self {
+        Self(self.0[..self.0.len() - self.path().len()].to_owned())
+    }
+
+    /// Returns that path, without a final slash.
+    pub(crate) fn path(&self) -> &str {
+        self.0.find('/').map_or("", |start| &self.0[start..])
     }
 
     /// Returns whether a certificate for this wildcard is valid for `other` (RFC 9525, section 6.3).
@@ -147,4 +166,39 @@ super::one_word!(
     "string",
     r"^(\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*$",
     "a DNS name in ASCII, without scheme or port: `shop.example.com`, `\"*.example.com\"`"
+);
+
+/// A [`DomainName`] with an optional path prefix.
+pub(crate) struct SiteAddress(pub(crate) DnsName);
+
+impl FromStr for SiteAddress {
+    type Err = InvalidAddress;
+
+    fn from_str(word: &str) -> Result<Self, InvalidAddress> {
+        let (host, written) = word.split_at(word.find('/').unwrap_or(word.len()));
+        let Ok(DomainName(host)) = host.parse() else { return Err(InvalidAddress::Name(word.to_owned())) };
+        // People also write a prefix as `/api/` or `/api/*`.
+        let path = written.strip_suffix("/*").or_else(|| written.strip_suffix('/')).unwrap_or(written);
+        let is_segment = |segment: &str| {
+            !matches!(segment, "" | "." | "..")
+                && segment.chars().all(|sign| sign.is_ascii_alphanumeric() || "-._~".contains(sign))
+        };
+        if path.len() > 120 || !path.split('/').skip(1).all(is_segment) {
+            return Err(InvalidAddress::Path(written.to_owned()));
+        }
+        Ok(Self(DnsName(format!("{host}{path}"))))
+    }
+}
+
+impl fmt::Display for SiteAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+super::one_word!(
+    SiteAddress,
+    "string",
+    r"^(\*\.)?[A-Za-z0-9][A-Za-z0-9.-]*(/[A-Za-z0-9._~/-]*\*?)?$",
+    "a DNS name in ASCII, without scheme or port: `shop.example.com`, `example.com/api`, `\"*.example.com\"`"
 );

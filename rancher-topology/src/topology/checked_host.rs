@@ -1,6 +1,6 @@
-//! The `Host` header of a load balancer's health check.
+//! The settings that a load balancer's health check takes from the probe of the checked service.
 
-use super::{Listener, Service, ServiceNetwork, TargetGroup, Topology};
+use super::{Health, Listener, Service, ServiceNetwork, TargetGroup, Topology};
 use crate::scalar::{DnsName, Protocol};
 
 impl Topology {
@@ -33,14 +33,31 @@ impl Topology {
             .filter(|_| !check.path.is_empty())
     }
 
+    /// Returns the health settings of the service whose probe asks the same port as the check of some targets.
+    #[must_use]
+    pub fn health_behind(&self, group: &TargetGroup) -> Option<&Health> {
+        let instances = group.targets.iter().flat_map(|node| self.instances_on(*node));
+        let mut services = instances.map(|instance| &self[self[*instance].service]);
+        services.find_map(|service| self.health_at(service, group.health_check.port))
+    }
+
     /// Returns the stated `host` of a service's probe, if a port of the node leads to the port of that probe.
     pub(crate) fn probe_host_at<'t>(&self, service: &'t Service, port: u16) -> Option<&'t DnsName> {
+        self.health_at(service, port)?.host.as_ref()
+    }
+
+    fn health_at<'t>(&self, service: &'t Service, port: u16) -> Option<&'t Health> {
         let health = service.health.as_ref()?;
-        let (host, inner) = (health.host.as_ref()?, health.probe.port()?);
+        if self.port_behind(service, port)? == health.probe.port()? { Some(health) } else { None }
+    }
+
+    /// Returns the port in a service's network namespace to which a TCP port of its nodes leads.
+    pub(super) fn port_behind(&self, service: &Service, port: u16) -> Option<u16> {
         let owner = if let ServiceNetwork::Of(owner) = service.network { &self[owner] } else { service };
-        let mut published = owner.publish.iter().filter(|own| own.protocol == Protocol::Tcp);
-        let leads_there = owner.network == ServiceNetwork::Host && port == inner
-            || published.any(|own| own.container_port_of(port) == Some(inner));
-        leads_there.then_some(host)
+        if owner.network == ServiceNetwork::Host {
+            return Some(port);
+        }
+        let mut published = owner.publish.iter().filter(|publish| publish.protocol == Protocol::Tcp);
+        published.find_map(|publish| publish.container_port_of(port))
     }
 }

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::references::Checker;
-use super::{Known, Topology};
+use super::{Known, Page, ServiceKind, Topology};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::scalar::{FileMode, FileOwner, Name};
@@ -83,6 +83,25 @@ impl Topology {
         }
         self.services.iter_mut().for_each(super::Service::find_secrets);
         errors.extend(Checker::new(self, true).sources());
+        errors.extend(self.pages_too_large());
+        errors
+    }
+
+    /// HAProxy would refuse its whole configuration for such a page. Pages are its only files with a `source`.
+    fn pages_too_large(&self) -> Vec<Diagnostic> {
+        let proxies = self.services.iter().filter(|service| service.kind == ServiceKind::Balancer);
+        let mut errors = Vec::new();
+        for file in proxies.flat_map(|service| &service.files) {
+            let Some((source, text)) = file.source.as_ref().zip(file.text.as_ref()) else { continue };
+            if text.len() > Page::MOST_BYTES {
+                let message = format!("the page `{}` has {} bytes", source.escape_debug(), text.len());
+                errors.push(
+                    Diagnostic::error("file-contents", message, file.span)
+                        .why(format!("HAProxy sends pages of up to {} bytes", Page::MOST_BYTES))
+                        .help("shorten the page, and load its images and fonts from another host"),
+                );
+            }
+        }
         errors
     }
 

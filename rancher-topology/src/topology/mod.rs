@@ -6,6 +6,7 @@ mod access;
 mod acme;
 mod alerts;
 mod assertion;
+mod aws_rules;
 mod backups;
 mod bridges;
 mod build;
@@ -35,6 +36,7 @@ mod programs;
 mod rancher;
 pub(crate) mod references;
 mod resolve;
+mod rule_settings;
 mod services;
 mod target_group;
 mod unique_names;
@@ -46,6 +48,7 @@ pub use access::{Access, Permission};
 pub use acme::Acme;
 pub use alerts::Alerts;
 pub use assertion::Assertion;
+pub use aws_rules::{AwsAction, AwsRule};
 pub use backups::{Backup, BackupMethod, Backups};
 pub use bridges::Bridge;
 pub use build::Build;
@@ -75,6 +78,7 @@ pub use rancher::Rancher1;
 pub use references::Segment;
 pub(crate) use resolve::{PUBLIC_TRAFFIC, secret};
 pub use resolve::{Resolution, resolve};
+pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
 pub use services::{
     Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,
     ServiceNetwork, StartedBy, Starter, Traffic, TrafficTarget, TunnelEnd, TunnelMode,

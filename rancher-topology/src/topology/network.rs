@@ -251,6 +251,10 @@ pub struct Listener {
     pub tls_policy: Option<Known<Name>>,
     /// The listener to which requests are redirected, unless a rule matches.
     pub redirect: Option<ListenerPort>,
+    /// The host names that are redirected before any rule.
+    pub host_redirects: Vec<super::HostRedirect>,
+    /// True if HAProxy also logs the successful requests that match no rule.
+    pub logs_all: bool,
     /// The rules, in the order in which they are tried.
     pub rules: Vec<ListenerRule>,
     /// The distinct destinations of the listener and its rules. The listener's own one, if it has one, is first.

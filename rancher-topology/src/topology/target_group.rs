@@ -21,6 +21,12 @@ pub struct TargetGroup {
     pub names: Vec<Name>,
     /// The health check.
     pub health_check: Known<HealthTarget>,
+    /// True if a cookie keeps each client with one target.
+    pub is_sticky: bool,
+    /// True if the load balancer compresses text.
+    pub compresses: bool,
+    /// The page for the requests that get no response from a target.
+    pub error_page: Option<super::Page>,
     /// The location of the listener or of the first rule that forwards here.
     pub span: Span,
 }
@@ -35,6 +41,8 @@ pub struct ListenerRule {
     pub paths: Vec<String>,
     /// The position in [`Listener::target_groups`].
     pub group: usize,
+    /// The checks and changes for these requests.
+    pub settings: super::RuleSettings,
 }
 
 impl ListenerRule {
@@ -42,6 +50,12 @@ impl ListenerRule {
     #[must_use]
     pub fn condition(&self) -> String {
         [&self.hosts[..], &self.paths[..]].concat().join(" ")
+    }
+
+    /// Returns the condition with its restrictions: `admin.example.com, only for office`.
+    #[must_use]
+    pub fn summary(&self) -> String {
+        [vec![self.condition()], self.settings.restrictions()].concat().join(", ")
     }
 }
 
@@ -61,7 +75,9 @@ impl TargetGroup {
     fn key_with(&self, mut names: Vec<&str>) -> String {
         names.sort_unstable();
         let on = if names.is_empty() { "" } else { " on " };
-        format!("{} to {}{on}{}", self.listen.port, self.forward, names.join(" "))
+        // Terraform leaves stickiness on when its block is removed, so a group without it has to be a new one.
+        let sticky = if self.is_sticky { " with stickiness" } else { "" };
+        format!("{} to {}{on}{}{sticky}", self.listen.port, self.forward, names.join(" "))
     }
 
     /// Returns the keys that the group had before its pools or nodes were renamed.

@@ -1,6 +1,7 @@
 //! One rented server with two sites grows to three servers. Clients on the internet judge.
 
 mod lab;
+mod rules;
 mod updates;
 
 use std::fs;

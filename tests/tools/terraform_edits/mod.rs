@@ -9,6 +9,7 @@ mod kubernetes;
 mod module;
 mod private;
 mod project;
+mod sites;
 mod table;
 mod versions;
 mod web;

@@ -25,6 +25,51 @@ pub struct Printed {
     openings: Vec<Open>,
     /// Descriptions of the IPv6 rules. The topology has no IPv6 addresses.
     over_ipv6: Vec<String>,
+    /// The rules of load balancers that have `clients`. Other clients can connect to the port, and get the status 403.
+    restricted: Vec<Restricted>,
+}
+
+/// Requests that a load balancer forwards only for some endpoints.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct Restricted {
+    /// The name of the load balancer.
+    load_balancer: String,
+    /// The port of its listener.
+    pub port: u16,
+    /// Patterns for the host. Empty for every host.
+    hosts: Vec<String>,
+    /// Patterns for the path. Empty for every path.
+    paths: Vec<String>,
+    /// The names of the endpoints.
+    clients: Vec<String>,
+}
+
+impl Restricted {
+    /// Describes the rule: `sites:443 admin.example.com: only office`.
+    pub fn words(&self) -> String {
+        let condition = [&self.hosts[..], &self.paths[..]].concat().join(" ");
+        format!("{}:{} {condition}: only {}", self.load_balancer, self.port, self.clients.join(", "))
+    }
+}
+
+/// Returns the rules with `clients`, in the order of the file.
+pub fn restricted(topology: &Topology) -> Vec<Restricted> {
+    let mut all = Vec::new();
+    for balancer in &topology.load_balancers {
+        for listener in &balancer.listeners {
+            let rules = listener.rules.iter().filter(|rule| !rule.settings.clients.is_empty());
+            all.extend(rules.map(|rule| Restricted {
+                load_balancer: balancer.name.to_string(),
+                port: listener.listen.port,
+                hosts: rule.hosts.clone(),
+                paths: rule.paths.clone(),
+                clients: rule.settings.clients.iter().map(|client| client.name.to_string()).collect(),
+            }));
+        }
+    }
+    all
 }
 
 /// A class of equivalent endpoints.
@@ -94,6 +139,7 @@ pub fn json(topology: &Topology, matrix: &Matrix, openings: &[Opening], over_ipv
         classes: matrix.classes().iter().map(|class| alike(topology, class)).collect(),
         openings: openings.iter().map(|opening| open(topology, opening)).collect(),
         over_ipv6,
+        restricted: restricted(topology),
     }
 }
 

@@ -53,7 +53,9 @@ pub(super) fn run(input: &Input, ports: Option<Ports>, format: Format, all: bool
     let shown = Shown { topology: &topology, matrix: &matrix, ports, over_v6 };
     crate::cli::print(&match format {
         Format::Table if all || openings.is_empty() => shown.text(&openings),
-        Format::Table => short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules(),
+        Format::Table => {
+            short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules() + &shown.restricted()
+        }
         Format::Csv => shown.csv(&openings),
         Format::Json => crate::cli::json(&matrix::json(&topology, &matrix, &openings, shown.over_v6)),
     })?;
@@ -99,6 +101,7 @@ impl Shown<'_> {
         }
         end.push_str(" over IPv4.\n");
         end.push_str(&self.ipv6_rules());
+        end.push_str(&self.restricted());
         let words = |opening: &Opening| {
             let doubt = if opening.verdict == Verdict::Possible { "possibly " } else { "" };
             format!("{doubt}{}", opening.services)
@@ -137,6 +140,16 @@ impl Shown<'_> {
             return String::new();
         }
         format!("IPv6 rules (the rows above are for IPv4):\n  {}\n", self.over_v6.join("\n  "))
+    }
+
+    fn restricted(&self) -> String {
+        let mut rules = matrix::restricted(self.topology);
+        rules.retain(|rule| self.ports.is_none_or(|ports| ports.range.contains(rule.port)));
+        if rules.is_empty() {
+            return String::new();
+        }
+        let lines: Vec<String> = rules.iter().map(matrix::Restricted::words).collect();
+        format!("Sites with `clients` (others get the status 403):\n  {}\n", lines.join("\n  "))
     }
 
     fn listening(&self, opening: &Opening) -> String {

@@ -11,6 +11,7 @@ mod order;
 mod problems;
 mod restore;
 mod sequence;
+mod sites;
 
 use rancher_topology::Topology;
 

@@ -24,6 +24,7 @@ pub(super) fn add(context: Context<'_>, record: &Record, plan: &mut Plan) {
     if !plan.steps.is_empty() && !context.options.rolls_back() {
         plan.warnings.extend(older_file(context, record));
     }
+    plan.warnings.extend(super::sites::warnings(context));
     plan.notes.extend(acme::note(context.topology, context.survey));
     plan.notes.extend(super::restore::first_backups(context));
     plan.warnings.extend(super::restore::abandoned_backups(context));

@@ -43,7 +43,13 @@ pub(super) fn of(topology: &Topology, balancer: &LoadBalancer) -> Listeners {
     };
     for own in &balancer.listeners {
         let listen = || own.listen.to_string();
-        let rules = own.rules.iter().map(|rule| (Some(rule.condition()), Some(own.group_of(rule))));
+        all.rows.extend(own.host_redirects.iter().map(|redirect| Row {
+            listen: listen(),
+            condition: Some(redirect.from.to_string()),
+            to: redirect.to.to_string(),
+            group: None,
+        }));
+        let rules = own.rules.iter().map(|rule| (Some(rule.summary()), Some(own.group_of(rule))));
         let rest =
             Some((None, own.default_group())).filter(|(_, group)| group.is_some() || own.redirect.is_some());
         all.rows.extend(rules.chain(rest).map(|(condition, group)| Row {

@@ -1,13 +1,15 @@
 //! The configuration files of `haproxy` and `keepalived`, for load balancers that run on nodes.
 
 pub(super) mod acme;
+mod backends;
 mod listeners;
+mod routes;
 
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{ConfigFile, Haproxy, NodeId};
+use rancher_topology::topology::{ConfigFile, Haproxy, NodeId, RuleSettings};
 use serde::Serialize;
 
 use self::listeners::Proxy;
@@ -23,6 +25,8 @@ struct Node {
     peers: Vec<Raw>,
     routers: Vec<Router>,
     proxies: Vec<Proxy>,
+    /// The bytes that a response needs for the headers of its rule.
+    header_room: usize,
     kubernetes: Option<Server>,
 }
 
@@ -81,6 +85,18 @@ fn listener_check(address: Ipv4Addr) -> String {
     format!("/usr/bin/env grep -qE ': ({little:08X}|{big:08X}):.... 00000000:0000 0A' /proc/net/tcp")
 }
 
+/// Returns a fixed size, so that the memory of HAProxy does not depend on the text of a header.
+fn header_room(topology: &Topology, node: NodeId) -> usize {
+    let balancers = topology.haproxies().filter(|(_, haproxy)| haproxy.nodes.contains(&node));
+    let mut rules =
+        balancers.flat_map(|(id, _)| &topology[id].listeners).flat_map(|listener| &listener.rules);
+    if rules.any(|rule| !rule.settings.response_headers.is_empty()) {
+        RuleSettings::MOST_HEADER_BYTES
+    } else {
+        0
+    }
+}
+
 fn view(topology: &Topology, node: NodeId) -> Result<Node, RenderError> {
     let (mut routers, mut proxies, mut nodes) = (Vec::new(), Vec::new(), &[][..]);
     for (id, own) in topology.haproxies().filter(|(_, own)| own.nodes.contains(&node)) {
@@ -108,6 +124,7 @@ fn view(topology: &Topology, node: NodeId) -> Result<Node, RenderError> {
         address: Raw::number(topology[node].address),
         priority: 200 - nodes.iter().take_while(|peer| **peer != node).count().min(199),
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
+        header_room: header_room(topology, node),
         routers,
         proxies,
         kubernetes: topology.kubernetes_on(node).filter(|_| is_direct).map(|cluster| Server {

@@ -206,10 +206,12 @@ fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
         Subject::Service(id) if topology[id].is_job() && topology[id].process.is_some() => {
             "command on the node".to_owned()
         }
-        Subject::Service(id) => topology[id]
-            .process
-            .as_ref()
-            .map_or_else(|| short_image(&topology[id].image), |own| own.unit.clone()),
+        Subject::Service(id) => only_for(topology, id).unwrap_or_else(|| {
+            topology[id]
+                .process
+                .as_ref()
+                .map_or_else(|| short_image(&topology[id].image), |own| own.unit.clone())
+        }),
         Subject::Mesh(id) => format!("tunnels for {}", topology[topology[id].carries].name),
         Subject::Database(id) => topology[id].engine.to_string(),
         Subject::Pool(id) if topology[id].has_engine() => {
@@ -217,6 +219,17 @@ fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
         }
         Subject::Pool(id) => topology[id].os.to_string(),
     }
+}
+
+/// Names the clients of a private site. The arrows cannot show them, because all sites share the load balancer's ports.
+fn only_for(topology: &Topology, service: ServiceId) -> Option<String> {
+    let rules = topology.rules_to(&topology[service]);
+    if rules.is_empty() || rules.iter().any(|(_, rule)| rule.settings.clients.is_empty()) {
+        return None;
+    }
+    let clients = rules.iter().flat_map(|(_, rule)| &rule.settings.clients);
+    let names: BTreeSet<&str> = clients.map(|client| client.name.as_str()).collect_btree();
+    Some(format!("only for {}", Vec::from_iter(names).join(", ")))
 }
 
 /// Returns an image without its registry and digest.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::ListenerProtocol;
-use rancher_topology::topology::{self, LoadBalancer, NodeId, TargetGroup};
+use rancher_topology::topology::{self, AwsAction, AwsRule, LoadBalancer, NodeId, RuleSettings, TargetGroup};
 use serde::Serialize;
 
 use super::label::{address, label, variable};
@@ -39,6 +39,7 @@ struct Group {
     check_path: String,
     preserves: bool,
     proxy: bool,
+    is_sticky: bool,
 }
 
 #[derive(Serialize)]
@@ -67,7 +68,23 @@ struct Rule {
     priority: usize,
     hosts: Vec<String>,
     paths: Vec<String>,
-    group: String,
+    sources: Vec<String>,
+    /// A rule has one of the next three.
+    group: Option<String>,
+    redirect: Option<Redirect>,
+    response: Option<Response>,
+}
+
+#[derive(Serialize)]
+struct Redirect {
+    host: String,
+    protocol: &'static str,
+}
+
+#[derive(Serialize)]
+struct Response {
+    status: u16,
+    body: &'static str,
 }
 
 pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Parts, Unquotable> {
@@ -85,20 +102,14 @@ pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Part
                 check_path: group.health_check.path.clone(),
                 preserves: *own.preserve_client_address,
                 proxy: own.proxy_protocol.is_some(),
+                is_sticky: group.is_sticky,
             });
             targets.extend(group.targets.iter().map(|id| {
                 let (pool, node) = (label(&topology.pool_of(*id).name), topology[*id].name.to_string());
                 (target_key(topology, &group.key(), *id), Target { group: group.key(), pool, node })
             }));
         }
-        rules.extend((1..).zip(&own.rules).map(|(priority, rule)| Rule {
-            key: format!("{port} rule {priority}"),
-            listener: port.clone(),
-            priority,
-            hosts: rule.hosts.clone(),
-            paths: rule.paths.clone(),
-            group: own.group_of(rule).key(),
-        }));
+        rules.extend((1..).zip(own.aws_rules()).map(|(priority, aws_rule)| rule(own, priority, aws_rule)));
         certificates.extend(
             own.extra_certificates
                 .iter()
@@ -123,6 +134,33 @@ pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Part
         rules,
         certificates: keyed(certificates)?,
     })
+}
+
+fn rule(listener: &topology::Listener, priority: usize, aws_rule: AwsRule<'_>) -> Rule {
+    let port = listener.listen.port;
+    let mut rule = Rule {
+        key: format!("{port} rule {priority}"),
+        listener: port.to_string(),
+        priority,
+        hosts: aws_rule.hosts,
+        paths: aws_rule.paths,
+        sources: aws_rule.sources.iter().map(ToString::to_string).collect(),
+        group: None,
+        redirect: None,
+        response: None,
+    };
+    match aws_rule.action {
+        AwsAction::Forward(group) => rule.group = Some(group.key()),
+        AwsAction::Redirect(host) => {
+            rule.redirect =
+                Some(Redirect { host: host.to_string(), protocol: protocol(listener.listen.protocol) });
+        }
+        AwsAction::Respond(503) => {
+            rule.response = Some(Response { status: 503, body: RuleSettings::MAINTENANCE_PAGE });
+        }
+        _ => rule.response = Some(Response { status: 403, body: "<h1>403 Forbidden</h1>" }),
+    }
+    rule
 }
 
 fn keyed<T>(entries: Vec<(String, T)>) -> Result<Vec<(Raw, T)>, Unquotable> {

@@ -2,7 +2,7 @@
 
 use super::fact::{Fact, ResourceKind, Value};
 use super::model::{ExpectedResource, ExpectedValue, assumed, known, stated, words};
-use crate::topology::{LoadBalancer, TargetGroup, Topology};
+use crate::topology::{AwsAction, LoadBalancer, TargetGroup, Topology};
 
 /// The value of the group's tag `Name`.
 fn name(balancer: &LoadBalancer, group: &TargetGroup) -> String {
@@ -15,15 +15,20 @@ pub(super) fn facts(balancer: &LoadBalancer) -> [(Fact, ExpectedValue); 4] {
         let listen = own.listen;
         listeners.push(match own.default_group() {
             Some(group) => format!("{listen} forwards to `{}`", name(balancer, group)),
+            None if own.redirect.is_none() => format!("{listen} answers with 404"),
             None => format!("{listen} redirects to {}", own.forward),
         });
         policies.extend(own.tls_policy.as_deref().map(|policy| format!("{listen} {policy}")));
-        for (number, rule) in (1..).zip(&own.rules) {
-            rules.push(format!(
-                "{listen} rule {number} for {} forwards to `{}`",
-                rule.condition(),
-                name(balancer, own.group_of(rule))
-            ));
+        for (number, rule) in (1..).zip(own.aws_rules()) {
+            let action = match rule.action {
+                AwsAction::Forward(group) => format!("forwards to `{}`", name(balancer, group)),
+                AwsAction::Redirect(host) => format!("redirects to {listen} with the host {host}"),
+                AwsAction::Respond(status) => format!("answers with {status}"),
+            };
+            let mut sources: Vec<String> = rule.sources.iter().map(ToString::to_string).collect();
+            sources.sort();
+            let condition = [rule.hosts, rule.paths, sources].concat().join(" ");
+            rules.push(format!("{listen} rule {number} for {condition} {action}"));
         }
     }
     [

@@ -3,7 +3,7 @@
 use super::load_balancers::{forward, scheme};
 use super::{Cause, Comparison, Effect, Resource, Setting, changed};
 use crate::document::LoadBalancerKind;
-use crate::topology::{Listener, LoadBalancer, TargetGroup};
+use crate::topology::{AwsAction, Listener, LoadBalancer, TargetGroup};
 
 impl Comparison<'_> {
     pub(super) fn load_balancer_v2(&mut self, was: &LoadBalancer, is: &LoadBalancer) {
@@ -41,16 +41,20 @@ impl Comparison<'_> {
         let is_same = |was: &TargetGroup, is: &TargetGroup| {
             was.key() == is.key() || is.former_keys(new).contains(&was.key())
         };
-        // Terraform knows a rule by its position.
-        let rules =
-            before.rules.iter().zip(&after.rules).map(|(was, is)| (before.group_of(was), after.group_of(is)));
         let own = before.default_group().zip(after.default_group());
-        for (was, is) in own.into_iter().chain(rules).filter(|(was, is)| !is_same(was, is)) {
-            self.add(
-                listener,
-                Effect::Interrupted,
-                changed(Setting::TargetGroup, &format!("`{}`", was.key()), &format!("`{}`", is.key())),
-            );
+        let mut actions = Vec::from_iter(own.map(|(was, is)| (was, AwsAction::Forward(is))));
+        // Terraform knows a rule by its position.
+        for (was, is) in before.aws_rules().into_iter().zip(after.aws_rules()) {
+            if let AwsAction::Forward(group) = was.action {
+                actions.push((group, is.action));
+            }
+        }
+        for (was, is) in actions {
+            if !matches!(is, AwsAction::Forward(group) if is_same(was, group)) {
+                let cause =
+                    changed(Setting::TargetGroup, &AwsAction::Forward(was).to_string(), &is.to_string());
+                self.add(listener, Effect::Interrupted, cause);
+            }
         }
         for was in &before.target_groups {
             if let Some(is) = after.target_groups.iter().find(|is| is_same(was, is)) {

@@ -361,6 +361,16 @@ const SERVICE: Rows = &[
         Help("write the zone into the schedule: `schedule: \"CRON_TZ=Europe/Berlin 30 2 * * *\"`"),
     ),
     ("image_pull_policy", NOT_SUPPORTED),
+    ("ssl tls", Key("https")),
+    ("redirect redirects", Key("redirect-from")),
+    ("headers", Key("response-headers")),
+    ("hsts", Help("write `response-headers: {Strict-Transport-Security: max-age=31536000}`")),
+    ("gzip compression", Key("compress")),
+    ("sticky_sessions stickiness session_affinity", Key("sticky")),
+    ("asset_path", Key("assets")),
+    ("allow_from allowed_ips allowlist whitelist", Help("name entries of `endpoints`: `clients: office`")),
+    ("auth password", Help("to protect a site, write `basic-auth: {USER: {secret: NAME}}`")),
+    ("path path_prefix", Help("write the path into the domain: `domain: example.com/api`")),
 ];
 
 const BRIDGE: Rows = &[

@@ -28,6 +28,7 @@ mod health_check_proxy;
 mod health_check_ssh;
 mod health_check_unanswered;
 mod health_check_unstated;
+mod health_check_unused;
 mod internal_open;
 mod listener_one_target;
 mod listener_partly_served;
@@ -37,6 +38,7 @@ mod load_balancer_key;
 mod load_balancer_one_zone;
 mod parts;
 mod proxy_protocol_mixed;
+mod site_is_public;
 mod without_clients;
 
 use std::borrow::Cow;
@@ -65,6 +67,7 @@ pub const FAMILY: Family = Family {
         &listener_port_taken::LINT,
         &internal_open::LINT,
         &without_clients::LINT,
+        &site_is_public::LINT,
         &proxy_protocol_mixed::LINT,
         &health_check_unanswered::LINT,
         &health_check_not_http::LINT,
@@ -73,6 +76,7 @@ pub const FAMILY: Family = Family {
         &health_check_proxy::LINT,
         &health_check_ssh::LINT,
         &health_check_unstated::LINT,
+        &health_check_unused::LINT,
         &load_balancer_one_zone::LINT,
         &load_balancer_key::LINT,
         &acme_rate_limit::LINT,

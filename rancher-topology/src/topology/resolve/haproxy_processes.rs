@@ -3,8 +3,8 @@
 use crate::document::{Naming, OnChange, Quorum, Restart, Stated};
 use crate::scalar::{FileMode, FileOwner, Name};
 use crate::topology::{
-    Acme, ConfigFile, ContainerOptions, Haproxy, Known, LoadBalancerId, Logging, NodeId, Process, Service,
-    ServiceId, ServiceKind, ServiceNetwork, StartedBy, Topology,
+    Acme, ConfigFile, ContainerOptions, Haproxy, Known, Listener, LoadBalancerId, Logging, NodeId, Process,
+    Service, ServiceId, ServiceKind, ServiceNetwork, StartedBy, Topology,
 };
 
 /// Source: IANA, Assigned Internet Protocol Numbers.
@@ -42,6 +42,9 @@ pub(super) fn add_processes(
     for list in listeners.iter().filter_map(|own| Acme::list_path(&topology.load_balancers[id.0], own)) {
         add_acme(service, &list);
     }
+    for listener in listeners {
+        add_files_of_rules(service, listener);
+    }
     service.find_secrets();
     if !has_address {
         service.listen.value.extend(listeners.iter().flat_map(|own| own.listen.sockets()));
@@ -49,6 +52,33 @@ pub(super) fn add_processes(
     }
     service.active_passive.value = true;
     [haproxy, keepalived.unwrap_or_else(|| add_keepalived(topology, id, nodes, Some(haproxy)))]
+}
+
+/// Adds the pages and the passwords that a listener's rules need.
+fn add_files_of_rules(service: &mut Service, listener: &Listener) {
+    let model = service.files[0].clone();
+    let mut files = Vec::new();
+    for settings in listener.rules.iter().map(|rule| &rule.settings) {
+        if let Some((path, text)) = settings.passwords_path().zip(settings.passwords_text()) {
+            let mode = Known::stated(FileMode::OWNER_ONLY);
+            files.push(ConfigFile { path, text: Some(text.into()), mode, ..model.clone() });
+        }
+    }
+    let maintenance_pages = listener.rules.iter().flat_map(|rule| &rule.settings.maintenance_page);
+    for page in maintenance_pages.chain(listener.target_groups.iter().flat_map(|group| &group.error_page)) {
+        files.push(ConfigFile {
+            path: page.path(),
+            source: Some(page.source.clone()),
+            is_outside: page.source.starts_with('/'),
+            span: page.span,
+            ..model.clone()
+        });
+    }
+    for file in files {
+        if service.files.iter().all(|known| known.path != file.path) {
+            service.files.push(file);
+        }
+    }
 }
 
 /// Adds the list of a listener's ordered certificates. The first list brings the script and its packages.

@@ -9,7 +9,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, OneOrMany, Spanned};
 use crate::scalar::{HealthTarget, ListenerPort, ListenerProtocol, Name, Protocol};
-use crate::topology::{Known, Listener, ListenerRule, NodeId, TargetGroup};
+use crate::topology::{Known, Listener, ListenerRule, NodeId, RuleSettings, TargetGroup};
 
 /// The default of the API, `ELBSecurityPolicy-2016-08`, accepts TLS 1.0.
 /// Source: User Guide for Application Load Balancers, "Security policies".
@@ -41,6 +41,9 @@ impl Resolver<'_> {
             targets: targets.to_vec(),
             names: Vec::new(),
             health_check,
+            is_sticky: false,
+            compresses: false,
+            error_page: None,
             span: spec.span,
         };
         self.retarget(&mut own, spec.targets.as_ref());
@@ -70,6 +73,8 @@ impl Resolver<'_> {
                 )
             }),
             redirect,
+            host_redirects: Vec::new(),
+            logs_all: false,
             rules,
             target_groups,
             preserve_client_address: match &spec.preserve_client_address {
@@ -120,6 +125,7 @@ impl Resolver<'_> {
             hosts: sorted(spec.host.iter().map(|host| host.as_str().trim().to_ascii_lowercase())),
             paths: sorted(spec.path.iter().map(|path| path.as_str().trim().to_owned())),
             group,
+            settings: RuleSettings::default(),
         }
     }
 }

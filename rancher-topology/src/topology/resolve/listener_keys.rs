@@ -117,6 +117,7 @@ impl Resolver<'_> {
                 "`kind: haproxy`, and a listener without `certificate`",
             ),
             ("redirect", at(spec.redirect.as_ref()), routes, router),
+            ("host-redirects", at(spec.host_redirects.keys().next()), routes, router),
             ("rules", at(spec.rules.first()), routes, router),
             (
                 "preserve-client-address",
@@ -136,7 +137,7 @@ impl Resolver<'_> {
         if kind == Haproxy {
             super::listener_rules::refuse(&spec.rules, false, &mut self.diagnostics);
         }
-        let needs_forward = forwards && (kind != Haproxy || spec.rules.is_empty());
+        let needs_forward = forwards && (!matches!(kind, Haproxy | Application) || spec.rules.is_empty());
         if needs_forward && spec.stated_forward().is_none() && !self.lost.values {
             let other = if routes { ", or `redirect: 443/https`" } else { "" };
             self.error(

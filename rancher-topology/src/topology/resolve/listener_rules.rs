@@ -1,8 +1,9 @@
 //! Checks the conditions of listener rules. Source: User Guide for Application Load Balancers, "Rule condition types".
 
 use crate::diagnostic::{Diagnostic, Span};
-use crate::document::{ListenerRule, Spanned};
+use crate::document::{ListenerRule, Maintenance, Spanned};
 use crate::scalar::Text;
+use crate::topology::aws_rules::{MOST_VALUES_OF_A_CONDITION, MOST_VALUES_OF_A_RULE};
 
 /// The quota of rules. It also bounds the comparison of each rule with the earlier ones.
 const MOST_RULES: usize = 100;
@@ -30,8 +31,13 @@ pub(super) fn refuse(rules: &[Spanned<ListenerRule>], is_on_aws: bool, diagnosti
                 "start with `/` or `*`, and use up to 128 letters, digits and `_-.$/~\"'@:+&*?`: `/api/*`",
             ));
         }
+        if is_on_aws {
+            refuse_keys_of_haproxy(rule, diagnostics);
+        }
         let patterns = rule.host.iter().chain(&rule.path);
         let wildcards: usize = patterns.clone().map(|own| own.as_str().matches(['*', '?']).count()).sum();
+        // The addresses of `clients` need at least one value in each rule.
+        let values = patterns.count() + rule.clients.len().min(1);
         let hides = |earlier: &&Spanned<ListenerRule>| {
             !is_empty(earlier)
                 && covers(&earlier.host, &rule.host, str::to_ascii_lowercase)
@@ -42,12 +48,12 @@ pub(super) fn refuse(rules: &[Spanned<ListenerRule>], is_on_aws: bool, diagnosti
                 error("this rule has no condition", rule.span)
                     .help("write `host` or `path`; the listener's own `forward` gets all other requests"),
             );
-        } else if is_on_aws && (patterns.count() > 5 || wildcards > MOST_WILDCARDS) {
+        } else if is_on_aws && (values > MOST_VALUES_OF_A_RULE || wildcards > MOST_WILDCARDS) {
             diagnostics.push(
                 error("this rule has more than five patterns or more than six wildcards", rule.span)
-                    .help("split it into several rules"),
+                    .help("split it into several rules. `clients` counts as one pattern"),
             );
-        } else if is_on_aws && (rule.host.len() > 3 || rule.path.len() > 3) {
+        } else if is_on_aws && rule.host.len().max(rule.path.len()) > MOST_VALUES_OF_A_CONDITION {
             diagnostics.push(
                 error("this rule has more than three hosts or more than three paths", rule.span)
                     .help("split it into several rules"),
@@ -59,6 +65,57 @@ pub(super) fn refuse(rules: &[Spanned<ListenerRule>], is_on_aws: bool, diagnosti
                     .help("put the narrower rule first"),
             );
         }
+    }
+}
+
+/// Refuses the keys for which a rule of an Application Load Balancer has no action.
+fn refuse_keys_of_haproxy(rule: &ListenerRule, diagnostics: &mut Vec<Diagnostic>) {
+    let own_page = rule.maintenance.as_ref().filter(|written| matches!(written.value, Maintenance::Page(_)));
+    let keys = [
+        (
+            "`basic-auth`",
+            rule.basic_auth.keys().next().map(|user| user.span),
+            "knows only logins through OpenID Connect",
+            "limit the site with `clients`, or check the password in the application",
+        ),
+        (
+            "a file in `maintenance`",
+            own_page.map(|written| written.span),
+            "can send only 1,024 characters of its own",
+            "write `maintenance: true`, for the built-in page",
+        ),
+        (
+            "`error-page`",
+            rule.error_page.as_ref().map(|written| written.span),
+            "always sends its own error pages",
+            "remove the key",
+        ),
+        (
+            "`response-headers`",
+            rule.response_headers.keys().next().map(|name| name.span),
+            "cannot set headers for the responses of one rule",
+            "let the application send these headers",
+        ),
+        (
+            "`compress`",
+            rule.compress.as_ref().filter(|written| written.value).map(|written| written.span),
+            "does not compress responses",
+            "let the application compress them",
+        ),
+        (
+            "`access-log`",
+            rule.access_log.as_ref().map(|written| written.span),
+            "logs only into a bucket, and for all rules together",
+            "remove the key, and set `access_logs` in an override of the rendered Terraform",
+        ),
+    ];
+    for (key, span, reason, help) in keys {
+        let Some(span) = span else { continue };
+        diagnostics.push(
+            Diagnostic::error("aws-listener-rule", format!("{key} does not work on AWS"), span)
+                .why(format!("an Application Load Balancer {reason}"))
+                .help(help),
+        );
     }
 }
 

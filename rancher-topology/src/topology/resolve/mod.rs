@@ -40,6 +40,7 @@ mod products;
 mod rancher;
 mod remote_names;
 mod renamed;
+mod rule_settings;
 pub(crate) mod secret;
 mod service_network;
 mod services;
@@ -185,6 +186,7 @@ impl<'d> Resolver<'d> {
         self.database_clients(&mut topology);
         self.member_traffic(&mut topology);
         self.backups(&mut topology);
+        self.rule_settings(&mut topology);
         self.haproxies(&mut topology);
         topology.acme = self.acme(&topology);
         self.kubernetes(&mut topology);

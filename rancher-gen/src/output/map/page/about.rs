@@ -5,7 +5,7 @@ use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::flow::{ConnectionEndpoint, FlowEndpoint, FlowId};
 use rancher_topology::policy::{EffectiveRule, GroupRef, Member, RulePeer};
-use rancher_topology::topology::{InstanceId, NodeId, ServiceId};
+use rancher_topology::topology::{InstanceId, ListenerRule, NodeId, ServiceId};
 
 use super::panel::{Block, Cell, Form, Panel, cells};
 use super::{Item, Page};
@@ -25,6 +25,11 @@ const PORTS: usize = 120;
 fn facts(all: impl IntoIterator<Item = (&'static str, Cell)>) -> Block {
     let has_value = |(_, cell): &(_, Cell)| !matches!(cell, Cell::Text(text) if text.is_empty());
     Block::table("", &[], all.into_iter().filter(has_value).map(|(name, cell)| vec![name.into(), cell]))
+}
+
+fn summaries<'t>(rules: impl Iterator<Item = &'t ListenerRule>) -> Cell {
+    let lines: Vec<Cell> = rules.map(|rule| rule.summary().into()).collect();
+    if lines.is_empty() { "".into() } else { Cell::List(lines) }
 }
 
 impl Page<'_> {
@@ -140,11 +145,19 @@ impl Page<'_> {
             ("Subnets", many::some(row.subnets.iter().map(|id| &topology[*id].name)).into()),
         ];
         match row.subject {
-            Subject::Service(id) => all.extend(self.service_facts(id)),
+            Subject::Service(id) => {
+                let rules = topology.rules_to(&topology[id]);
+                all.push(("Requests for", summaries(rules.into_iter().map(|(_, rule)| rule))));
+                all.extend(self.service_facts(id));
+            }
             Subject::Balancer(id) => {
                 let groups =
                     topology[id].target_groups().map(|own| format!("{} to {}", own.listen, own.forward));
                 all.push(("Forwards", many::some(groups).into()));
+                all.push((
+                    "Rules",
+                    summaries(topology[id].listeners.iter().flat_map(|listener| &listener.rules)),
+                ));
             }
             Subject::Database(id) => all.push(("Listens on", format!("{}/tcp", topology[id].port).into())),
             Subject::External(id) => all.push(("Addresses", many::some(topology[id].location()).into())),

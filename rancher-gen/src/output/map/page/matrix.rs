@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use super::Page;
 use super::panel::{Block, Cell, Form, Panel, cells};
-use crate::answers::matrix::summary;
+use crate::answers::matrix::{restricted, summary};
 
 /// The time for the matrix grows with the square of the pools and the rules. A rendered page has it up to these numbers.
 const MOST_POOLS: usize = 40;
@@ -28,10 +28,12 @@ impl Page<'_> {
             .then_some("Other addresses and endpoints also have the access of `internet`, which their rows do not repeat. `--all` shows more.");
         let rest = if hidden.is_none() { "Everything else is blocked over IPv4." } else { "IPv4 only." };
         let ipv6 = reach.over_v6().into_iter().map(|rule| vec![Cell::message(rule.words)]);
+        let sites = restricted(topology).into_iter().map(|rule| vec![Cell::message(rule.words())]);
         let blocks = [
             grid(summary.rows),
             Block::notes(summary.note.into_iter().chain(hidden).chain([rest])),
             Block::new(Form::Text, "IPv6 rules", ipv6),
+            Block::new(Form::Text, "Sites with clients", sites),
         ];
         let subtitle = "The connections that routes and rules allow between machines, whether or not a flow declares them.";
         Some(Panel { subtitle: subtitle.to_owned(), ..Panel::new("Connections", blocks) })

@@ -161,18 +161,21 @@ fn actions(list: &Value, all: &[&Value]) -> String {
             });
             format!("redirects to {}{}", port(to), others.collect::<String>())
         }
+        Some("fixed-response") => {
+            format!("answers with {}", text(&action["fixed_response"][0]["status_code"]))
+        }
         _ => format!("has the action {}", text(&action["type"])),
     };
     items(list).map(action).collect::<Vec<_>>().join(" and ")
 }
 
-/// Returns the sorted hosts and paths, and the names of other conditions.
+/// Returns the sorted hosts, paths and addresses, and the names of other conditions.
 fn condition(rule: &Value) -> String {
     let mut words = Vec::new();
     for (key, blocks) in items(&rule["condition"]).filter_map(Value::as_object).flatten() {
         for block in items(blocks) {
             match key.as_str() {
-                "host_header" | "path_pattern" => {
+                "host_header" | "path_pattern" | "source_ip" => {
                     words.extend(items(&block["values"]).map(|one| (key, text(one))));
                 }
                 _ => words.push((key, key.clone())),

@@ -61,7 +61,7 @@ fn quotas(balancer: &LoadBalancer, diagnostics: &mut Vec<Diagnostic>) {
     let targets = if *balancer.kind == LoadBalancerKind::Application { 1_000 } else { 500 };
     for (what, count, most) in [
         ("listeners", listeners().len(), 50),
-        ("rules", listeners().map(|own| own.rules.len()).sum(), 100),
+        ("rules", listeners().map(|own| own.aws_rules().len()).sum(), 100),
         (
             "extra certificates",
             listeners().map(|own| own.extra_certificates.len() + own.issued().len().saturating_sub(1)).sum(),

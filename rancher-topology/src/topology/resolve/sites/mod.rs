@@ -2,19 +2,19 @@
 //!
 //! Each derived value has the location of its domain. The file's own entry `sites` keeps the keys that it sets.
 
-use std::collections::BTreeMap;
+mod rules;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 
-use crate::collections::OrderByKey as _;
+use self::rules::Rules;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
     Document, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, OneOrMany, Probe, Provider,
     Service, Spanned,
 };
-use crate::scalar::{
-    DnsName, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber, Protocol, Publish,
-};
+use crate::scalar::{DnsName, ListenerPort, ListenerProtocol, Name, PortNumber, Protocol, Publish};
 use crate::topology::Topology;
 use crate::topology::bridges::digest;
 
@@ -23,9 +23,6 @@ const HTTPS: ListenerPort = ListenerPort { port: 443, protocol: ListenerProtocol
 
 /// The first of 10,000 host ports. They end below the node ports of Kubernetes and the ephemeral ports of Linux.
 const FIRST_PORT: u16 = 20_000;
-
-/// Source: "Quotas for your Application Load Balancers", match evaluations per condition.
-const MOST_HOSTS_ON_AWS: usize = 3;
 
 /// A service with a `domain`.
 struct Site<'d> {
@@ -60,31 +57,26 @@ impl<'d> Site<'d> {
         Some(Self { name, spec, inner, outer, publisher: stated.is_none().then_some(position), span })
     }
 
-    fn rule(&self, hosts: &[&Spanned<DnsName>], is_on_aws: bool) -> Spanned<ListenerRule> {
-        let span = hosts.first().map_or(self.span, |first| first.span);
-        let probe = self.spec.health.as_ref().and_then(|health| match &health.probe {
-            Probe::Http(probe) if probe.port == self.inner => Some(probe),
-            _ => None,
-        });
-        let protocol = if probe.is_some_and(|own| own.tls) { HTTPS.protocol } else { HTTP.protocol };
-        let (checked, path) = match probe {
-            Some(probe) => (protocol, probe.path.as_str()),
-            None if is_on_aws => (protocol, "/"),
-            None => (ListenerProtocol::Tcp, ""),
-        };
-        let check = HealthTarget { protocol: checked, port: self.outer, path: path.to_owned() };
-        let rule = ListenerRule {
-            host: hosts
-                .iter()
-                .filter_map(|own| Some(Spanned::new(own.to_string().parse().ok()?, own.span)))
-                .collect(),
-            path: OneOrMany::default(),
-            forward: Spanned::new(ListenerPort { port: self.outer, protocol }, span),
-            targets: Some(self.spec.placement.clone()),
-            health_check: Some(Spanned::new(check, self.span)),
-        };
-        Spanned::new(rule, span)
+    fn has_https(&self) -> bool {
+        self.spec.https.as_ref().is_none_or(|written| written.value)
     }
+
+    /// Returns the port on the nodes for a written check, if that check names a port of this site.
+    fn host_port_for_check(&self, port: u16) -> Option<u16> {
+        if port == self.inner || port == self.outer {
+            return Some(self.outer);
+        }
+        let is_published = self.spec.publish.iter().any(|publish| publish.host.contains(port));
+        let mut listened = self.spec.listen.iter().flatten();
+        let is_on_host = !self.spec.is_container() && listened.any(|ports| ports.range.contains(port));
+        if is_published || is_on_host { Some(port) } else { None }
+    }
+}
+
+/// Returns the first name of a service that a client can ask for.
+fn main_host(spec: &Service) -> Option<Spanned<DnsName>> {
+    let domain = spec.domain.iter().find(|domain| !domain.is_wildcard())?;
+    Some(Spanned::new(domain.host(), domain.span))
 }
 
 fn sites(document: &Document) -> impl Iterator<Item = Site<'_>> {
@@ -112,27 +104,71 @@ pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
     if balancer.targets.is_empty() {
         balancer.targets = places;
     }
-    let plain = listener(balancer, HTTP, span);
-    if plain.stated_forward().is_none() {
-        plain.redirect.get_or_insert(Spanned::new(HTTPS, span));
+    let (secure, plain): (Vec<&Site<'_>>, Vec<&Site<'_>>) = all.iter().partition(|site| site.has_https());
+    if !secure.is_empty() {
+        let listener = listener(balancer, HTTP, span);
+        if listener.stated_forward().is_none() {
+            listener.redirect.get_or_insert(Spanned::new(HTTPS, span));
+        }
     }
-    let secure = listener(balancer, HTTPS, span);
-    secure.domain.0.extend(all.iter().flat_map(|site| &site.spec.domain).cloned());
-    let rules = rules(&all, is_on_aws);
-    // AWS needs an action for the requests that match no rule.
-    if let Some(first) = rules.first().filter(|_| is_on_aws && secure.stated_forward().is_none()) {
-        let ListenerRule { forward, targets, health_check, .. } = first.value.clone();
-        (secure.forward, secure.targets, secure.health_check) = (forward, targets, health_check);
-    }
-    secure.rules.extend(rules);
+    serve(balancer, HTTPS, &secure, is_on_aws);
+    serve(balancer, HTTP, &plain, is_on_aws);
     // A server can accept only its own name. The checks of AWS cannot send one.
     for service in document.services.values_mut().filter(|_| !is_on_aws) {
-        let name = service.domain.iter().find(|own| !own.is_wildcard()).map(|own| own.value.clone());
+        let name = main_host(service).map(|host| host.value);
         if let Some(Probe::Http(probe)) = service.health.as_mut().map(|health| &mut health.probe) {
             probe.host = probe.host.take().or(name);
         }
     }
     Some(document)
+}
+
+/// Adds the names, redirects and rules of some sites to a listener.
+fn serve(balancer: &mut LoadBalancer, listen: ListenerPort, sites: &[&Site<'_>], is_on_aws: bool) {
+    let Some(first) = sites.first() else { return };
+    let inherited_check = balancer.health_check.clone();
+    let listener = listener(balancer, listen, first.span);
+    add_names(listener, sites);
+    // The check of a listener with its own `forward` is meant for that port.
+    let written_check = match listener.stated_forward() {
+        Some(_) => None,
+        None => listener.health_check.clone().or(inherited_check),
+    };
+    let rules = Rules { is_on_aws, written_check: written_check.as_ref() }.of(sites);
+    // On AWS, the requests for other names go to the first site that everyone may use as a whole.
+    let default = rules.iter().find(|rule| rule.clients.is_empty() && rule.path.is_empty());
+    if let Some(default) = default
+        && is_on_aws
+        && listener.stated_forward().is_none()
+        && listener.redirect.is_none()
+    {
+        let ListenerRule { forward, targets, health_check, .. } = default.value.clone();
+        (listener.forward, listener.targets, listener.health_check) = (forward, targets, health_check);
+    }
+    listener.rules.extend(rules);
+}
+
+fn add_names(listener: &mut Listener, sites: &[&Site<'_>]) {
+    let (mut hosts, mut addresses) = (BTreeSet::new(), BTreeSet::new());
+    for site in sites {
+        for domain in &site.spec.domain {
+            // Sites with different paths share a name. The listener reports a name that is repeated with the same path.
+            let is_repeated = !addresses.insert(&domain.value);
+            if hosts.insert(domain.host()) || is_repeated {
+                listener.domain.0.push(Spanned::new(domain.host(), domain.span));
+            }
+        }
+    }
+    for site in sites {
+        let Some(main) = main_host(site.spec) else { continue };
+        for name in &site.spec.redirect_from {
+            // Two sites under one name can both have its `www`, and `rule_settings` reports a name that is served too.
+            let earlier = listener.host_redirects.insert(name.clone(), main.clone());
+            if hosts.insert(name.value.clone()) || earlier.is_some_and(|target| target.value != main.value) {
+                listener.domain.0.push(name.clone());
+            }
+        }
+    }
 }
 
 fn listener(balancer: &mut LoadBalancer, listen: ListenerPort, span: Span) -> &mut Listener {
@@ -147,27 +183,28 @@ fn listener(balancer: &mut LoadBalancer, listen: ListenerPort, span: Span) -> &m
     &mut all[position]
 }
 
-/// Returns the rules for whole names, and then those for wildcards, the longest first.
-fn rules(all: &[Site<'_>], is_on_aws: bool) -> Vec<Spanned<ListenerRule>> {
-    let (mut rules, mut wildcards, mut seen) = (Vec::new(), Vec::new(), std::collections::BTreeSet::new());
-    for site in all {
-        // The listener reports a repeated domain.
-        let domains = site.spec.domain.iter().filter(|own| seen.insert(&own.value));
-        let (patterns, names): (Vec<_>, Vec<_>) = domains.partition(|own| own.is_wildcard());
-        let parts = names.chunks(if is_on_aws { MOST_HOSTS_ON_AWS } else { usize::MAX });
-        rules.extend(parts.map(|hosts| site.rule(hosts, is_on_aws)));
-        wildcards
-            .extend(patterns.into_iter().map(|own| (own.to_string().len(), site.rule(&[own], is_on_aws))));
-    }
-    wildcards.order_by_key(|(length, _)| std::cmp::Reverse(*length));
-    rules.extend(wildcards.into_iter().map(|(_, rule)| rule));
-    rules
-}
-
 fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
     let mut taken = BTreeMap::new();
     for (name, spec) in &document.services {
-        let Some(domain) = spec.domain.first() else { continue };
+        let Some(domain) = spec.domain.first() else {
+            // The domain may be a value that was dropped and reported.
+            if !lost.values {
+                refuse_keys_of_sites(spec, errors);
+            }
+            continue;
+        };
+        if let Some(name) = spec.redirect_from.first()
+            && main_host(spec).is_none()
+        {
+            errors.push(
+                Diagnostic::error(
+                    "wrong-value",
+                    format!("{} cannot redirect to a wildcard", name.value),
+                    name.span,
+                )
+                .help("add the name that it should lead to to `domain`"),
+            );
+        }
         let mut refuse = |problem: &str, help: &str| {
             errors.push(
                 Diagnostic::error("wrong-value", format!("`{}` {problem}", name.value), domain.span)
@@ -191,6 +228,29 @@ fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
             }
             _ => {}
         }
+    }
+}
+
+fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {
+    let keys = [
+        ("redirect-from", spec.redirect_from.first().map(|name| name.span)),
+        ("https", spec.https.as_ref().map(|written| written.span)),
+        ("clients", spec.clients.first().map(|name| name.span)),
+        ("basic-auth", spec.basic_auth.keys().next().map(|user| user.span)),
+        ("maintenance", spec.maintenance.as_ref().map(|written| written.span)),
+        ("error-page", spec.error_page.as_ref().map(|written| written.span)),
+        ("response-headers", spec.response_headers.keys().next().map(|name| name.span)),
+        ("compress", spec.compress.as_ref().map(|written| written.span)),
+        ("sticky", spec.sticky.as_ref().map(|written| written.span)),
+        ("access-log", spec.access_log.as_ref().map(|written| written.span)),
+    ];
+    for (key, span) in keys {
+        let Some(span) = span else { continue };
+        errors.push(
+            Diagnostic::error("wrong-value", format!("`{key}` has no effect without `domain`"), span)
+                .why("the load balancer `sites` applies it to the requests for a domain")
+                .help("add `domain: shop.example.com`, or remove the key"),
+        );
     }
 }
 

@@ -1,11 +1,15 @@
 //! `rancher-gen logs`.
 
+mod health_checks;
+
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Stdio;
 
 use rancher_gen::exit::Exit;
+use rancher_topology::Topology;
 use rancher_topology::scalar::Duration;
 
+use self::health_checks::HealthChecks;
 use super::Failure;
 use super::connection::ConnectionArgs;
 use super::input::Input;
@@ -18,12 +22,13 @@ use super::remote::{Connection, MOST_AT_ONCE, Script, on_all, quoted};
   rancher-gen logs cluster.yaml web -f
   rancher-gen logs cluster.yaml web --since 10m
   rancher-gen logs cluster.yaml web --node app-2 -n 1000
+  rancher-gen logs cluster.yaml sites
 
-Each line starts with its node. Exits with 1 if a log cannot be read.")]
+Each line starts with its node. The log of `sites` has the failed requests of all domains. Exits with 1 if a log cannot be read.")]
 pub(super) struct Args {
     #[command(flatten)]
     input: Input,
-    /// The service
+    /// The service, or a load balancer of the kind haproxy
     service: String,
     /// Keep printing new lines, until Ctrl-C or until the containers stop
     #[arg(long, short)]
@@ -34,6 +39,9 @@ pub(super) struct Args {
     /// Leave out older lines: a duration such as 10m, or a time in UTC such as '2026-01-31 03:00'
     #[arg(long, value_name = "TIME", value_parser = start_time)]
     since: Option<String>,
+    /// Also print the lines about passed health checks
+    #[arg(long)]
+    health_checks: bool,
     /// Read only this node's log
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
@@ -68,7 +76,9 @@ fn exists(time: &str) -> bool {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
-    let instances = find(&topology, &args.service, args.node.as_deref())?;
+    let service = service_name(&topology, &args.service);
+    let instances = find(&topology, service, args.node.as_deref())?;
+    let checks = HealthChecks::of(&topology, service, args.health_checks);
     if args.follow && instances.len() > MOST_AT_ONCE {
         let message = format!(
             "at most {MOST_AT_ONCE} logs can be followed, and {} has {}",
@@ -79,23 +89,23 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     }
     let connection = args.connection.open(&topology)?;
     let label = |one: &Instance| {
-        if one.name == args.service {
-            one.host.name.clone()
-        } else {
-            format!("{} {}", one.host.name, one.name)
-        }
+        if one.name == service { one.host.name.clone() } else { format!("{} {}", one.host.name, one.name) }
     };
     let width = instances.iter().map(|one| label(one).len()).max().unwrap_or(0);
     let lines = args.lines.or_else(|| args.since.is_none().then_some(100));
-    let mut range = format!("-n {}", lines.map_or_else(|| "all".to_owned(), |lines| lines.to_string()));
+    let read_lines = if args.follow { lines } else { lines.map(|lines| checks.lines_to_read(lines)) };
+    let mut range = format!("-n {}", read_lines.map_or_else(|| "all".to_owned(), |lines| lines.to_string()));
     range.extend(args.since.iter().map(|time| format!(" --since @{time}")));
     let results = on_all(&instances, |one| {
         let label = format!("{:<width$} | ", label(one));
         match (args.follow, connection.systems_manager()) {
-            (true, None) => follow(&*connection, one, &command(one, &format!("{range} -f")), &label)
+            (true, None) => follow(&*connection, one, &command(one, &format!("{range} -f")), &label, &checks)
                 .map(|()| String::new()),
-            (true, Some(_)) => poll(&*connection, one, &range, &label).map(|()| String::new()),
-            (false, _) => Ok(labelled(&label, &read(&*connection, one, command(one, &range))?)),
+            (true, Some(_)) => poll(&*connection, one, &range, &label, &checks).map(|()| String::new()),
+            (false, _) => {
+                let log = read(&*connection, one, command(one, &range))?;
+                Ok(labelled(&label, &checks.other_lines(&log, lines)))
+            }
         }
     });
     let mut exit = Exit::Done;
@@ -110,7 +120,19 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
             }
         }
     }
+    if let Some(note) = checks.note() {
+        super::tell(&note);
+    }
     Ok(exit)
+}
+
+/// Returns the name of the process behind a load balancer, and any other name as it is.
+fn service_name<'t>(topology: &'t Topology, name: &'t str) -> &'t str {
+    let is_service = topology.services.iter().any(|service| service.name.as_str() == name);
+    match topology.haproxies().find(|(id, _)| topology[*id].name.as_str() == name) {
+        Some((_, haproxy)) if !is_service => topology[haproxy.services[0]].name.as_str(),
+        _ => name,
+    }
 }
 
 /// Returns the script that prints a log. It takes the options of `journalctl`, and translates them for Docker.
@@ -131,19 +153,26 @@ fn read(connection: &dyn Connection, instance: &Instance, script: String) -> Res
     if output.succeeded { Ok(output.stdout) } else { Err(output.stdout + &output.stderr) }
 }
 
-fn labelled(label: &str, log: &str) -> String {
-    log.lines().flat_map(|line| [label, line, "\n"]).collect()
+fn labelled(label: &str, lines: &[&str]) -> String {
+    lines.iter().flat_map(|line| [label, line, "\n"]).collect()
 }
 
 /// Asks for the new lines again and again, because Systems Manager has no streams. The node's clock separates the answers.
-fn poll(connection: &dyn Connection, instance: &Instance, range: &str, label: &str) -> Result<(), String> {
+fn poll(
+    connection: &dyn Connection,
+    instance: &Instance,
+    range: &str,
+    label: &str,
+    checks: &HealthChecks,
+) -> Result<(), String> {
     let mut start = range.to_owned();
     loop {
         let log = command(instance, &format!("{start} --until @$now"));
         let answer = read(connection, instance, format!("now=$(date +%s.%6N); echo $now; {log}"))?;
         let (now, log) = answer.split_once('\n').unwrap_or_default();
         start = format!("--since {}", quoted(&format!("@{now}")));
-        if anstream::stdout().write_all(super::visible(&labelled(label, log)).as_bytes()).is_err() {
+        let text = labelled(label, &checks.other_lines(log, None));
+        if anstream::stdout().write_all(super::visible(&text).as_bytes()).is_err() {
             return Ok(());
         }
         std::thread::sleep(std::time::Duration::from_secs(3));
@@ -156,6 +185,7 @@ fn follow(
     instance: &Instance,
     command: &str,
     label: &str,
+    checks: &HealthChecks,
 ) -> Result<(), String> {
     // The standard input ends with the connection. Without this, the reader would stay on the node.
     let script = format!(
@@ -167,8 +197,10 @@ fn follow(
         .take()
         .into_iter()
         .flat_map(|pipe| BufReader::new(pipe).split(b'\n').map_while(Result::ok));
-    let mut lines =
-        lines.map(|line| format!("{label}{}\n", String::from_utf8_lossy(&line).trim_end_matches('\r')));
+    let mut lines = lines
+        .map(|line| String::from_utf8_lossy(&line).into_owned())
+        .filter(|line| !checks.hides(line))
+        .map(|line| format!("{label}{}\n", line.trim_end_matches('\r')));
     // A closed pipe, as with `| head`, ends the command.
     let is_closed = lines.any(|line| anstream::stdout().write_all(super::visible(&line).as_bytes()).is_err());
     drop(lines);

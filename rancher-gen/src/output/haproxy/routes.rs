@@ -1,0 +1,142 @@
+//! The rules of a listener in `haproxy.cfg`: their conditions, their settings and their backends.
+
+use rancher_topology::Topology;
+use rancher_topology::topology::{Listener, ListenerRule, LoadBalancer, RuleSettings};
+use serde::Serialize;
+
+use super::backends::{backend_id, has_fallback};
+use super::listeners::is_https;
+use crate::quote::Unquotable;
+use crate::template::Raw;
+
+/// A rule. It has no patterns if it takes all requests.
+#[derive(Serialize)]
+pub(super) struct Route {
+    backend: Raw,
+    has_fallback: bool,
+    hosts: Vec<Pattern>,
+    paths: Vec<Pattern>,
+    /// True if it takes only the requests that a trusted proxy has received over HTTPS.
+    was_secure: bool,
+    /// The ranges of the only clients. Empty for every client.
+    clients: Vec<Raw>,
+    /// The path of the file with the users and their passwords.
+    passwords: Option<String>,
+    maintenance: Option<Body>,
+    response_headers: Vec<(String, String)>,
+    logs_all: bool,
+}
+
+#[derive(Serialize)]
+struct Pattern {
+    method: Raw,
+    text: String,
+}
+
+/// The body of a response, as two arguments of `http-request return`.
+#[derive(Serialize)]
+struct Body {
+    source: Raw,
+    value: String,
+}
+
+#[derive(Serialize)]
+pub(super) struct HostRedirect {
+    host: String,
+    /// The start of the new URL, up to its path.
+    prefix: String,
+    /// As in [`Route`].
+    was_secure: bool,
+}
+
+pub(super) fn routes(
+    topology: &Topology,
+    balancer: &LoadBalancer,
+    listener: &Listener,
+    was_secure: bool,
+) -> Result<Vec<Route>, Unquotable> {
+    listener.rules.iter().map(|rule| Route::of(topology, balancer, listener, rule, was_secure)).collect()
+}
+
+impl Route {
+    fn of(
+        topology: &Topology,
+        balancer: &LoadBalancer,
+        listener: &Listener,
+        rule: &ListenerRule,
+        was_secure: bool,
+    ) -> Result<Self, Unquotable> {
+        let (group, settings) = (listener.group_of(rule), &rule.settings);
+        // HAProxy reads a header's value as a log format, in which `%` starts a variable.
+        let headers =
+            settings.response_headers.iter().map(|(name, value)| (name.clone(), value.replace('%', "%%")));
+        Ok(Self {
+            backend: backend_id(balancer, listener, Some(group))?,
+            has_fallback: has_fallback(topology, listener, group),
+            hosts: rule.hosts.iter().map(|host| pattern(host)).collect(),
+            paths: rule.paths.iter().map(|path| pattern(path)).collect(),
+            was_secure,
+            clients: settings.client_ranges().into_iter().map(Raw::number).collect(),
+            passwords: settings.passwords_path(),
+            maintenance: maintenance_page(settings),
+            response_headers: headers.collect(),
+            logs_all: settings.logs_all,
+        })
+    }
+
+    /// Returns the route for the requests that a trusted proxy has received over HTTPS, and that match no rule.
+    pub(super) fn to_default_of(
+        topology: &Topology,
+        balancer: &LoadBalancer,
+        secure: &Listener,
+    ) -> Result<Self, Unquotable> {
+        Ok(Self {
+            backend: backend_id(balancer, secure, None)?,
+            has_fallback: secure.default_group().is_some_and(|group| has_fallback(topology, secure, group)),
+            hosts: Vec::new(),
+            paths: Vec::new(),
+            was_secure: true,
+            clients: Vec::new(),
+            passwords: None,
+            maintenance: None,
+            response_headers: Vec::new(),
+            logs_all: secure.logs_all,
+        })
+    }
+}
+
+fn maintenance_page(settings: &RuleSettings) -> Option<Body> {
+    if !settings.is_in_maintenance {
+        return None;
+    }
+    Some(match &settings.maintenance_page {
+        Some(page) => Body { source: Raw::word("file"), value: page.path() },
+        None => Body { source: Raw::word("string"), value: RuleSettings::MAINTENANCE_PAGE.to_owned() },
+    })
+}
+
+pub(super) fn host_redirects(listener: &Listener, was_secure: bool) -> Vec<HostRedirect> {
+    let (scheme, usual_port) = if is_https(listener) { ("https", 443) } else { ("http", 80) };
+    let port = listener.listen.port;
+    let port = if port == usual_port { String::new() } else { format!(":{port}") };
+    let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
+        host: redirect.from.to_string(),
+        prefix: format!("{scheme}://{}{port}", redirect.to),
+        was_secure,
+    });
+    redirects.collect()
+}
+
+/// Converts the wildcards `*` and `?`.
+fn pattern(text: &str) -> Pattern {
+    if !text.contains(['*', '?']) {
+        return Pattern { method: Raw::word("str"), text: text.to_owned() };
+    }
+    let parts = text.chars().map(|own| match own {
+        '*' => ".*".to_owned(),
+        '?' => ".".to_owned(),
+        '.' | '$' | '+' => format!("[{own}]"),
+        _ => own.to_string(),
+    });
+    Pattern { method: Raw::word("reg"), text: format!("^{}$", parts.collect::<String>()) }
+}

@@ -1,0 +1,68 @@
+//! The `clients` of listener rules, as a gate on the path through a load balancer.
+
+use std::net::IpAddr;
+
+use super::Reach;
+use super::answer::{Cause, ReachEndpoint, Refusal};
+use super::path::Path;
+use crate::flow::ConnectionEndpoint;
+use crate::policy::Endpoints;
+use crate::topology::{Listener, LoadBalancerId, TargetGroup};
+
+impl Reach<'_> {
+    /// Checks the last hop of a path, which ends at a listener, against the clients of the groups that lead on to the server.
+    pub(super) fn among_clients<'q>(
+        &self,
+        mut path: Path<'q>,
+        balancer: LoadBalancerId,
+        listener: &Listener,
+        leads_on: impl Fn(&TargetGroup) -> bool,
+    ) -> Path<'q> {
+        let Some(clients) = listener.clients_of(leads_on) else { return path };
+        let balancer = &self.topology[balancer];
+        let allowed = Endpoints::networks(clients.iter().flat_map(|client| &client.addresses).copied());
+        let proxies = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);
+        let trusted = Endpoints::networks(proxies.copied());
+        let (sources, is_certain) = self.possible_sources(path.question.client);
+        path.cuts.extend([allowed.clone(), trusted.clone()]);
+        if is_certain && sources.is_subset(&allowed) && !sources.meets(&trusted) {
+            return path;
+        }
+        let names: Vec<String> = clients.iter().map(|client| format!("`{}`", client.name)).collect();
+        let limit = format!("`{}` forwards these requests only for {}", balancer.name, names.join(" and "));
+        let doubt = if sources.meets(&trusted) {
+            format!("{limit}, and a trusted proxy names the client")
+        } else if sources.meets(&allowed) {
+            format!("{limit}, and the client can have another address")
+        } else {
+            return path.refused(Refusal {
+                cause: Cause::NotAmongClients,
+                words: limit,
+                change: None,
+                note: Some(
+                    "to allow this client, add an endpoint with its addresses to `clients`".to_owned(),
+                ),
+            });
+        };
+        if let Some(last) = path.last() {
+            last.doubts.push(doubt);
+        }
+        path
+    }
+
+    /// Returns the addresses from which a client can arrive, and whether it stands for each of them.
+    fn possible_sources(&self, client: &ReachEndpoint) -> (Endpoints, bool) {
+        match client {
+            ReachEndpoint::Internet(addresses) | ReachEndpoint::Addresses(addresses) => {
+                (addresses.clone(), true)
+            }
+            ReachEndpoint::End(ConnectionEndpoint::External(id)) => (self.addresses_of_host(*id), false),
+            ReachEndpoint::End(_) => {
+                let Some(node) = self.node(client) else { return (Endpoints::default(), false) };
+                let node = &self.topology[node];
+                let addresses = node.public.iter().copied().chain([IpAddr::V4(node.address)]);
+                (Endpoints::networks(addresses.map(ipnet::IpNet::from)), false)
+            }
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! The settings of a listener's rule besides its condition and its targets, and the questions that they answer.
+
+use ipnet::IpNet;
+
+use super::bridges::digest;
+use super::{ExternalId, Listener, ListenerRule, Service, TargetGroup, Topology};
+use crate::diagnostic::Span;
+use crate::scalar::{DnsName, Name};
+
+/// The checks and changes that a load balancer applies to the requests of one rule.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct RuleSettings {
+    /// The only endpoints whose requests are forwarded. Empty for every client.
+    pub clients: Vec<RuleClient>,
+    /// The users of HTTP's basic authentication, each with the name of its secret. Empty if no password is needed.
+    pub users: Vec<(String, Name)>,
+    /// True if requests get the status 503 and are not forwarded.
+    pub is_in_maintenance: bool,
+    /// The user's own page for that status.
+    pub maintenance_page: Option<Page>,
+    /// The names and values of headers for every response. An empty value removes the header.
+    pub response_headers: Vec<(String, String)>,
+    /// True if successful requests are logged too.
+    pub logs_all: bool,
+}
+
+/// An entry of `clients`.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct RuleClient {
+    /// The entry of `endpoints`.
+    pub id: ExternalId,
+    /// Its name.
+    pub name: Name,
+    /// Its address ranges. Never empty.
+    pub addresses: Vec<IpNet>,
+    /// The location of the name in `clients`.
+    pub span: Span,
+}
+
+/// An HTML file that HAProxy sends in place of a server's response.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Page {
+    /// The file, relative to the folder of the topology file.
+    pub source: String,
+    /// The location of that path.
+    pub span: Span,
+}
+
+/// A host name whose requests a listener redirects to another name.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct HostRedirect {
+    /// The name that the client asks for.
+    pub from: DnsName,
+    /// The name in the redirect.
+    pub to: DnsName,
+}
+
+impl Page {
+    /// The largest page in bytes. HAProxy needs a page and its headers in one buffer of 16 kB.
+    pub(super) const MOST_BYTES: usize = 14_000;
+
+    /// Returns the path of the file on the proxies.
+    #[must_use]
+    pub fn path(&self) -> String {
+        format!("/etc/haproxy/pages/{:016x}.html", digest(&self.source))
+    }
+}
+
+impl RuleSettings {
+    /// The text for a site in maintenance that has no page of its own.
+    pub const MAINTENANCE_PAGE: &str = "<!doctype html><html lang=en><title>Maintenance</title>\
+        <h1>This site is down for maintenance</h1><p>Please try again in a few minutes.</p></html>";
+
+    /// The most bytes of `response-headers`. HAProxy reserves room for them in each response.
+    pub const MOST_HEADER_BYTES: usize = 4_096;
+
+    /// Returns the address ranges of all clients.
+    #[must_use]
+    pub fn client_ranges(&self) -> Vec<IpNet> {
+        let mut ranges: Vec<IpNet> =
+            self.clients.iter().flat_map(|client| &client.addresses).copied().collect();
+        ranges.sort_unstable();
+        ranges.dedup();
+        ranges
+    }
+
+    /// Returns the path of the proxies' file with the users and passwords, if the rule has users.
+    #[must_use]
+    pub fn passwords_path(&self) -> Option<String> {
+        let text = self.passwords_text()?;
+        Some(format!("/etc/haproxy/passwords/{:016x}", digest(&text)))
+    }
+
+    /// Returns the template of that file. The encoding keeps a password with any characters on one line.
+    pub(super) fn passwords_text(&self) -> Option<String> {
+        if self.users.is_empty() {
+            return None;
+        }
+        let lines: Vec<String> = self
+            .users
+            .iter()
+            .map(|(user, secret)| format!("{user}:${{{{ secret {secret} url }}}}\n"))
+            .collect();
+        Some(lines.concat())
+    }
+
+    /// Describes the settings that decide who gets an answer: `only for office`, `behind a password`.
+    #[must_use]
+    pub fn restrictions(&self) -> Vec<String> {
+        let mut phrases = Vec::new();
+        if !self.clients.is_empty() {
+            let names: Vec<&str> = self.clients.iter().map(|client| client.name.as_str()).collect();
+            phrases.push(format!("only for {}", names.join(" and ")));
+        }
+        if !self.users.is_empty() {
+            phrases.push("behind a password".to_owned());
+        }
+        if self.is_in_maintenance {
+            phrases.push("in maintenance".to_owned());
+        }
+        phrases
+    }
+}
+
+impl Listener {
+    /// Returns the endpoints in the `clients` of all rules, each once.
+    #[must_use]
+    pub fn clients(&self) -> Vec<&RuleClient> {
+        distinct_clients(self.rules.iter())
+    }
+
+    /// Returns the only clients whose requests reach the target groups that `is_meant` selects, or `None` for every client.
+    pub(crate) fn clients_of(&self, is_meant: impl Fn(&TargetGroup) -> bool) -> Option<Vec<&RuleClient>> {
+        let rules = self.rules.iter().filter(|rule| is_meant(self.group_of(rule)));
+        if self.default_group().is_some_and(&is_meant)
+            || rules.clone().any(|rule| rule.settings.clients.is_empty())
+        {
+            return None;
+        }
+        Some(distinct_clients(rules))
+    }
+}
+
+fn distinct_clients<'l>(rules: impl Iterator<Item = &'l ListenerRule>) -> Vec<&'l RuleClient> {
+    let mut clients: Vec<&RuleClient> = Vec::new();
+    for client in rules.flat_map(|rule| &rule.settings.clients) {
+        if clients.iter().all(|known| known.id != client.id) {
+            clients.push(client);
+        }
+    }
+    clients
+}
+
+impl Topology {
+    /// Returns a warning if sites are in maintenance. Their services are healthy, so nothing else shows it.
+    #[must_use]
+    pub fn maintenance_warning(&self) -> Option<String> {
+        let listeners = self.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
+        let closed =
+            listeners.flat_map(|listener| &listener.rules).filter(|rule| rule.settings.is_in_maintenance);
+        let sites: Vec<String> = closed.map(ListenerRule::condition).collect();
+        if sites.is_empty() {
+            return None;
+        }
+        Some(format!("the file has `maintenance` for {}, so visitors get the status 503", sites.join(", ")))
+    }
+
+    /// Returns the rules that forward to a service, each with its listener.
+    #[must_use]
+    pub fn rules_to(&self, service: &Service) -> Vec<(&Listener, &ListenerRule)> {
+        let mut found = Vec::new();
+        for listener in self.load_balancers.iter().flat_map(|balancer| &balancer.listeners) {
+            for rule in &listener.rules {
+                let group = listener.group_of(rule);
+                let Some(port) = self.port_behind(service, group.forward.port) else { continue };
+                let listens = service.listen.iter().any(|ports| ports.range.contains(port));
+                if listens && service.placement.iter().any(|node| group.has(*node)) {
+                    found.push((listener, rule));
+                }
+            }
+        }
+        found
+    }
+}

@@ -1,0 +1,217 @@
+//! The real HAProxy applies the rules of sites, and is patient with a busy application. curl judges.
+
+mod lab;
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::sync::atomic::Ordering;
+use std::thread::{scope, sleep};
+use std::time::Duration;
+
+use self::lab::Lab;
+use crate::haproxy::{newest, oldest};
+use crate::support::fixtures::haproxy::has;
+use crate::support::tools::installed;
+use crate::support::wait::eventually;
+
+/// Nothing listens on 3999.
+const RULES: &str = r#"
+load-balancers:
+  sites: {placement: a, idle-timeout: 3s, trusted-proxies: 10.0.0.10, listeners: {listen: 443/https, certificate: own}}
+services:
+  web:
+    run: web
+    domain: example.com
+    listen: 3000
+    health: /up
+    redirect-from: www.example.com
+    response-headers: {Strict-Transport-Security: max-age=31536000, X-Odd: "100% '$HOME' \"a\" \\ #", Server: "", X-Long: LONG}
+    compress: true
+    error-page: down.html
+  api: {run: api, domain: example.com/api, listen: 3001, access-log: all}
+  admin: {run: admin, domain: [admin.example.com, example.com/api/admin], listen: 3002, clients: office}
+  staging: {run: staging, domain: staging.example.com, listen: 3003, basic-auth: {team: {secret: PASSWORD}}}
+  wiki: {run: wiki, domain: wiki.lan, https: false, listen: 3004, redirect-from: docs.lan}
+  blog: {run: blog, domain: blog.example.com, listen: 3005, maintenance: true}
+  news: {run: news, domain: news.example.com, listen: 3998, maintenance: soon.html}
+  gone: {run: gone, domain: gone.example.com, listen: 3999, health: /up, error-page: down.html}
+"#;
+
+const REPLICAS: &str = "
+load-balancers:
+  sites: {placement: a, listeners: {listen: 443/https, certificate: own}}
+services:
+  web: {run: web, domain: example.com, listen: 3000, health: {probe: {http: {port: 3000, path: /up}}, interval: 1s}}
+  chat: {run: chat, domain: example.com/chat, listen: 3001, sticky: true}
+";
+
+const PROXY: &str = "--interface 10.0.0.10";
+
+#[test]
+fn each_rule_does_what_it_says() {
+    for path in [oldest(), newest()] {
+        check_rules(&path);
+    }
+}
+
+/// HAProxy 3.2 warns of what 3.3 refuses, such as a frontend and a backend with one name.
+#[test]
+fn the_haproxy_of_debian_unstable_has_no_warning() {
+    let folders = [installed("haproxy-unstable/bin"), "/usr/sbin".into(), "/usr/bin".into()];
+    let path = std::env::join_paths(folders).unwrap();
+    check_rules(&path);
+    has(&Lab::start(REPLICAS, &path).get("https://example.com/chat"), "set-cookie");
+}
+
+fn check_rules(path: &OsString) {
+    let lab = Lab::start(&RULES.replace("LONG", &"h".repeat(3_900)), path);
+    let secure = format!("{PROXY} -HX-Forwarded-Proto:https");
+    for (request, expected) in [
+        ("https://www.example.com/a?b=c", "location: https://example.com/a?b=c"),
+        (&format!("http://www.example.com/a {secure}"), "location: https://example.com/a"),
+        ("https://example.com/api", ":3001 got GET /api "),
+        ("https://example.com/api/v1?a", ":3001 got GET /api/v1?a "),
+        ("https://example.com/apiary", ":3000 got"),
+        ("https://admin.example.com/", "HTTP/2 403"),
+        ("https://example.com/api/admin/users", "HTTP/2 403"),
+        ("https://admin.example.com/ -HX-Forwarded-For:10.0.0.9", "HTTP/2 403"),
+        ("https://admin.example.com/ --interface 10.0.0.9", ":3002 got"),
+        ("https://admin.example.com/ --interface 2001:db8::9 --connect-to ::[2001:db8::2]:", ":3002 got"),
+        (&format!("https://admin.example.com/ {PROXY} -HX-Forwarded-For:192.0.2.1,10.0.0.9"), ":3002 got"),
+        (&format!("https://admin.example.com/ {PROXY} -HX-Forwarded-For:10.0.0.9,192.0.2.1"), "HTTP/2 403"),
+        (&format!("http://admin.example.com/ {secure} -HX-Forwarded-For:192.0.2.1"), "HTTP/1.1 403"),
+        ("https://staging.example.com/", "www-authenticate: Basic"),
+        ("https://staging.example.com/ -uteam:a␣b", "HTTP/2 401"),
+        ("https://staging.example.com/ -uother:a␣b:ä", "HTTP/2 401"),
+        (&format!("http://staging.example.com/ {secure}"), "HTTP/1.1 401"),
+        ("https://staging.example.com/ -uteam:a␣b:ä", ":3003 got"),
+        ("http://wiki.lan/", "x-forwarded-proto: http\n"),
+        ("http://docs.lan/a", "location: http://wiki.lan/a"),
+        ("http://example.com/", "location: https://example.com/"),
+        ("https://wiki.lan/", "HTTP/2 404"),
+        ("https://blog.example.com/", "down for maintenance"),
+        ("https://news.example.com/", "Back at noon"),
+        ("https://news.example.com/", "HTTP/2 503"),
+        ("https://gone.example.com/", "Sorry, 100% down"),
+        ("https://example.com/silent", "Sorry, 100% down"),
+        ("https://example.com/status/503", "got GET /status/503"),
+        ("https://example.com/large", "strict-transport-security: max-age=31536000"),
+        ("https://example.com/", r#"x-odd: 100% '$HOME' "a" \ #"#),
+        ("https://example.com/large --compressed", "content-encoding: gzip"),
+        ("https://example.com/large --compressed", "got GET /large"),
+    ] {
+        let answer = lab.get(request);
+        assert!(answer.contains(expected), "{request}: `{expected}` is missing in:\n{answer}");
+    }
+    for (request, unwanted) in [
+        ("https://staging.example.com/ -uteam:a␣b:ä", "authorization"),
+        ("https://example.com/", "server: secret"),
+        ("https://example.com/api/large --compressed", "content-encoding"),
+        ("https://example.com/api", "strict-transport-security"),
+    ] {
+        assert!(!lab.get(request).contains(unwanted), "{request}: {unwanted}");
+    }
+    check_log(&lab);
+}
+
+fn check_log(lab: &Lab) {
+    for request in ["fine?token=hidden", "status/404?token=hidden", "status/504", "api/last?token=hidden"] {
+        lab.get(&format!("https://example.com/{request}"));
+    }
+    eventually("the last request in the log", || lab.log().contains("example.com/api/last 200"));
+    let log = lab.log();
+    let line =
+        |part: &str| log.lines().find(|line| line.contains(part)).unwrap_or_else(|| panic!("{part}: {log}"));
+    has(line("/status/404"), "10.0.0.8 GET example.com/status/404 404 ");
+    has(line("admin.example.com/"), " 403 ");
+    has(line("/silent"), "no response for 3s: see idle-timeout of sites");
+    assert!(!line("/status/504").contains("idle-timeout"), "{log}");
+    assert!(!log.contains("hidden") && !log.contains("/fine"), "{log}");
+}
+
+/// Returns the nodes that answer some requests. A failed request counts as an empty name.
+fn replicas(lab: &Lab, request: &str) -> BTreeSet<String> {
+    let name = |answer: String| {
+        answer.split_once("\r\n\r\n").and_then(|(_, body)| Some(body.split_once(':')?.0.to_owned()))
+    };
+    (0..8).map(|_| name(lab.get(request)).unwrap_or_default()).collect()
+}
+
+fn nodes(names: &[&str]) -> BTreeSet<String> {
+    names.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_busy_application_is_slow_and_a_dead_node_leaves() {
+    for path in [oldest(), newest()] {
+        let lab = Lab::start(REPLICAS, &path);
+        let answers = scope(|scope| {
+            let table = lab.application.table.write().unwrap();
+            let early = scope.spawn(|| lab.get("https://example.com/early"));
+            eventually("no target passes its check", || lab.log().contains(":3000 has no server available"));
+            let before = lab.application.connections.load(Ordering::Relaxed);
+            let late = scope.spawn(|| lab.get("https://example.com/late"));
+            eventually("the request waits in the application", || {
+                late.is_finished() || lab.application.connections.load(Ordering::Relaxed) > before
+            });
+            drop(table);
+            [early, late].map(|request| request.join().unwrap())
+        });
+        assert!(answers.iter().all(|answer| answer.starts_with("HTTP/2 200")), "{answers:?}");
+
+        eventually("both targets pass", || {
+            ["a is UP", "b is UP"].iter().all(|line| lab.log().contains(line))
+        });
+        lab.switch.ip("link set to-b nomaster");
+        assert_eq!(replicas(&lab, "https://example.com/"), nodes(&["a"]));
+        eventually("the dead node has left", || lab.log().contains(":3000/b is DOWN, reason: Layer4"));
+    }
+}
+
+#[test]
+fn checks_are_rare_until_a_request_fails() {
+    let lab = Lab::start(&REPLICAS.replace("interval: 1s", "interval: 1h"), &oldest());
+    let checks = || lab.application.checks.load(Ordering::Relaxed);
+    eventually("the first checks", || checks() == 2);
+    sleep(Duration::from_secs(3));
+    assert_eq!(checks(), 2);
+    lab.application.is_b_broken.store(true, Ordering::Relaxed);
+    eventually("the broken replica leaves", || replicas(&lab, "https://example.com/") == nodes(&["a"]));
+    lab.application.is_b_broken.store(false, Ordering::Relaxed);
+    eventually("it returns", || replicas(&lab, "https://example.com/") == nodes(&["a", "b"]));
+}
+
+#[test]
+fn a_client_stays_with_its_replica_until_that_is_drained() {
+    for path in [oldest(), newest()] {
+        let lab = Lab::start(REPLICAS, &path);
+        assert_eq!(replicas(&lab, "https://example.com/chat"), nodes(&["a", "b"]));
+        let with_cookie = "https://example.com/chat -b jar -c jar";
+        let first = replicas(&lab, with_cookie);
+        let (address, other) = if first == nodes(&["a"]) { ("10.0.0.2", "b") } else { ("10.0.0.3", "a") };
+        assert_eq!(first.len(), 1);
+        assert!(!lab.install(&format!("--drain {address} 5")).contains("busy"));
+        assert_eq!(replicas(&lab, with_cookie), nodes(&[other]));
+        assert_eq!(replicas(&lab, "https://example.com/"), nodes(&[other]));
+        lab.install(&format!("--undrain {address} 60"));
+        assert_eq!(replicas(&lab, with_cookie), nodes(&[other]));
+        assert_eq!(replicas(&lab, "https://example.com/chat"), nodes(&["a", "b"]));
+    }
+}
+
+/// A stand-in gets only new connections, so the old ones have to end although the load goes on.
+#[test]
+fn connections_are_reused_and_none_lasts() {
+    for path in [oldest(), newest()] {
+        let lab = Lab::start(REPLICAS, &path);
+        let answers = lab.get("https://example.com/[1-4000] --http1.1 -w %{num_connects}connects");
+        assert_eq!(
+            [answers.matches("HTTP/1.1 200").count(), answers.matches("1connects").count()],
+            [4_000, 1]
+        );
+        let connections = lab.application.connections.load(Ordering::Relaxed);
+        // Without reuse there are 4,000, and without an end 2.
+        assert!((10..3_000).contains(&connections), "{connections}");
+        eventually("idle connections end", || lab.application.open_connections.load(Ordering::Relaxed) == 0);
+    }
+}
