@@ -80,6 +80,27 @@ fn each_record_has_to_lead_to_a_proxy() {
 }
 
 #[test]
+fn the_own_name_of_a_node_is_no_record() {
+    // `$LOCAL` is the answer of the node's resolver, and `$PUBLIC_RECORD` that of the server behind it.
+    let setup = r#". ./acme.sh
+        LOOK_UP='echo "$LOCAL STREAM"'
+        getent() { [ "$4" = in-hosts.test ]; }
+        look_up_upstream() { [ -n "${PUBLIC_RECORD+set}" ] && echo "$PUBLIC_RECORD"; }
+        export LOCAL=127.0.1.1"#;
+    check(
+        setup,
+        &[
+            ("PUBLIC_RECORD= records in-hosts.test", ""),
+            ("PUBLIC_RECORD=192.0.2.1 records in-hosts.test", "192.0.2.1"),
+            ("HOSTNAME=Own.test LOCAL=10.0.0.2 PUBLIC_RECORD= records own.test", ""),
+            ("records in-hosts.test", ""),
+            ("LOCAL=192.0.2.1 records in-hosts.test", "192.0.2.1"),
+            ("LOCAL=192.0.2.1 PUBLIC_RECORD= records other.test", "192.0.2.1"),
+        ],
+    );
+}
+
+#[test]
 fn only_a_missing_or_due_certificate_is_ordered() {
     check(
         "",
