@@ -163,7 +163,7 @@ restart_broken() {
     local name
     for name in $(waiting_for_restart); do
         # A single failed check can be chance.
-        is_well "$name" || { sleep "$STEADY" && is_well "$name"; } || run docker restart "$name"
+        is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
     done
 }
 

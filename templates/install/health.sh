@@ -100,6 +100,14 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     return 1
 }
 
+# A server whose workers are all occupied answers its probe late. Before it is given up or restarted, it gets time to finish its requests.
+unless_busy() { # CHECK...: repeats the check while it only times out
+    local until=$((SECONDS + PATIENCE))
+    until "$@"; do
+        if [[ $WHY != *'does not answer within'* && $WHY != *'does not end within'* ]] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
+    done
+}
+
 # A client can crash while a deployment replaces its server. It is healthy if it does not crash again. WHY stays otherwise.
 wait_until_settled() { # NAME
     local reason=$WHY

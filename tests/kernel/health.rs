@@ -89,8 +89,12 @@ struct Node(tempfile::TempDir);
 
 impl Node {
     fn new(services: &[(&str, String)]) -> Self {
+        Self::of(&topology("docker-1.10.3", services))
+    }
+
+    fn of(topology: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        onto(&rendered(&topology("docker-1.10.3", services)).tree, folder.path());
+        onto(&rendered(topology).tree, folder.path());
         crate::support::lab::script(folder.path(), "docker", DOCKER);
         Self(folder)
     }
@@ -148,6 +152,56 @@ fn a_probe_sends_its_host_and_a_refusal_names_the_key() {
     for answer in ["HTTP/1.0 400 Bad Request\r\n\r\n", "HTTP/1.0 403\r\n\r\n", "HTTP/1.0 421 No\r\n\r\n"] {
         let reason = check_all(&[("web", http(server(Some(answer)).port))]).1.concat();
         assert!(reason.ends_with("the name localhost, write its name as `host` in the probe)"), "{reason}");
+    }
+}
+
+#[test]
+fn a_probe_behind_https_says_so_and_a_redirect_names_its_cause() {
+    let check = |answer: &'static str, keys: &str| {
+        let site = server(Some(answer));
+        let text = format!(
+            "name: x
+nodes: {{box: {{os: debian-12, engine: docker-20.10, hosts: {{box: 10.0.1.10}}}}}}
+services: {{web: {{image: 'web:1', listen: {}, health: /up, {keys}}}}}
+",
+            site.port
+        );
+        let node = Node::of(&text);
+        // The server has only a loopback address, which the script would refuse for a site.
+        let script = node.0.path().join("nodes/box/health.sh");
+        let text = std::fs::read_to_string(&script).unwrap();
+        std::fs::write(&script, text.replace(") reachable ", ") true ").replace("FOR_OTHERS=yes ", ""))
+            .unwrap();
+        let reason = String::from_utf8(node.run(&["web"], &[]).stderr).unwrap();
+        (site.requests.recv().unwrap(), reason)
+    };
+    let (request, reason) = check("HTTP/1.0 200 OK\r\n\r\n", "domain: a.example.com");
+    assert_eq!(request, "GET /up HTTP/1.0\r\nHost: a.example.com\r\nX-Forwarded-Proto: https\r\n\r\n");
+    assert_eq!(reason, "");
+    for (answer, keys, advice) in [
+        (
+            "HTTP/1.1 301 Moved\r\nLocation: https://a.example.com/up\r\n\r\n",
+            "domain: a.example.com",
+            "SECURE_PROXY_SSL_HEADER",
+        ),
+        (
+            "HTTP/1.1 301 Moved\r\nlocation: https://localhost/up\r\n\r\n",
+            "stdin: false",
+            "SECURE_REDIRECT_EXEMPT",
+        ),
+        (
+            "HTTP/1.1 302 Found\r\nLocation: /login?token=1\r\n\r\n",
+            "stdin: false",
+            "with 302 to /login. A probe follows no",
+        ),
+        (
+            "HTTP/1.1 400 Bad Request\r\n\r\n",
+            "stdin: false",
+            "ALLOWED_HOSTS in Django, config.hosts in Rails",
+        ),
+    ] {
+        let (_, reason) = check(answer, keys);
+        assert!(reason.contains(advice), "{reason}");
     }
 }
 

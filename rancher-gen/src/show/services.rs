@@ -3,7 +3,7 @@
 use rancher_topology::Topology;
 use rancher_topology::topology::{
     Build, Certificate, ConfigFile, EnvironmentValue, Health, Logging, Membership, OptionValue, Origin,
-    Probe, Service, ServiceId, ServiceNetwork, StartedBy,
+    Probe, ProbeHeaders, Service, ServiceId, ServiceNetwork, StartedBy,
 };
 
 use super::Shown;
@@ -85,7 +85,7 @@ pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
     own.maybe("update", service.update.as_ref().map(|own| known(own, word)));
     own.maybe("update-delay", service.update_delay.as_ref().map(text));
     own.list("requires", service.requires.iter().map(|requirement| text(&requirement.word)));
-    own.maybe("health", service.health.as_ref().map(health));
+    own.maybe("health", service.health.as_ref().map(|check| health(check, topology.probe_headers(service))));
     let variables = service.environment.iter();
     own.named("environment", variables.map(|(name, value)| (name.to_string(), environment(topology, value))));
     own.list("volumes", service.volumes.iter().map(text));
@@ -192,7 +192,7 @@ fn logging(logging: &Logging) -> Shown {
     own.done()
 }
 
-fn health(health: &Health) -> Shown {
+fn health(health: &Health, headers: Option<ProbeHeaders>) -> Shown {
     let mut own = Fields::default();
     match &health.probe {
         Probe::Tcp { port } => own.add("tcp", number(port)),
@@ -200,8 +200,11 @@ fn health(health: &Health) -> Shown {
         Probe::Command { .. } if health.is_of_image() => own.truth("image", true),
         Probe::Command { arguments } => own.list("command", arguments.iter().map(text)),
     }
-    if matches!(health.probe, Probe::Http { .. }) {
-        own.add("host", known(&health.host_header(), text));
+    if let Some(headers) = headers {
+        own.add("host", known(&headers.host, text));
+        if headers.is_https {
+            own.add("x-forwarded-proto", text("https"));
+        }
     }
     if health.tls {
         own.truth("tls", true);

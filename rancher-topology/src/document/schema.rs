@@ -137,9 +137,9 @@ pub(super) fn health(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [generator.subschema_for::<Health>(), word, { "type": "null" }] })
 }
 
-/// A probe, or the one of the image.
+/// A probe, the one of the image, or a path.
 pub(super) fn probe(generator: &mut SchemaGenerator) -> Schema {
-    json_schema!({ "anyOf": [generator.subschema_for::<Probe>(), { "type": "string", "pattern": "^image$" }] })
+    json_schema!({ "anyOf": [generator.subschema_for::<Probe>(), { "type": "string", "pattern": "^(image|/.*)$" }] })
 }
 
 /// A restart policy, also with a limit.

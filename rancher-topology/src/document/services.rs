@@ -208,8 +208,8 @@ pub struct Service {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::volumes")]
     pub volumes: OneOrMany<Spanned<String>>,
-    /// The ids of the user and group that write to the node's folders in `volumes`: `volume-owner: "65534:65534"`.
-    /// `install.sh` creates the folders for them. Default: `user`, if it is numeric.
+    /// The ids of the user and group that write to `volumes`: `volume-owner: "65534:65534"`. `install.sh` gives them
+    /// new folders and named volumes. Default: `user`, if it is numeric; for a named volume, the container's user.
     #[serde(default)]
     pub volume_owner: Option<Spanned<FileOwner>>,
     /// The writable `volumes` or `data` folders whose contents the service can lose, each by its name or its path on
@@ -554,8 +554,8 @@ impl JsonSchema for TrafficTo {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Health {
-    /// The test to run: `{tcp: 6379}`, `{http: {port: 8080, path: /health}}` or `{command: [pg_isready]}`.
-    /// `image` is the test of the image, whose times are then the defaults of the other keys.
+    /// The test to run: `{tcp: 6379}`, `{http: {port: 8080, path: /health}}` or `{command: [pg_isready, -h, 127.0.0.1]}`.
+    /// A path such as `/up` is an HTTP probe of the service's first port. `image` is the test of the image, whose times are then the defaults of the other keys.
     #[schemars(schema_with = "super::schema::probe")]
     pub probe: Probe,
     /// The time between two checks. Default: `30s`.
@@ -609,7 +609,8 @@ pub struct HttpProbe {
     pub port: u16,
     /// The path: `/ping`.
     pub path: Text,
-    /// The `Host` header, for a server that accepts only its own name: `shop.example.com`. Default: `localhost`.
+    /// The `Host` header, for a server that accepts only its own name: `shop.example.com`. Default: the
+    /// service's first `domain`, or the name with which HAProxy checks this port, or else `localhost`.
     #[serde(default)]
     pub host: Option<crate::scalar::DnsName>,
     /// If `true`, the request uses HTTPS. The node sends it with OpenSSL, and presents the service's `certificate`.

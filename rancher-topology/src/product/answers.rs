@@ -51,13 +51,14 @@ pub(crate) fn question(topology: &Topology, service: Option<ServiceId>, port: u1
     if let Some(health) = health
         && let Probe::Http { port: own, path } = &health.probe
         && *own == port
+        && let Some(headers) = topology.probe_headers(&topology[id])
     {
         return Some(Question {
             protocol: "HTTP".to_owned(),
             ask: format!(
                 "GET {} HTTP/1.0\\r\\nHost: {}\\r\\n\\r\\n",
                 path.as_str().replace('\\', "\\\\"),
-                *health.host_header()
+                *headers.host
             ),
             answer: r"^HTTP/1\.[01] [23]".to_owned(),
             is_certain: true,

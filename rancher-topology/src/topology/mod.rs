@@ -31,6 +31,7 @@ mod mounted;
 mod network;
 pub(crate) mod nodes;
 mod options;
+mod probe_headers;
 mod process;
 mod programs;
 mod rancher;
@@ -73,6 +74,7 @@ pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, made_wr
 pub use network::{Database, Listener, LoadBalancer, Network, Overlay, SecurityGroup, SecurityRule, Subnet};
 pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
+pub use probe_headers::ProbeHeaders;
 pub use process::Process;
 pub use rancher::Rancher1;
 pub use references::Segment;

@@ -46,8 +46,8 @@ pub(super) fn arguments(
 /// Without TLS it needs no other program, because bash has `/dev/tcp`. Its read has a timeout, so a server that never responds
 /// leaves no process behind.
 ///
-/// The request has only a stated `Host`. The command is part of the container's definition, so a default would replace
-/// installed containers. The images that run it need none.
+/// The request has only a stated `Host`. The command is part of the container's definition, so another header would replace
+/// installed containers. If a server needs the headers of its load balancer, `health.sh` sends them, and its result counts.
 ///
 /// # Errors
 /// Fails if the HTTP path cannot be quoted for a shell.
@@ -153,6 +153,8 @@ struct Check {
     path: Option<String>,
     tls: bool,
     host: String,
+    /// `true` if the request has `X-Forwarded-Proto: https`.
+    as_https: bool,
     /// `true` if clients connect to the port from another network namespace.
     is_for_others: bool,
     /// `true` if the arguments are templates.
@@ -187,7 +189,13 @@ fn servers(topology: &Topology, node: NodeId, outside: &OutsidePorts) -> Vec<Ser
     topology.instances_on(node).iter().filter_map(server).collect()
 }
 
-/// Returns the view for `health.sh`. A node needs it only if Docker cannot run a check, if a check is a command,
+/// Returns whether a probe has headers from a load balancer, which the check inside a container lacks.
+fn has_derived_headers(topology: &Topology, instance: InstanceId, health: &Health) -> bool {
+    let headers = topology.probe_headers(&topology[topology[instance].service]);
+    headers.is_some_and(|headers| headers.is_https || headers.host != health.host_header())
+}
+
+/// Returns the view for `health.sh`. A node needs it only if Docker cannot run a check in full, if a check is a command,
 /// if a container waits for a check, or if a server has clients outside its network namespace.
 ///
 /// # Errors
@@ -203,6 +211,9 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
     if watched.is_empty()
         && !has_command
         && servers.is_empty()
+        && !probes(topology, node)
+            .iter()
+            .any(|(instance, health)| has_derived_headers(topology, *instance, health))
         && !super::stacks(topology, node).iter().any(|stack| start::waits(topology, stack))
     {
         return Ok(None);
@@ -227,6 +238,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
         let port = health.probe.port();
         let (seconds, command) = (seconds(*health.timeout), command(topology, node, health)?);
         let unit = topology[topology[instance].service].process.as_ref().map(|process| process.unit.clone());
+        let headers = topology.probe_headers(&topology[topology[instance].service]);
         Ok(Check {
             container: name(instance),
             unit,
@@ -235,7 +247,8 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
             of_image: health.is_of_image(),
             path,
             tls: health.tls,
-            host: health.host_header().value,
+            as_https: headers.as_ref().is_some_and(|headers| headers.is_https),
+            host: headers.map_or_else(|| health.host_header(), |headers| headers.host).value,
             is_for_others: (outside.0.get(&topology[instance].service).zip(port))
                 .is_some_and(|(sets, port)| sets.contains(&[port].into())),
             has_secrets,

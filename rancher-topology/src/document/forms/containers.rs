@@ -32,8 +32,9 @@ impl Forms<'_> {
         });
         self.restart_limit(service);
         self.each(service, HEALTH, Self::health_word);
-        self.each(service, HEALTH, |forms, value| forms.health_path(service, value));
+        self.each(service, HEALTH, Self::health_path);
         let Some((_, health)) = self.find(service, HEALTH) else { return };
+        self.each(health, &["probe"], |forms, value| forms.probe_path(service, value));
         self.each(health, &["probe"], |forms, value| {
             forms.is_word(value, "image").then(|| forms.probe(value, &[]))
         });
@@ -70,9 +71,19 @@ impl Forms<'_> {
         Some(Kind::Mapping(vec![(self.part(value, None, "probe"), probe)]))
     }
 
+    /// Converts `health: PATH` to `health: {probe: PATH}`.
+    fn health_path(&mut self, value: NodeId) -> Option<Kind> {
+        self.path(value)?;
+        Some(Kind::Mapping(vec![(self.part(value, None, "probe"), value)]))
+    }
+
+    fn path(&self, value: NodeId) -> Option<&str> {
+        self.text(value).map(str::trim).filter(|text| text.starts_with('/'))
+    }
+
     /// Converts a path to an HTTP probe of the service's first port.
-    fn health_path(&mut self, service: NodeId, value: NodeId) -> Option<Kind> {
-        let path = self.text(value).map(str::trim).filter(|text| text.starts_with('/'))?.to_owned();
+    fn probe_path(&mut self, service: NodeId, value: NodeId) -> Option<Kind> {
+        let path = self.path(value)?.to_owned();
         let Some(port) = self.first_port(service) else {
             // A misspelt key has its own error.
             if self.find(service, &["listen"]).is_some() || !self.has(service, "Service", "listen") {
@@ -82,13 +93,13 @@ impl Forms<'_> {
                     "write the service's TCP port: `listen: 3000`",
                 );
             }
-            return Some(Kind::Scalar { text: String::new(), plain: true });
+            // This probe causes no second error.
+            return Some(self.probe(value, &["true"]));
         };
         let fields = [("port", port.to_string()), ("path", path)];
         let fields = fields.map(|(key, text)| (self.part(value, None, key), self.part(value, None, &text)));
-        Some(["http", "probe"].into_iter().fold(Kind::Mapping(fields.into()), |inner, key| {
-            Kind::Mapping(vec![(self.part(value, None, key), self.tree.add(self.span(value), inner))])
-        }))
+        let request = self.tree.add(self.span(value), Kind::Mapping(fields.into()));
+        Some(Kind::Mapping(vec![(self.part(value, None, "http"), request)]))
     }
 
     /// Returns the first TCP port of `listen`, or else the first one that `publish` leads to.

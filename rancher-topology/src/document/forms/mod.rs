@@ -10,7 +10,7 @@
 //! | `files: {PATH: TEXT}` | `files: [{path: PATH, text: TEXT}]` |
 //! | `build: FOLDER` | `build: {context: FOLDER}` |
 //! | `acme: URL` | `acme: {directory: URL}` |
-//! | `health: /up` | `health: {probe: {http: {port: PORT, path: /up}}}` |
+//! | `health: /up`, `health: {probe: /up}` | `health: {probe: {http: {port: PORT, path: /up}}}` |
 //!
 //! `omitted` adds the keys that follow from the rest of the file.
 
