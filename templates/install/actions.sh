@@ -8,9 +8,11 @@ prepare() {
     report_differences
     units_are_whole
     if check_neighbours; then
+        check_ports
         needed
         return
     fi
+    check_ports
     # This installs or starts Docker.
     needed
     if ! check_neighbours && [ -n "$TAKES_OVER" ]; then
@@ -83,6 +85,7 @@ install_all() {
     remember_addresses
     set_sysctls
     create_folders
+    give_volumes
     install_certificates
     prepare_acme
     start_alerts

@@ -40,6 +40,7 @@
 #       stopped-server           start a server of Kubernetes that was stopped for a restore
 #       leased-address           install Kubernetes with flannel and a virtual address beside an address from DHCP
 #       missing-mount            let Docker create an empty folder for a read-only mount
+#       port-in-use              start a service although another program holds its port
 #       backup-differs           restore a backup whose restored data differs from its dump
 #       backup-password          replace the password of the backups
 #   --force                      accept all of the above up to stopped-server
@@ -68,6 +69,7 @@
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
 #  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
 #  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, begin or end SERVICE; stage, replace or load SERVICE ID; stop NAMES
+#  --await-servers JOB           wait until the servers on this node accept the connections of a job
 #  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #  --layers                      install Docker if it is missing, and report the layers of all images
@@ -163,6 +165,8 @@ set -u
 
 . install/mounts.sh
 
+. install/volumes.sh
+
 . install/units.sh
 
 . install/failed-units.sh
@@ -179,6 +183,8 @@ set -u
 
 . install/neighbours.sh
 
+. install/ports.sh
+
 . install/takeover.sh
 
 . install/balancer.sh
@@ -194,6 +200,8 @@ set -u
 . install/machine.sh
 
 . install/state.sh
+
+. install/job-servers.sh
 
 . install/jobs.sh
 

@@ -242,6 +242,7 @@ install_job() { # JOB
     if [ -n "$has_record" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(tail -n1 "$RECORD")"; fi
     install_job_secrets "$1"
     create_folders
+    give_volumes "$1"
     ONLY_JOB=$1 install_certificates
     run systemctl daemon-reload
 }
@@ -267,6 +268,15 @@ job_log() { # JOB LINES OPTIONS of journalctl
     journalctl -u "$(job_unit "$1")" "${@:3}" -q -o cat --no-pager 2>&1 | tail -n 200 | without_secrets | tail -n "$2"
 }
 
+# Shortens the output of a job for a deployment. Its secrets are masked already, so no cut leaves a part of one.
+last_lines_of_job() { # JOB
+    awk -v job="$1" -v most=30 -v width=300 '{ lines[NR] = length($0) > width ? substr($0, 1, width) " ..." : $0 }
+        END {
+            if (NR > most) print "... (`rancher-gen logs FILE " job "` has the earlier lines)"
+            for (number = NR > most ? NR - most + 1 : 1; number <= NR; number++) print lines[number]
+        }'
+}
+
 # Starts the installed job unless it is running, and waits for its end.
 start_job() { # JOB
     local unit began code output told failed='' since=$BEGAN ending='was interrupted, or could not start'
@@ -276,10 +286,9 @@ start_job() { # JOB
     waiting_for "the job $1" "$(job_remedy "$1")" change_quietly systemctl start "$unit" || failed=yes
     return_tag
     if [ -z "$failed" ]; then
-        if [ "$ACTION" = run ]; then
-            output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
-            if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
-        fi
+        output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
+        if [ "$ACTION" != run ]; then output=$(last_lines_of_job "$1" <<<"$output"); fi
+        if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
         report changed true
         say "$NODE: the job $1 has succeeded"
         return
@@ -314,6 +323,7 @@ job_all() { # JOB
     if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
     if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
     say "$NODE: job $1"
+    await_servers "$1"
     install_job "$1"
     borrow_tag "$1"
     start_job "$1"

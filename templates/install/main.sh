@@ -53,6 +53,7 @@ run_action() { # OPERANDS
     uninstall) uninstall_all ;;
     hand-back) hand_back ;;
     job) job_all "$1" ;;
+    await-servers) await_servers "$1" ;;
     run) run_now "$1" ;;
     kubernetes) if [[ $1 == *=* ]]; then kubernetes_action "${1%%=*}" "${1#*=}"; else kubernetes_action "$1" ''; fi ;;
     status)

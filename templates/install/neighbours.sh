@@ -1,6 +1,6 @@
 # --- containers and networks of this host that are not ours -----------------------------------------------------------
 # Owns the list of all containers, and the conflicts with ours.
-# Shares: NAME_OF OTHERS OWN POLICY_OF PROBLEMS PROJECT_OF RUNS SERVICE_OF THEIR_DATA THEIR_NETWORKS US
+# Shares: NAME_OF OTHERS OWN POLICY_OF PROBLEMS PROJECT_OF RUNS SERVICE_OF THEIR_DATA THEIR_NETWORKS THEIR_PORTS US
 
 # The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
 US=$'\037'

@@ -145,6 +145,7 @@ start_stand_in() { # CONTAINER
     say "  start a stand-in for $1"
     if [ -n "$DRY" ]; then return; fi
     create_folders
+    give_volumes "$1"
     change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$STAND_INS"; }
     change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
     look_at "$STAND_IN$1"
@@ -156,7 +157,7 @@ start_stand_in() { # CONTAINER
     (exec </dev/null >/dev/null 2>&1 7>&- 8>&- && change remove_switch_with "$1" "${FACT[id]}") &
     change add_switch "$1" || give_up_stand_in "$1" 'cannot get its ports'
     wait_for_connections "$1" "$(stand_in_setting "$1" drain)"
-    stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
+    unless_busy stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
     report changed true
     say "$NODE: the stand-in serves until an installation has replaced $1"
 }

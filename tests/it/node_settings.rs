@@ -69,7 +69,7 @@ fn only_writable_folders_get_an_owner() {
     }
     for (keys, message) in [
         ("image: 'a:1', volumes: '/srv/a:/a', volume-owner: nginx", "must be a numeric id"),
-        ("image: 'a:1', volumes: 'data:/a', volume-owner: 7", "gets its owner from the image"),
+        ("image: 'a:1', volumes: 'data:/a:ro', volume-owner: 7", "without a writable folder or named volume"),
         ("run: a, volume-owner: 7", "does not work for a host process"),
     ] {
         assert_says(&findings(&app("29", keys)), message);

@@ -57,7 +57,9 @@ fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
     let state = machine.state();
     for (path, (_, contents)) in snapshot(&node) {
         let name = path.file_name().unwrap().to_str().unwrap();
-        if node.join(&path).is_file() && !["install.sh", "node.conf", "probe.sh"].contains(&name) {
+        if node.join(&path).is_file()
+            && !["install.sh", "node.conf", "ports.list", "probe.sh"].contains(&name)
+        {
             let installed = state.values().any(|(_, own)| *own == contents);
             assert!(installed, "{} is nowhere", path.display());
         }
@@ -149,7 +151,7 @@ fn no_action_changes_anything_in_a_dry_run() {
         --maintain due, --hand-back --force, --kubernetes stop, --fetch a, --status, --inspect, --lock, --unlock, --send /var/lib/db, --resume, \
         --receive /var/lib/db, --checksum /var/lib/db, --received db /var/lib/new, --moved db /var/lib/db, \
         --drain 10.0.0.1 0, --undrain 10.0.0.1 0, --record, --revert, --acme order, --stand-in site, \
-        --problems, --test-alert, --backup stop, --layers, --save a, --load a b";
+        --problems, --test-alert, --backup stop, --layers, --save a, --load a b, --await-servers once";
     let script = fs::read_to_string(node.join("install.sh")).unwrap();
     for line in script.lines().filter(|line| line.contains(") ACTION=")) {
         let options = line.split(')').next().unwrap().split('|');

@@ -37,6 +37,7 @@ mod debian_13;
 mod failures;
 mod first_boot;
 mod first_example;
+mod first_start;
 mod identities;
 mod import;
 mod jobs;

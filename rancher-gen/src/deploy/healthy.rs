@@ -26,7 +26,7 @@ pub type Files = BTreeMap<String, Arc<str>>;
 type Folder<'f> = BTreeMap<&'f str, &'f str>;
 
 /// The starts of the names in a node's folder that `install.sh` only reads.
-const NOT_INSTALLED: [&str; 8] = [
+const NOT_INSTALLED: [&str; 11] = [
     "install.sh",
     "node.conf",
     "probe.sh",
@@ -34,6 +34,9 @@ const NOT_INSTALLED: [&str; 8] = [
     "data",
     "jobs.list",
     "waits.list",
+    "job-servers.list",
+    "ports.list",
+    "volumes.list",
     "certificates.list",
 ];
 

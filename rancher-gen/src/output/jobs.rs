@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use rancher_topology::collections::CollectBTree as _;
+use rancher_topology::rollout::planning::{AwaitedServer, awaited_servers};
 use rancher_topology::rollout::servers_of_job;
-use rancher_topology::topology::{EnvironmentValue, NodeId, Service, Topology};
+use rancher_topology::topology::{EnvironmentValue, NodeId, Service, ServiceId, Topology};
 
-use super::{RenderError, Rendering};
+use super::{Context, RenderError, Rendering};
 use crate::tree::{Mode, digest};
 
 /// The name of the list of jobs in a node's folder.
@@ -50,12 +51,36 @@ pub(super) fn version(topology: &Topology, job: &Service) -> String {
     digest(parts.as_bytes())[..16].to_owned()
 }
 
-/// Renders `jobs.list` and `waits.list`. `templates/install/jobs.sh` describes their columns.
-pub(super) fn render_lists(
-    topology: &Topology,
-    node: NodeId,
-    out: &mut Rendering,
-) -> Result<(), RenderError> {
+/// Each job without a schedule with each server that it waits for. All nodes share the list.
+struct JobServers(Vec<(ServiceId, AwaitedServer)>);
+
+/// Returns the text of `job-servers.list`. `templates/install/job-servers.sh` describes its columns.
+fn server_list(cx: &Context<'_>, node: NodeId) -> Result<String, RenderError> {
+    let topology = cx.topology;
+    let servers = cx.once(|| {
+        let mut all = Vec::new();
+        for job in topology.service_ids().filter(|id| topology[*id].runs_once()) {
+            all.extend(awaited_servers(topology, cx.flows, job).into_iter().map(|server| (job, server)));
+        }
+        Ok(JobServers(all))
+    })?;
+    let mut list = String::new();
+    for (job, server) in &servers.0 {
+        let addresses = if server.allows_loopback { "any" } else { "outside" };
+        let ports = server.ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
+        for instance in
+            topology.instances_on(node).iter().filter(|id| topology[**id].service == server.service)
+        {
+            let name = topology.container_name(*instance);
+            let _ = writeln!(list, "{}\t{name}\t{addresses}\t{ports}", topology[*job].name);
+        }
+    }
+    Ok(list)
+}
+
+/// Renders `jobs.list`, `waits.list` and `job-servers.list`. `templates/install/jobs.sh` describes the columns of the first two.
+pub(super) fn render_lists(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+    let topology = cx.topology;
     let instances = topology.instances_on(node);
     let (mut jobs, mut waits) = (String::new(), String::new());
     for instance in topology.jobs_on(node) {
@@ -79,7 +104,7 @@ pub(super) fn render_lists(
             let _ = writeln!(waits, "{name}\t{}\t{}\t{on}", job.name, version(topology, job));
         }
     }
-    for (name, list) in [(LIST, jobs), ("waits.list", waits)] {
+    for (name, list) in [(LIST, jobs), ("waits.list", waits), ("job-servers.list", server_list(cx, node)?)] {
         if !list.is_empty() {
             out.file(&format!("nodes/{}/{name}", topology[node].name), list, Mode::Plain)?;
         }

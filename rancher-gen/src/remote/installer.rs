@@ -47,6 +47,8 @@ pub enum Action<'a> {
     Kubernetes(&'a str),
     /// Runs an action of `--kubernetes` on the installed version. It takes no lock, and leaves no files.
     Ask(&'a Bundle, &'a str),
+    /// Waits until the node's servers of a job accept connections.
+    AwaitServers(&'a str),
     /// Runs a job of the new files, after these jobs have succeeded.
     Job(&'a str, &'a [String]),
     /// Runs an installed job. It takes no lock, and leaves no files.
@@ -213,6 +215,7 @@ impl<'c> Installer<'c> {
             Action::StandIn(name) => call(&["--stand-in", name]),
             Action::Kubernetes(action) => call(&["--kubernetes", action]),
             Action::Ask(_, action) => unpacked(None, with(None, &["--kubernetes", action])),
+            Action::AwaitServers(job) => call(&["--await-servers", job]),
             Action::Job(job, jobs) => after(&["--job", job], jobs),
             Action::Run(_, job) => unpacked(None, with(None, &["--run", job])),
             Action::TestAlert(_) => unpack(None, "--test-alert"),

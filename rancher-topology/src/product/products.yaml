@@ -564,7 +564,8 @@ postgresql:
   initial-secrets: [POSTGRES_PASSWORD, POSTGRESQL_PASSWORD, POSTGRESQL_POSTGRES_PASSWORD]
   ready:
     not-while: it starts or recovers
-    checks: {command: pg_isready}
+    # While the image initialises a server, that server has only a Unix socket.
+    checks: [{container: true, command: pg_isready -h 127.0.0.1}, {command: pg_isready}]
   active:
     port: 5432
     when: [primary_conninfo, pg_basebackup, REPLICATION_MODE, REPMGR_]

@@ -7,6 +7,7 @@ mod dependencies;
 mod fates;
 mod firewalls;
 mod interruptions;
+mod job_servers;
 mod jobs;
 mod lists;
 mod members;

@@ -15,10 +15,11 @@ use crate::scalar::Name;
 use crate::topology::{NodeId, Service, ServiceId, Topology};
 
 pub use super::clients::{caching_clients, users_of};
+pub use super::job_servers::{AwaitedServer, awaited_servers};
 pub use super::outline::Outline;
 pub use super::rounds::has_rounds;
 pub use super::sites::opened_sites;
-pub use super::stand_ins::{is_switched, switched_ports};
+pub use super::stand_ins::{is_switched, switched_ports, volumes_that_stop_first};
 
 /// The effect on a container or a host process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]

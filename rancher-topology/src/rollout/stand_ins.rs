@@ -9,8 +9,9 @@ use super::plan::{Action, Step, containers_on};
 use super::unchecked::Unchecked;
 use crate::collections::CollectBTree as _;
 use crate::flow::{FlowEndpoint, FlowGraph, Route};
+use crate::product::written_volumes;
 use crate::scalar::{ListenerProtocol, Protocol, Publish};
-use crate::topology::{LoadBalancerId, Service, TargetGroup, Topology};
+use crate::topology::{LoadBalancerId, Origin, Service, TargetGroup, Topology};
 
 /// Returns the published ports that lead to the stand-in of a service.
 pub fn switched_ports(service: &Service) -> impl Iterator<Item = &Publish> {
@@ -25,6 +26,16 @@ pub fn switched_ports(service: &Service) -> impl Iterator<Item = &Publish> {
 pub fn is_switched(service: &Service, group: &TargetGroup) -> bool {
     switched_ports(service).any(|own| own.host.contains(group.forward.port))
         && service.placement.iter().any(|node| group.targets.contains(node))
+}
+
+/// Returns the writable volumes of a site, if they alone make `stop-first` its default.
+#[must_use]
+pub fn volumes_that_stop_first(service: &Service) -> Vec<&str> {
+    let origin = service.update.as_ref().map(|update| update.origin);
+    if origin != Some(Origin::Assumed(Service::HAS_WRITABLE_VOLUME)) {
+        return Vec::new();
+    }
+    written_volumes(service).map(|(source, _)| source).collect()
 }
 
 /// Returns whether a load balancer opens a connection to a service for each request.

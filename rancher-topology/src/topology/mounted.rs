@@ -57,6 +57,12 @@ impl Service {
         self.bind_mounts().filter(MountedFile::is_file)
     }
 
+    /// Returns the names of the named volumes that the service can write to.
+    pub fn writable_named_volumes(&self) -> impl Iterator<Item = &str> {
+        let writable = self.volumes.iter().filter(|text| !text.starts_with('/') && !is_read_only(text));
+        writable.filter_map(|text| text.split(':').next())
+    }
+
     fn bind_mounts(&self) -> impl Iterator<Item = MountedFile<'_>> {
         self.volumes.iter().enumerate().filter_map(|(volume, text)| {
             let mut parts = text.split(':');

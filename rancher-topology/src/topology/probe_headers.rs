@@ -1,7 +1,7 @@
 //! The headers of a service's HTTP probe, which asks as its load balancers do.
 
-use super::{Known, Listener, Probe, Service, ServiceNetwork, TargetGroup, Topology};
-use crate::scalar::{ListenerProtocol, Protocol};
+use super::{Known, Listener, Probe, Service, TargetGroup, Topology};
+use crate::scalar::ListenerProtocol;
 
 /// The headers that a node sends with the HTTP probe of a service.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,8 +22,8 @@ impl Topology {
         let mut headers = ProbeHeaders { host: health.host_header(), is_https: false };
         for balancer in &self.load_balancers {
             for (listener, group) in balancer.listeners.iter().flat_map(target_groups) {
-                let checked_port = self.port_behind(service, group, group.health_check.port);
-                let forwarded_port = self.port_behind(service, group, group.forward.port);
+                let checked_port = self.served_port(service, group, group.health_check.port);
+                let forwarded_port = self.served_port(service, group, group.forward.port);
                 if checked_port.is_none() && forwarded_port.is_none() {
                     continue;
                 }
@@ -43,14 +43,8 @@ impl Topology {
     }
 
     /// Returns the port of a service to which a port on the targets of a group leads.
-    fn port_behind(&self, service: &Service, group: &TargetGroup, host_port: u16) -> Option<u16> {
-        let owner = if let ServiceNetwork::Of(owner) = service.network { &self[owner] } else { service };
-        let port = if owner.network == ServiceNetwork::Host {
-            host_port
-        } else {
-            let mut published = owner.publish.iter().filter(|publish| publish.protocol == Protocol::Tcp);
-            published.find_map(|publish| publish.container_port_of(host_port))?
-        };
+    fn served_port(&self, service: &Service, group: &TargetGroup, host_port: u16) -> Option<u16> {
+        let port = self.port_behind(service, host_port)?;
         // Other services can have their ports in the same network namespace.
         let is_probed = service.health.as_ref().is_some_and(|health| health.probe.port() == Some(port));
         let is_served = is_probed || service.listen.iter().any(|ports| ports.range.contains(port));

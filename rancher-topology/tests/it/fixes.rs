@@ -24,6 +24,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
         &[
             "acme-rate-limit",
             "backup-on-node",
+            "data-divided",
             "kubernetes-by-hand",
             "kubernetes-charts-tainted",
             "kubernetes-ingress-tainted",

@@ -8,6 +8,7 @@ mod health;
 mod identities;
 mod kubernetes;
 mod moves;
+mod ports;
 mod problems;
 mod structure;
 

@@ -109,7 +109,7 @@ pub(in crate::cli) struct CommonArgs {
 }
 
 /// The ids that `--accept` takes, each with the risk that it accepts.
-const RISKS: [[&str; 2]; 12] = [
+const RISKS: [[&str; 2]; 13] = [
     ["edited-files", "installed files that were edited on a node are replaced"],
     ["firewall-removal", "a node loses its firewall"],
     ["other-authority", "running members do not trust a new certificate"],
@@ -117,6 +117,7 @@ const RISKS: [[&str; 2]; 12] = [
     ["shared-data", "another container writes to the same data"],
     ["take-over-data", "a take-over leaves data behind, or starts a service without it"],
     ["missing-mount", "a read-only mount is missing, and becomes an empty folder"],
+    ["port-in-use", "another program holds a port that a service needs"],
     ["leased-address", "flannel can take the virtual address of Kubernetes"],
     ["backup-differs", "restored data differs from the facts of its dump"],
     ["backup-password", "the nodes get a password that does not open the backups"],

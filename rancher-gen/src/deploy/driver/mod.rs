@@ -1,5 +1,6 @@
 //! Runs the steps of a plan. It decides nothing that the plan does not show, except to stop.
 
+mod job;
 mod maintenance;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +8,7 @@ use std::sync::{Mutex, OnceLock};
 
 use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
-use rancher_topology::rollout::{peers, servers_of_job};
+use rancher_topology::rollout::peers;
 use rancher_topology::topology::{NodeId, Service};
 
 use super::backups::Phase;
@@ -211,17 +212,9 @@ impl<'a> Driver<'a> {
                     })
                 })
             }
-            Step::Job(job, node) => task(self.host(*node), &|| {
-                let servers = servers_of_job(self.topology, *job);
-                self.await_quorums(|node| {
-                    self.topology
-                        .instances_on(node)
-                        .iter()
-                        .any(|one| servers.contains(&self.topology[*one].service))
-                })?;
-                let action = Action::Job(&self.topology[*job].name, succeeded.unwrap_or_default());
-                self.call(self.host(*node), action).map(drop)
-            }),
+            Step::Job(job, node) => {
+                task(self.host(*node), &|| self.run_job(*job, *node, succeeded.unwrap_or_default()))
+            }
             Step::Restart(node, services) => {
                 self.check_peers(*node, services)?;
                 locked(&self.awaiting).remove(node);

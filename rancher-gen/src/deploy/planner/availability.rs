@@ -82,11 +82,15 @@ fn add_interruptions(
         let is_copied = has_moves && options.moves.contains(&name);
         // An earlier run can have copied the data.
         let is_there = !is_copied && !options.leave.contains(&name) && plan.obstacles.is_empty();
-        let reason = if one.reason == Reason::DataMoves && is_there {
+        let mut reason = if one.reason == Reason::DataMoves && is_there {
             "it moves to another node".to_owned()
         } else {
             interruptions::reason((old, new), outline, &simulation, one, is_copied)
         };
+        // No stand-in helps with a reboot or a restore.
+        if options.maintenance.is_none() && !options.restores() {
+            reason += &interruptions::remedy(new, one);
+        }
         let steps = when(one, |position| numbers.get(position).copied().unwrap_or(last));
         plan.interrupt(&name, (last > 0 && !steps.is_empty()).then_some(steps), reason);
     }

@@ -9,7 +9,9 @@ mod claims;
 mod disk;
 mod engine;
 mod kubernetes;
+mod ports;
 mod process;
+mod volumes;
 
 use std::collections::BTreeSet;
 
@@ -226,7 +228,9 @@ impl Output for Install {
         super::haproxy::acme::render_timer(cx, node, out)?;
         certificates::render_list(topology, node, out)?;
         super::held::render_list(topology, node, out)?;
-        jobs::render_lists(topology, node, out)?;
+        jobs::render_lists(cx, node, out)?;
+        ports::render_list(topology, node, out)?;
+        volumes::render_list(topology, node, out)?;
         let data: String = data(topology, node).map(|line| line + "\n").collect();
         if !data.is_empty() {
             out.file(&format!("{folder}/data"), data, Mode::Plain)?;

@@ -1,6 +1,7 @@
 //! Checks that a server's data survives when its container is replaced or moved.
 
 mod backup_on_node;
+mod data_divided;
 mod data_folder_shared;
 mod data_left_behind;
 mod data_owner;
@@ -34,6 +35,7 @@ pub const FAMILY: Family = Family {
         &data_partly_in_container::LINT,
         &data_under_host_name::LINT,
         &data_folder_shared::LINT,
+        &data_divided::LINT,
         &data_left_behind::LINT,
         &backup_on_node::LINT,
     ],

@@ -7,7 +7,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{Provider, Quorum, Update};
 use crate::product::{named_or_recognised, written_volumes};
-use crate::topology::{Known, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::topology::{Known, Service, ServiceId, ServiceNetwork, StartedBy, Topology};
 
 impl Resolver<'_> {
     pub(super) fn updates(&mut self, topology: &mut Topology) {
@@ -38,6 +38,11 @@ impl Resolver<'_> {
             topology.services[id.position()].update = Some(update);
         }
     }
+}
+
+impl Service {
+    /// The last of the reasons for the default `stop-first`. So a service with this reason could start first.
+    pub(crate) const HAS_WRITABLE_VOLUME: &str = "it has a writable volume";
 }
 
 const NO_CHECK: &str = "it has no health check";
@@ -73,6 +78,6 @@ fn reason_to_stop_first(topology: &Topology, id: ServiceId) -> Option<&'static s
             *topology.network.provider == Provider::Aws,
             "the load balancer of AWS keeps its connections to a target",
         ),
-        (written_volumes(&topology[id]).next().is_some(), "it has a writable volume"),
+        (written_volumes(&topology[id]).next().is_some(), Service::HAS_WRITABLE_VOLUME),
     ])
 }

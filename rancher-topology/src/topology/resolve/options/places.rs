@@ -124,10 +124,12 @@ fn conflict(topology: &Topology, id: ServiceId, key: &str) -> Option<(String, St
             let help = "remove the key, or `network`: only the service network and `bridges` resolve names";
             return Some(("in this network".into(), help.into()));
         }
-        _ if key == "volume-owner" && service.writable_folders().next().is_none() => {
+        _ if key == "volume-owner"
+            && service.writable_folders().chain(service.writable_named_volumes()).next().is_none() =>
+        {
             return Some((
-                "without a writable folder of the node in `volumes`".into(),
-                "remove the key: a named volume gets its owner from the image, and a system folder keeps its own".into(),
+                "without a writable folder or named volume in `volumes`".into(),
+                "remove the key: a read-only mount and a system folder keep their owner".into(),
             ));
         }
         ServiceNetwork::Host if sets_network => {

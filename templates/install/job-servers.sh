@@ -1,0 +1,60 @@
+# --- the servers of a job -------------------------------------------------------------------------------------------
+# Owns the wait until they accept clients over TCP. It reads their sockets, so no server logs a failed connection.
+#
+# At its first start, the image of a database runs a server without a TCP port, or with one on a loopback address.
+# That server counts as running, and passes checks such as `pg_isready`.
+
+# The seconds that a server gets from its start to its first listener, in addition to PATIENCE.
+FIRST_START=240
+
+# A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
+job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+
+# The kernel writes ports in hexadecimal, the bytes of an address in reverse order, and 0A for a listener.
+has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
+    local address port
+    while read -r _ address _; do
+        case $2/${address%:*} in
+        outside/??????7F | outside/0000000000000000FFFF0000??????7F | outside/00000000000000000000000001000000) continue ;;
+        esac
+        port=$((16#${address#*:}))
+        if [[ " $3 " == *" $port "* ]]; then return 0; fi
+    done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
+    return 1
+}
+
+# Sets `pid` and `started` of the caller. Fails if the server does not run.
+find_server() { # NAME
+    local unit
+    if is_process "$1"; then
+        unit=$(process_setting "$ETC" "$1" unit)
+        pid=$$ started=$(property "$unit" InactiveExitTimestamp)
+        [[ $(property "$unit" ActiveState) == activ* ]]
+        return
+    fi
+    look_at "$1"
+    facts_of "$1" && [ "${FACT[running]}" = true ] && pid=${FACT[pid]} started=${FACT[started]}
+}
+
+# A port in the topology can be wrong. So a server that has had its time delays no job, and the job's own result decides.
+poll_server() { # JOB NAME any|outside PORTS
+    local pid started limit=$((FIRST_START + PATIENCE)) begin=$SECONDS
+    while find_server "$2"; do
+        if has_listener "/proc/$pid/net" "$3" "$4"; then return; fi
+        # A server that keeps crashing has always just started.
+        if is_older "$started" "$limit" || [ "$((SECONDS - begin))" -ge "$limit" ]; then
+            say "  note: $limit s after its start, $2 does not listen on port ${4// / or }, so the job $1 waits no longer. If $2 needs more time, raise \`start-period\` in its \`health\`"
+            return
+        fi
+        sleep 1
+    done
+}
+
+await_servers() { # JOB
+    local job name addresses ports
+    if ! live; then die "--await-servers is for the running host, without --root"; fi
+    while IFS=$TAB read -r job name addresses ports; do
+        if [ "$job" != "$1" ]; then continue; fi
+        waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
+    done < <(job_server_list)
+}
