@@ -13,7 +13,7 @@ use crate::support::cli::rancher_gen;
 use crate::support::examples::top;
 
 /// The folder of the expected files, and the arguments of `render`. Paths are relative to `examples`.
-const EXAMPLES: [(&str, &[&str]); 11] = [
+const EXAMPLES: [(&str, &[&str]); 12] = [
     ("rancher-1-ha-aws/rendered/as-written", &["rancher-1-ha-aws/as-written.yaml"]),
     ("rancher-1-ha-aws/rendered/hardened", &["rancher-1-ha-aws/hardened.yaml"]),
     ("rendered/init", &["../templates/init/topology.yaml"]),
@@ -24,6 +24,7 @@ const EXAMPLES: [(&str, &[&str]); 11] = [
     ("rendered/rancher-rke2", &["rancher-rke2/topology.yaml"]),
     ("rendered/rancher-rke2-aws", &["rancher-rke2-aws/topology.yaml"]),
     ("rendered/rancher-k3s-aws", &["rancher-k3s-aws/topology.yaml"]),
+    ("rendered/django", &["django/topology.yaml"]),
     // One node stands for its 5,000.
     ("rendered/fleet", &["fleet/fleet.yaml", "--node", "node-1"]),
 ];

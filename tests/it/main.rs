@@ -81,6 +81,7 @@ mod terraform_edits;
 mod tighten;
 mod tree;
 mod updates;
+mod uploads;
 mod validate;
 mod vpc;
 mod written;
