@@ -464,3 +464,24 @@ fn a_build_keeps_its_source() {
     );
     assert!(text.contains("the build argument NPM_TOKEN") && !text.contains("k3Jx9qLm2v"), "{text}");
 }
+
+#[test]
+fn a_build_keeps_its_secrets_and_its_caches() {
+    let compose = b"services:
+  web:
+    build:
+      secrets: [npm, {source: key, target: deploy.key}]
+      cache_from: [type=gha, 'type=s3,secret_access_key=k3Jx9qLm2v']
+      cache_to: ['type=gha,mode=max']
+secrets: {npm: {environment: NPM_TOKEN}, key: {file: ./id_ed25519}}";
+    let imported = import_files(&[("compose.yaml", compose), (".env", b"NPM_TOKEN=p8Wz4nRt6y")], "");
+    let text = &imported.text;
+    let build = topology(text).services[0].build.clone().unwrap();
+    let secrets: Vec<_> = build.secrets.iter().map(|(id, name)| format!("{id}={name}")).collect();
+    assert_eq!(secrets, ["deploy.key=KEY", "npm=NPM_TOKEN"]);
+    assert_eq!([build.cache_from, build.cache_to].concat(), ["type=gha", "type=gha,mode=max"]);
+    assert!(
+        text.contains("id_ed25519") && !text.contains("k3Jx9qLm2v") && !text.contains("p8Wz4nRt6y"),
+        "{text}"
+    );
+}

@@ -82,11 +82,14 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     assert_runs(cluster, "1");
 
     let printed = release(cluster, &file, "2");
-    let size = printed.split_once("n-2 has received 1 of 2 layers of pair-web (").expect(&printed).1;
+    let size = printed
+        .split_once("n-2 has received 1 of 2 layers of the image of migrate, web (")
+        .expect(&printed)
+        .1;
     assert!(size.split_once(" kB").unwrap().0.parse::<u32>().unwrap() < 10, "{printed}");
     let build = &printed.split_once("is the build ").unwrap().1[..12];
-    assert_says(&cluster.ends_with(0, "status --audit"), &format!("web n-2 {build}"));
-    assert_says(&cluster.ends_with(0, "history"), &format!("(build {build})"));
+    assert_says(&cluster.ends_with(0, "status --audit"), &format!("web n-2 build {build}"));
+    assert_says(&cluster.ends_with(0, "history"), &format!("web build {build}"));
 
     cluster.write_source("App.docker", &DOCKERFILE.replace("--retries", "--start-period=5s --retries"));
     assert_says(&cluster.deploy(&file, "--dry-run"), "replaces web (build ");
@@ -95,7 +98,10 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     // A new machine gets each build from the other node.
     cluster.off(BUILDER);
     cluster.replace("n-2", MACHINES[1].1);
-    assert_says(&release(cluster, &file, "2"), "of pair-web from n-1");
+    assert_says(
+        &release(cluster, &file, "2"),
+        &format!("the image of migrate, web (build {build}) from n-1"),
+    );
     cluster.ends_with(0, "rollback --yes");
     assert_runs(cluster, "1");
     assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "12");
@@ -190,4 +196,113 @@ fn the_newest_docker_gets_the_images_of_an_old_one() {
 fn a_server_without_docker_gets_it_before_its_image() {
     let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian13, 1);
     release(&cluster, &file.replace("debian-12", "debian-13").replace("20.10.24", "26.1"), "1");
+}
+
+const TOKEN: &str = "k3Jx9-made-up-qLm2v";
+
+/// It prints its secret, keeps only the length, and gives each run of that step its own `/stamp`.
+const WITH_SECRET: &str = r#"FROM scratch AS app
+COPY busybox /
+SHELL ["/busybox", "sh", "-c"]
+RUN --mount=type=secret,id=npm /busybox cat /run/secrets/npm && /busybox wc -c </run/secrets/npm >/length && \
+    /busybox cat /proc/sys/kernel/random/uuid >/stamp
+ARG REVISION
+ENV WORD=v REVISION=$REVISION
+STOPSIGNAL SIGKILL
+ENTRYPOINT ["/busybox"]
+CMD ["sleep", "3600"]
+COPY version /
+"#;
+
+fn lab_with_secret(builder: System, keys: &str) -> (Cluster, String) {
+    let (Pair { cluster, .. }, file) = lab(builder, System::Debian12, 1);
+    cluster.write_source("App.docker", WITH_SECRET);
+    cluster.write_source("version", "1");
+    fs::write(cluster.desk().join("secrets.env"), format!("NPM_TOKEN={TOKEN}\n")).unwrap();
+    let keys = format!("secrets: [{{source: NPM_TOKEN, target: npm}}], {keys}");
+    (cluster, file.replace("args: [WORD=v]", &keys))
+}
+
+#[test]
+fn a_build_has_its_secret_and_its_commit_and_is_named_after_that() {
+    let (mut cluster, file) = lab_with_secret(System::Debian12, "args: {REVISION: 'at ${{ commit }}'}");
+    let in_web = |cluster: &Cluster| {
+        cluster.run("n-1", "docker exec web /busybox sh -c 'echo $REVISION $(/busybox cat /length)'")
+    };
+    cluster.deploy_fails(&file, "", "Git knows no commit in");
+    let first = cluster.commit_source();
+    cluster.deploy_fails(&file, "", "it needs a value for NPM_TOKEN");
+    cluster.variables.push(("DOCKER_BUILDKIT", "0".to_owned()));
+    cluster.deploy_fails(&file, "--secrets secrets.env", "`secrets` needs BuildKit");
+    cluster.variables.pop();
+
+    // Git does not know this file, and the build does not read it.
+    cluster.write_source("test.log", "ignored");
+    let printed = cluster.deploy(&file, "--secrets secrets.env");
+    assert!(
+        printed.contains("***") && !printed.contains(TOKEN) && !printed.contains("are ignored"),
+        "{printed}"
+    );
+    let name = format!("commit {}", &first[..12]);
+    assert_says(&printed, &format!("runs the job migrate ({name})"));
+    assert_says(&printed, &format!("starts web ({name})"));
+    assert_eq!(in_web(&cluster), format!("at {first} {}", TOKEN.len()));
+    let search = format!(
+        "docker save pair-web >/run/image.tar && grep -aq /length /run/image.tar &&
+         ! grep -rqs -D skip {TOKEN} /run/image.tar /run/rancher-gen* /etc/rancher-gen /var/lib/rancher-gen /var/log"
+    );
+    cluster.run("n-1", &search);
+    assert_says(&cluster.deploy(&file, ""), "nothing to do");
+
+    cluster.write_source("version", "2");
+    let dirty = format!("{name}-dirty, build ");
+    assert_says(&cluster.deploy(&file, "--secrets secrets.env"), &format!("replaces web ({dirty}"));
+    assert_says(&in_web(&cluster), &format!("at {first}-dirty"));
+    assert_says(&cluster.ends_with(0, "status"), &format!("web n-1 {dirty}"));
+    assert_says(&cluster.ends_with(0, "rollback --yes"), &format!("replaces web ({name})"));
+    assert_says(
+        &cluster.ends_with(0, "status --format json"),
+        &format!(r#""commit": "{first}", "image-in-file""#),
+    );
+    let history = cluster.ends_with(0, "history");
+    assert_says(&history, &format!("back to 1 migrate and web {name}"));
+    assert_says(&history, &dirty);
+    assert!(!history.contains("latest"), "{history}");
+}
+
+#[test]
+fn a_build_has_the_name_of_the_commit_that_brought_its_source() {
+    let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
+    cluster.commit_source();
+    assert_says(&release(&cluster, &file, "1"), "-dirty, build ");
+    let committed = cluster.commit_source();
+    for _ in 0..2 {
+        assert_says(&cluster.deploy(&file, ""), "nothing to do");
+        assert_says(&cluster.ends_with(0, "status"), &format!("web n-1 commit {} ", &committed[..12]));
+        cluster.commit_source();
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn the_newest_docker_builds_with_a_secret_and_with_the_cache_of_another_machine() {
+    let caches = "cache-from: 'type=local,src=cache', cache-to: ['type=local,dest=cache,mode=max']";
+    let (cluster, file) = lab_with_secret(System::DebianUnstable, caches);
+    let stamp_of = |version: &str, file: &str| {
+        cluster.run(BUILDER, "docker system prune -af");
+        cluster.write_source("version", version);
+        assert!(!cluster.deploy(file, "--secrets secrets.env").contains(TOKEN));
+        assert_runs(&cluster, version);
+        cluster.run("n-1", "docker exec web /busybox cat /stamp")
+    };
+    cluster.deploy(&file, "--secrets secrets.env --dry-run");
+    assert!(!cluster.desk().join("cache/index.json").exists());
+    let first = stamp_of("1", &file);
+    assert_eq!(stamp_of("2", &file), first);
+    assert_says(&cluster.deploy(&file.replace(caches, ""), ""), "nothing to do");
+    assert_ne!(stamp_of("3", &file.replace(caches, "")), first);
+
+    fs::remove_file(cluster.desk().join("docker/cli-plugins/docker-buildx")).unwrap();
+    cluster.write_source("version", "4");
+    cluster.deploy_fails(&file, "--secrets secrets.env", "`secrets` needs BuildKit");
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 
 use super::cluster::{Cluster, System};
-use super::tools::{installed, run};
+use super::tools::{installed, program, run};
 
 /// The name of the machine with the operator's engine.
 pub const BUILDER: &str = "builder";
@@ -48,6 +48,13 @@ impl Cluster {
         let settings = serde_json::json!({"insecure-registries": [address]});
         self.wait_for(machine, "docker info");
         self.run(machine, &format!("echo '{settings}' >/etc/docker/daemon.json && systemctl reload docker"));
+    }
+
+    /// Commits the source in a Git repository of the operator's folder, and returns the commit.
+    pub fn commit_source(&self) -> String {
+        let commands = "git init -q && git add app && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a &&
+            git rev-parse HEAD";
+        run(program("sh").args(["-c", commands]).current_dir(self.desk())).trim().to_owned()
     }
 
     /// Writes a file of the source, for `build: app`.

@@ -1,7 +1,10 @@
 //! `rancher-gen history`.
 
-use rancher_gen::deploy::{Cluster, Deployment, Event, split_image};
+use std::collections::BTreeMap;
+
+use rancher_gen::deploy::{Cluster, Deployment, Event, build_name, split_image};
 use rancher_gen::exit::Exit;
+use rancher_topology::Topology;
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
 
@@ -53,13 +56,13 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let deployments = cluster.history()?;
     super::print(&match args.format {
         Format::Human if deployments.is_empty() => "the nodes have recorded no deployment\n".to_owned(),
-        Format::Human => human(&deployments),
+        Format::Human => human(&topology, &deployments),
         Format::Json => super::json(&History { deployments }),
     })?;
     Ok(Exit::Done)
 }
 
-fn human(deployments: &[Deployment]) -> String {
+fn human(topology: &Topology, deployments: &[Deployment]) -> String {
     let row = |(position, one): (usize, &Deployment)| {
         let [time, who, commit] = [one.time.clone(), one.who.clone(), one.short_commit()]
             .map(|own| own.unwrap_or_else(|| "-".to_owned()));
@@ -72,25 +75,57 @@ fn human(deployments: &[Deployment]) -> String {
             }
             (false, _) => one.result.to_string(),
         };
-        [number, time, who, commit, result, changed_images(one, deployments.get(position + 1), deployments)]
+        [
+            number,
+            time,
+            who,
+            commit,
+            result,
+            changed_images(topology, one, deployments.get(position + 1), deployments),
+        ]
     };
     let rows: Vec<_> = deployments.iter().enumerate().map(row).collect();
     table(["NUMBER", "TIME", "WHO", "COMMIT", "RESULT", "CHANGED IMAGES"], &rows)
         + "* `rancher-gen rollback FILE --to NUMBER` installs its version\n"
 }
 
-fn changed_images(one: &Deployment, before: Option<&Deployment>, all: &[Deployment]) -> String {
-    let changed = one.images.iter().filter_map(|(service, image)| {
+fn changed_images(
+    topology: &Topology,
+    one: &Deployment,
+    before: Option<&Deployment>,
+    all: &[Deployment],
+) -> String {
+    let mut parts = Vec::new();
+    // Services from one source share the long name of their build.
+    let mut built: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for (service, image) in &one.images {
         let build = one.builds.get(image);
         let has_other_build =
             |other: &Deployment| other.builds.get(image).is_some_and(|id| build.is_some_and(|own| own != id));
-        let detail = build
-            .filter(|_| all.iter().any(has_other_build))
-            .map(|id| format!(" (build {id})"))
-            .unwrap_or_default();
-        let is_changed =
-            before.is_none_or(|own| own.images.get(service) != Some(image) || has_other_build(own));
-        is_changed.then(|| format!("{service} {}{detail}", split_image(image).1))
-    });
-    changed.reduce(|all, text| format!("{all}, {text}")).unwrap_or_else(|| "-".to_owned())
+        if before.is_some_and(|before| before.images.get(service) == Some(image) && !has_other_build(before))
+        {
+            continue;
+        }
+        if let Some(version) = built_version(topology, one, image) {
+            built.entry(version).or_default().push(service);
+            continue;
+        }
+        let tag = split_image(image).1;
+        parts.push(match build {
+            Some(id) if all.iter().any(has_other_build) => format!("{service} {tag} (build {id})"),
+            _ => format!("{service} {tag}"),
+        });
+    }
+    parts.extend(built.iter().map(|(version, services)| format!("{} {version}", services.join(" and "))));
+    if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
+}
+
+/// Names the build of an image that is built from source. Version 0.1.3 recorded no commit, so the file also tells which images are.
+fn built_version(topology: &Topology, deployment: &Deployment, image: &str) -> Option<String> {
+    let commit = deployment.build_commits.get(image).map(String::as_str);
+    let is_built = topology.services.iter().any(|service| service.build.is_some() && service.image == image);
+    if commit.is_none() && !is_built {
+        return None;
+    }
+    Some(deployment.builds.get(image).map_or_else(|| "from source".to_owned(), |id| build_name(id, commit)))
 }

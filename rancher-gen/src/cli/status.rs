@@ -1,9 +1,10 @@
 //! `rancher-gen status`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_gen::deploy::{
-    Certificate, Deployment, differences, has_ended, last_deployment, release, split_image,
+    Certificate, Deployment, build_commits, build_name, differences, has_ended, last_deployment, release,
+    split_image,
 };
 use rancher_gen::exit::Exit;
 use rancher_gen::output::map::{Health, Live};
@@ -82,6 +83,8 @@ struct Row {
     image: Option<String>,
     /// The start of the id of its build, if the image is built from source.
     build: Option<String>,
+    /// The Git commit of that build, followed by `-dirty` if its files differed from it.
+    commit: Option<String>,
     /// The image in the topology file, if it is another one.
     image_in_file: Option<String>,
     /// The start time of the container, or of the last run of the job, in UTC.
@@ -145,6 +148,7 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
     let replies: Vec<_> = replies.collect();
     status.differences = [differences::secrets(topology, &replies), differences::builds(&replies)].concat();
     (status.last_deployment, status.problems) = last_deployment(topology, answers.clone());
+    let commits = build_commits(topology, answers.clone());
     status.problems.extend(split_cluster(replies.into_iter()));
     for (node, (host, answer)) in topology.node_ids().zip(answers) {
         let unreported = |state| {
@@ -164,7 +168,7 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
                 status.unreported.extend(unreported("missing"));
             }
             Ok(reply) => {
-                status.services.extend(rows(topology, node, &reply));
+                status.services.extend(rows(topology, node, &reply, &commits));
                 status.add_problems(&host.name, &reply);
                 status.certificates.extend(Certificate::all_on(topology, node, &reply));
                 status
@@ -190,20 +194,19 @@ pub(super) fn live(connection: &dyn Connection, topology: &Topology) -> Live {
         let has_result = row.problem.is_some() || matches!(row.last_run, None | Some("succeeded"));
         health.is_healthy = has_result.then_some(row.problem.is_none());
         health.state = row.state();
-        health.version = row.version().map(str::to_owned);
+        health.version = row.version();
         live.instances.insert((row.name, row.node), health);
     }
     live
 }
 
-fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
+fn rows(topology: &Topology, node: NodeId, reply: &Reply, commits: &BTreeMap<String, String>) -> Vec<Row> {
     let instances = || topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
     let row = |name: &str, problem: Option<String>| {
         let container = reply.containers.iter().find(|[own, ..]| own == name);
         let wanted = instances().find(|service| service.name.as_str() == service_of(name));
         let built = wanted.filter(|own| own.build.is_some());
-        let build =
-            built.and_then(|own| reply.build_of(name).or_else(|| reply.tagged(&own.image))?.get(..12));
+        let build = built.and_then(|own| reply.build_of(name).or_else(|| reply.tagged(&own.image)));
         // The only host processes with a version are those of Kubernetes.
         let wanted = wanted
             .and_then(|own| if own.is_container() { Some(own.image.clone()) } else { release(topology) });
@@ -214,7 +217,8 @@ fn rows(topology: &Topology, node: NodeId, reply: &Reply) -> Vec<Row> {
             node: topology[node].name.to_string(),
             image_in_file: wanted.filter(|wanted| image.as_ref().is_some_and(|own| own != wanted)),
             image,
-            build: build.map(str::to_owned),
+            build: build.and_then(|id| id.get(..12)).map(str::to_owned),
+            commit: build.and_then(|id| commits.get(id)).cloned(),
             started: container.map(|[.., started]| started.clone()).or_else(|| job?.started.clone()),
             backups: reply.backup_ages.iter().find(|(own, _)| own == service_of(name)).map(|(_, ages)| *ages),
             last_run: job.map(last_run),
@@ -282,8 +286,11 @@ const fn last_run(job: &JobState) -> &'static str {
 }
 
 impl Row {
-    fn version(&self) -> Option<&str> {
-        self.build.as_deref().or_else(|| self.image.as_deref().map(version))
+    fn version(&self) -> Option<String> {
+        match &self.build {
+            Some(id) => Some(build_name(id, self.commit.as_deref())),
+            None => self.image.as_deref().map(|image| version(image).to_owned()),
+        }
     }
 
     fn state(&self) -> String {
@@ -298,7 +305,10 @@ impl Row {
             1 => "; 1 restart".to_owned(),
             _ => format!("; {count} restarts"),
         }));
-        state.extend(self.image_in_file.iter().map(|image| format!("; the file has {}", version(image))));
+        if let Some(image) = &self.image_in_file {
+            state += "; the file has ";
+            state += if self.build.is_some() { "`build`" } else { version(image) };
+        }
         state.extend(self.certificate_expires.iter().map(|day| format!("; certificate until {day}")));
         state.extend(self.backups.map(|ages| match (ages.last.map(age), ages.proven.map(age)) {
             (None, _) => "; no backup yet".to_owned(),
@@ -329,8 +339,9 @@ impl Status<'_> {
 
     fn human(&self) -> String {
         let line = |row: &Row| {
-            let (image, started) = (row.version().unwrap_or("-"), row.started.as_deref().unwrap_or("-"));
-            [row.name.clone(), row.node.clone(), image.to_owned(), started.to_owned(), row.state()]
+            let [version, started] =
+                [row.version(), row.started.clone()].map(|text| text.unwrap_or_else(|| "-".to_owned()));
+            [row.name.clone(), row.node.clone(), version, started, row.state()]
         };
         let mut rows: Vec<_> = self.services.iter().map(line).collect();
         for Unreported { name, node, state } in &self.unreported {

@@ -2,6 +2,7 @@
 //!
 //! Source: Docker's manual, "Build context".
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
 use std::os::unix::fs::PermissionsExt as _;
@@ -11,23 +12,44 @@ use glob::{MatchOptions, Pattern};
 use rancher_topology::topology::Build;
 use sha2::{Digest as _, Sha256};
 
-/// Returns `None` for a URL. Times and the place of the checkout do not count.
-pub(super) fn digest(spec: &Build, platform: &str, folder: &Path) -> io::Result<Option<String>> {
+/// Returns `None` for a URL. Times, the place of the checkout, caches and the values of secrets do not count.
+pub(super) fn digest(
+    spec: &Build,
+    args: &BTreeMap<String, String>,
+    platform: &str,
+    folder: &Path,
+) -> io::Result<Option<String>> {
     if Build::is_url(&spec.context) {
         return Ok(None);
     }
     let root = folder.join(&spec.context);
     let mut hash = Sha256::new();
-    hash.update(serde_json::to_vec(&(platform, &spec.target, &spec.args))?);
+    hash.update(serde_json::to_vec(&(platform, &spec.target, args))?);
+    // A build without secrets keeps the digest that 0.1.3 has recorded.
+    for (id, secret) in &spec.secrets {
+        hash.update(serde_json::to_vec(&(id, secret.as_str()))?);
+    }
     add_file(&mut hash, &root.join(&spec.dockerfile))?;
-    let [common, own] =
-        ["", &spec.dockerfile].map(|name| fs::read_to_string(root.join(format!("{name}.dockerignore"))).ok());
-    hash.update(serde_json::to_vec(&(&common, &own))?);
-    // Only BuildKit prefers the list beside the Dockerfile, so a file has to be in both.
-    let lists: Vec<_> =
-        [common.unwrap_or_default()].into_iter().chain(own).map(|text| Ignored::read(&text)).collect();
-    add_folder(&mut hash, &root, Path::new(""), &lists)?;
+    let texts = ignore_files(spec, &root);
+    hash.update(serde_json::to_vec(&texts)?);
+    add_folder(&mut hash, &root, Path::new(""), &ignore_lists(texts))?;
     Ok(Some(crate::tree::digest(&hash.finalize())))
+}
+
+/// Returns whether a build reads any of these paths in its context.
+pub(super) fn reads_any(spec: &Build, root: &Path, paths: &[PathBuf]) -> bool {
+    let lists = ignore_lists(ignore_files(spec, root));
+    paths.iter().any(|path| !lists.iter().all(|list| list.has(path)))
+}
+
+/// Returns the texts of `.dockerignore`, and of the list beside the Dockerfile.
+fn ignore_files(spec: &Build, root: &Path) -> [Option<String>; 2] {
+    ["", &spec.dockerfile].map(|name| fs::read_to_string(root.join(format!("{name}.dockerignore"))).ok())
+}
+
+/// Only `BuildKit` prefers the list beside the Dockerfile, so a file has to be in both.
+fn ignore_lists([common, own]: [Option<String>; 2]) -> Vec<Ignored> {
+    [common.unwrap_or_default()].into_iter().chain(own).map(|text| Ignored::read(&text)).collect()
 }
 
 /// If a build can read the file with a real path, returns its path in the context, and the list that has to exclude it.

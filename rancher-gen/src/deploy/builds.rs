@@ -105,7 +105,11 @@ impl Builds {
 
     /// Returns the id of the build that a node has to use for an image.
     pub(super) fn on(&self, node: NodeId, image: &str) -> Option<&str> {
-        self.pins.get(&node)?.iter().find(|one| one.image == image).map(|one| one.id.as_str())
+        self.pin_of(node, image).map(|build| build.id.as_str())
+    }
+
+    pub(super) fn pin_of(&self, node: NodeId, image: &str) -> Option<&Build> {
+        self.pins.get(&node)?.iter().find(|build| build.image == image)
     }
 
     /// Returns whether a node has to fetch one of its builds.
@@ -304,5 +308,6 @@ fn build(image: &str, architecture: &str, id: &str, digests: &BTreeMap<&str, &st
         id: id.to_owned(),
         digest,
         source: None,
+        commit: None,
     }
 }

@@ -1,5 +1,6 @@
 //! The operations on a running cluster.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rancher_topology::Topology;
@@ -258,4 +259,16 @@ fn identify(topology: &Topology, answers: Vec<Answer>) -> (Vec<Machine>, Vec<Str
 pub fn last_deployment(topology: &Topology, answers: Vec<Answer>) -> (Option<Deployment>, Vec<String>) {
     let (machines, others) = identify(topology, answers);
     (history(&machines).deployments.into_iter().next(), others)
+}
+
+/// Returns the Git commit of each build from source that some nodes have recorded, by the id of the build.
+#[must_use]
+pub fn build_commits(topology: &Topology, answers: Vec<Answer>) -> BTreeMap<String, String> {
+    let mut commits = BTreeMap::new();
+    for build in history(&identify(topology, answers).0).all_builds() {
+        if let Some(commit) = &build.commit {
+            commits.entry(build.id.clone()).or_insert_with(|| commit.clone());
+        }
+    }
+    commits
 }

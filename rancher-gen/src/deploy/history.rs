@@ -62,6 +62,9 @@ pub struct Deployment {
     pub images: BTreeMap<String, String>,
     /// The start of the id of each image's build.
     pub builds: BTreeMap<String, String>,
+    /// The Git commit of each image that was built from source, followed by `-dirty` if its files differed from it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub build_commits: BTreeMap<String, String>,
     /// True for a rollback.
     pub is_rollback: bool,
     /// For a restore, its services.

@@ -85,7 +85,11 @@ pub use tasks::{State, Task};
 pub use version::Version;
 #[doc(hidden)]
 pub use {
-    cluster::last_deployment, healthy::Files, holder::has_ended, kubernetes::release, version::split_image,
+    cluster::{build_commits, last_deployment},
+    healthy::Files,
+    holder::has_ended,
+    kubernetes::release,
+    version::{build_name, split_image},
 };
 
 /// Returns the plan that a deployment of `new` makes if all nodes run `old` and are healthy.

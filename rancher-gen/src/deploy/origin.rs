@@ -9,11 +9,10 @@ use rancher_topology::Topology;
 use super::history::Deployment;
 use super::holder;
 use super::options::Options;
+use super::version::DIRTY;
 
 /// The variables in which GitHub Actions and GitLab CI name the person behind a run.
 const ACTORS: [&str; 2] = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN"];
-
-const DIRTY: &str = "-dirty";
 
 /// Returns the entry of the history for a deployment that starts now.
 pub(super) fn deployment(topology: &Topology, options: &Options) -> Deployment {
@@ -47,6 +46,6 @@ pub(super) fn lacks(folder: &Path, commit: &str) -> bool {
             .is_some_and(|own| own.stdout.starts_with(b"false"))
 }
 
-fn git(folder: &Path, arguments: &[&str]) -> Option<Output> {
+pub(super) fn git(folder: &Path, arguments: &[&str]) -> Option<Output> {
     Command::new("git").arg("-C").arg(folder).args(arguments).output().ok()
 }

@@ -172,6 +172,10 @@ impl<'a> Records<'a> {
         if let Some(builds) = builds {
             deployment.builds =
                 builds.iter().map(|one| (one.image.clone(), short(&one.id).to_owned())).collect();
+            deployment.build_commits = builds
+                .iter()
+                .filter_map(|build| Some((build.image.clone(), build.commit.clone()?)))
+                .collect();
             self.history.builds = builds.to_vec();
         }
         self.history.add(deployment);

@@ -64,8 +64,9 @@ impl Session<'_> {
         let held = survey.machines.iter().filter(|one| one.takes_part() && !options.dry_run);
         let held: Vec<_> = held.map(|one| one.host.clone()).collect();
         let held_hosts = Vec::from_iter(&held);
-        let images =
-            renewing(nodes, &held_hosts, || source::build(&version.topology, &mut survey, options, progress));
+        let images = renewing(nodes, &held_hosts, || {
+            source::build(&version.topology, &mut survey, secrets, options, progress)
+        });
         let mut records = Records::new(version, &survey, options);
         let (plan, result, moved, orders) = holding(nodes, &notice, &held_hosts, || {
             let mut plan = planner::plan(version, &survey, options);
@@ -76,7 +77,7 @@ impl Session<'_> {
             let haproxies = Haproxies::new(nodes, &version.topology, &survey, options, progress);
             let aws = balancers.aws.iter().map(|own| own as &dyn Balancer);
             let balancers: Vec<_> = aws.chain(haproxies.iter().map(|own| own as &dyn Balancer)).collect();
-            let nodes = &Shipping::new(nodes, &images, &plan.builds, &survey, progress);
+            let nodes = &Shipping::new(nodes, &version.topology, &images, &plan.builds, &survey, progress);
             let driver = Driver::new(nodes, &balancers, &version.topology, &survey, options, progress);
             let result =
                 starts.then(|| meanwhile(TICK, &|| progress.tick(), || driver.run(&plan, &mut records)));

@@ -207,6 +207,7 @@ impl Survey {
                             id,
                             digest: None,
                             source: None,
+                            commit: None,
                         }));
                         reply.builds.extend(builds);
                     }

@@ -1,12 +1,13 @@
 //! The steps as people and programs read them.
 
 use rancher_topology::Topology;
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{NodeId, Service};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::builds::Builds;
 use super::steps::{Change, Effect, Move, ServiceChange, Step};
-use super::version::{short, split_image};
+use super::version::{Build, short, split_image};
 
 /// The part of a step on one node.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -40,7 +41,7 @@ pub enum State {
     Failed,
 }
 
-pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
+pub(super) fn tasks(topology: &Topology, steps: &[Step], builds: &Builds) -> Vec<Task> {
     let mut all = Vec::new();
     for (position, step) in steps.iter().enumerate() {
         let mut add = |node: &str, action, description: String, services: &[ServiceChange]| {
@@ -65,28 +66,26 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
             }),
             Step::Install(changes, moves) => {
                 for one in changes {
-                    add(name(&one.node), "install", installation(topology, one, moves), &one.services);
+                    let versions = Versions { topology, builds, node: one.node };
+                    add(name(&one.node), "install", installation(versions, one, moves), &one.services);
                 }
             }
             Step::Job(job, node) => {
                 let job = &topology[*job];
-                let version = job.is_container().then(|| format!(" ({})", split_image(&job.image).1));
-                add(
-                    name(node),
-                    "run-job",
-                    format!("runs the job {}{}", job.name, version.unwrap_or_default()),
-                    &[],
-                );
+                let version = Versions { topology, builds, node: *node }.of_job(job);
+                add(name(node), "run-job", format!("runs the job {}{version}", job.name), &[]);
             }
             Step::Restart(node, services) => {
-                add(name(node), "restart", effects(services, " for new files"), services);
+                add(name(node), "restart", effects(services, " for new files", &version), services);
             }
             Step::Restore(phase) => {
                 for one in &phase.errands {
                     add(name(&one.node), "restore", one.description.clone(), &[]);
                 }
             }
-            Step::Cycle(node, services) => add(name(node), "restart", effects(services, ""), services),
+            Step::Cycle(node, services) => {
+                add(name(node), "restart", effects(services, "", &version), services)
+            }
             Step::Reboot(change, reboot) => {
                 let parts: Vec<_> =
                     change.kubernetes.descriptions().chain([reboot.description().to_owned()]).collect();
@@ -96,7 +95,8 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
                 add(&errand.node, "kubernetes", errand.work.description().to_owned(), &[]);
             }
             Step::Uninstall(host, services) => {
-                let effects = if services.is_empty() { String::new() } else { effects(services, "") + "; " };
+                let effects =
+                    if services.is_empty() { String::new() } else { effects(services, "", &version) + "; " };
                 add(
                     &host.name,
                     "uninstall",
@@ -109,7 +109,8 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step]) -> Vec<Task> {
     all
 }
 
-fn installation(topology: &Topology, change: &Change, moves: &[Move]) -> String {
+fn installation(versions: Versions<'_>, change: &Change, moves: &[Move]) -> String {
+    let topology = versions.topology;
     let copy = |Move { folder, from, to }: &Move| {
         if *to == change.node {
             return Some(format!("copies {} from {}", folder.path, from.name));
@@ -121,7 +122,9 @@ fn installation(topology: &Topology, change: &Change, moves: &[Move]) -> String 
     parts.dedup();
     parts.extend(change.kubernetes.descriptions());
     parts.extend((change.firewall && !change.is_new).then(|| "changes the firewall".to_owned()));
-    parts.extend((!change.services.is_empty()).then(|| effects(&change.services, "")));
+    if !change.services.is_empty() {
+        parts.push(effects(&change.services, "", &|service| versions.of_change(service)));
+    }
     parts.extend((!change.held.is_empty()).then(|| format!("holds back {}", change.held.join(", "))));
     let text = if parts.is_empty() {
         if change.is_new { "installs its files" } else { "changes files; no service stops" }.to_owned()
@@ -132,7 +135,7 @@ fn installation(topology: &Topology, change: &Change, moves: &[Move]) -> String 
 }
 
 /// Describes the changes. `cause` follows each one without a condition.
-fn effects(services: &[ServiceChange], cause: &str) -> String {
+fn effects(services: &[ServiceChange], cause: &str, version: &dyn Fn(&ServiceChange) -> String) -> String {
     let group = |group: &[ServiceChange]| {
         let verb = match group[0].effect {
             Effect::Remove => "removes",
@@ -162,6 +165,43 @@ fn effects(services: &[ServiceChange], cause: &str) -> String {
         .chain(services.chunk_by(|one, other| one.effect == other.effect).map(group))
         .collect::<Vec<_>>()
         .join("; ")
+}
+
+/// Names the versions on a node. The tag of an image that is built from source says nothing, so its build stands for it.
+#[derive(Clone, Copy)]
+struct Versions<'a> {
+    topology: &'a Topology,
+    builds: &'a Builds,
+    node: NodeId,
+}
+
+impl Versions<'_> {
+    fn of_job(self, job: &Service) -> String {
+        if job.build.is_some() {
+            self.of_build(&job.image)
+        } else if job.is_container() {
+            format!(" ({})", split_image(&job.image).1)
+        } else {
+            String::new()
+        }
+    }
+
+    fn of_change(self, change: &ServiceChange) -> String {
+        let text = version(change);
+        let is_built = |image: &str| {
+            self.topology.services.iter().any(|service| service.build.is_some() && service.image == image)
+        };
+        match &change.new {
+            Some(image) if !text.is_empty() && is_built(image) => self.of_build(image),
+            _ => text,
+        }
+    }
+
+    /// A plan without the nodes builds nothing.
+    fn of_build(self, image: &str) -> String {
+        let name = self.builds.pin_of(self.node, image).map(Build::name);
+        format!(" ({})", name.as_deref().unwrap_or("from source"))
+    }
 }
 
 fn version(ServiceChange { effect, old, new, build, .. }: &ServiceChange) -> String {

@@ -17,6 +17,9 @@ use serde::{Deserialize, Serialize};
 use crate::environment;
 use crate::error::Error;
 
+/// The end of a Git commit whose files had further changes.
+pub(super) const DIRTY: &str = "-dirty";
+
 /// A topology with its rendered files.
 pub struct Version {
     pub(super) topology: Topology,
@@ -55,11 +58,18 @@ pub(super) struct Build {
     /// A digest of the files and arguments from which a deployment has built it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) source: Option<String>,
+    /// The Git commit of those files, followed by `-dirty` if they differed from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) commit: Option<String>,
 }
 
 impl Build {
     pub(super) fn is_of(&self, image: &str, architecture: &str) -> bool {
         self.image == image && self.architecture == architecture
+    }
+
+    pub(super) fn name(&self) -> String {
+        build_name(&self.id, self.commit.as_deref())
     }
 }
 
@@ -201,6 +211,16 @@ impl Record {
 /// Returns the start of a build's id or a commit, which is enough for people.
 pub(super) fn short(id: &str) -> &str {
     id.get(..12).unwrap_or(id)
+}
+
+/// Names a build from source for people. A commit with further changes does not tell two builds apart.
+#[must_use]
+pub fn build_name(id: &str, commit: Option<&str>) -> String {
+    let Some(commit) = commit else { return format!("build {}", short(id)) };
+    match commit.strip_suffix(DIRTY) {
+        Some(base) => format!("commit {}{DIRTY}, build {}", short(base), short(id)),
+        None => format!("commit {}", short(commit)),
+    }
 }
 
 /// Splits an image into its repository and its version. A digest is shortened.

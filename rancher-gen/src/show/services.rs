@@ -237,5 +237,8 @@ fn build(build: &Build) -> Shown {
     own.add("dockerfile", text(&build.dockerfile));
     own.maybe("target", build.target.as_ref().map(text));
     own.named("args", build.args.iter().map(|(name, value)| (name.clone(), text(value))));
+    own.named("secrets", build.secrets.iter().map(|(id, secret)| (id.clone(), text(secret))));
+    own.list("cache-from", build.cache_from.iter().map(text));
+    own.list("cache-to", build.cache_to.iter().map(text));
     own.done()
 }

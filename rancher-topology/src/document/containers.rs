@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Environment, Spanned};
+use super::{Environment, OneOrMany, Spanned};
 use crate::scalar::{FileMode, FileOwner, Key, Name, Text};
 
 /// The source of an image.
@@ -21,10 +21,34 @@ pub struct Build {
     /// The stage of the Dockerfile to build. Default: the last one.
     #[serde(default)]
     pub target: Option<Spanned<String>>,
-    /// The values for `ARG`: `args: {RUBY_VERSION: "3.4"}`. The image keeps them, so they cannot be secrets.
+    /// The values for `ARG`: `args: {RUBY_VERSION: "3.4"}`. `${{ commit }}` in a value is the Git commit of the context.
+    /// The image keeps them, so they cannot be secrets.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::labels")]
     pub args: IndexMap<Spanned<Key>, String>,
+    /// The secrets for `RUN --mount=type=secret,id=NPM_TOKEN`: `secrets: [NPM_TOKEN]`. Their values come from
+    /// `deploy --secrets`, and reach neither the image nor the nodes.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::build_secrets")]
+    pub secrets: Vec<Spanned<BuildSecret>>,
+    /// The caches that a build reads, as for `docker build --cache-from`: `cache-from: type=gha`.
+    #[serde(default)]
+    pub cache_from: OneOrMany<Spanned<String>>,
+    /// The caches that a build writes, as for `docker build --cache-to`: `cache-to: "type=gha,mode=max"`.
+    #[serde(default)]
+    pub cache_to: OneOrMany<Spanned<String>>,
+}
+
+/// A secret that a build reads.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct BuildSecret {
+    /// The name of the secret: `NPM_TOKEN`.
+    pub source: Spanned<Name>,
+    /// Its `id` in the Dockerfile. Default: the name of the secret.
+    #[serde(default)]
+    pub target: Option<Spanned<String>>,
 }
 
 /// A secret that containers read from a file.

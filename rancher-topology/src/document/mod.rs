@@ -51,7 +51,7 @@ pub use alerts::Alerts;
 pub use allow::{Allow, Allowance};
 pub use backups::{Backup, Backups, FolderCopy, ProductBackup};
 pub use certificate::Certificate;
-pub use containers::{Build, Registry, SecretFile};
+pub use containers::{Build, BuildSecret, Registry, SecretFile};
 pub use database::{DatabasePassword, DatabaseUser};
 pub use deploy::Deploy;
 pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Scheme};

@@ -154,6 +154,12 @@ pub(super) fn secrets(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "array", "items": { "anyOf": forms } })
 }
 
+/// The secrets of a build, each also as its name.
+pub(super) fn build_secrets(generator: &mut SchemaGenerator) -> Schema {
+    let forms = [generator.subschema_for::<Name>(), generator.subschema_for::<super::BuildSecret>()];
+    json_schema!({ "type": "array", "items": { "anyOf": forms } })
+}
+
 /// A build, or only its context.
 pub(super) fn build(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [generator.subschema_for::<super::Build>(), { "type": "string" }] })

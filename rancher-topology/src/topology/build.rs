@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Service;
 use crate::provider::arn::ecr_repository;
-use crate::scalar::Image;
+use crate::scalar::{Image, Name};
 
 /// The input of `docker build` for a service's image. Services with equal values share one build.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,8 +16,14 @@ pub struct Build {
     pub dockerfile: String,
     /// The stage of the Dockerfile. `None` means the last one.
     pub target: Option<String>,
-    /// The values for `ARG`.
+    /// The values for `ARG`, as written. [`Build::args_at`] fills in the commit.
     pub args: BTreeMap<String, String>,
+    /// The secrets, by their ids in the Dockerfile.
+    pub secrets: BTreeMap<String, Name>,
+    /// The values for `--cache-from`.
+    pub cache_from: Vec<String>,
+    /// The values for `--cache-to`.
+    pub cache_to: Vec<String>,
 }
 
 impl Build {
@@ -26,6 +32,35 @@ impl Build {
     pub fn is_url(context: &str) -> bool {
         context.contains("://") || context.starts_with("git@")
     }
+
+    /// Returns whether an argument has `${{ commit }}`.
+    #[must_use]
+    pub fn needs_commit(&self) -> bool {
+        self.args.values().any(|value| with_commit(value, "") != *value)
+    }
+
+    /// Returns the values for `ARG` in a build of a Git commit.
+    #[must_use]
+    pub fn args_at(&self, commit: &str) -> BTreeMap<String, String> {
+        let mut args = self.args.clone();
+        for value in args.values_mut() {
+            *value = with_commit(value, commit);
+        }
+        args
+    }
+}
+
+/// Replaces each `${{ commit }}` in the value of an argument. Other references stay.
+pub(super) fn with_commit(value: &str, commit: &str) -> String {
+    let mut parts = value.split("${{");
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.split_once("}}") {
+            Some((word, rest)) if word.trim() == "commit" => filled.extend([commit, rest]),
+            _ => filled.extend(["${{", part]),
+        }
+    }
+    filled
 }
 
 impl Service {

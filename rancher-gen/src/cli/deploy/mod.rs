@@ -79,16 +79,9 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
     let Some(topology) = report.topology.take() else {
         return Err(Failure::Topology(source, report.findings));
     };
-    if *topology.deploy == Deploy::SystemsManager && !args.secrets.is_empty() {
-        return Err(Failure::said(
-            Exit::Usage,
-            "--secrets is for ssh, and these nodes read their secrets from Parameter Store",
-        )
-        .and("leave it out: `deploy` prints the command that creates each missing parameter"));
-    }
     common.sources.project(&common.input).check_builds(&topology)?;
     options.check(&topology)?;
-    let secrets = Secrets::read(&args.secrets)?;
+    let secrets = read_secrets(args, &topology)?;
     secrets.check_builds(&topology, &options.folder)?;
     if let unused @ [_, ..] = &secrets.unused(&topology)[..] {
         super::tell(&format!(
@@ -132,6 +125,28 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
         Ok(starts)
     })?;
     run.finish(&report)
+}
+
+/// Nodes that use Systems Manager read Parameter Store, so only their builds can get secrets from a file.
+fn read_secrets(args: &Args, topology: &rancher_topology::Topology) -> Result<Secrets, Failure> {
+    if *topology.deploy != Deploy::SystemsManager || args.secrets.is_empty() {
+        return Ok(Secrets::read(&args.secrets)?);
+    }
+    let refusal = Failure::said(
+        Exit::Usage,
+        "--secrets is for ssh and for builds, and these nodes read their secrets from Parameter Store",
+    );
+    let remedy = "`deploy` prints the command that creates each missing parameter";
+    let mut builds = topology.services.iter().filter_map(|service| service.build.as_ref());
+    if builds.all(|build| build.secrets.is_empty()) {
+        return Err(refusal.and(format!("leave it out: {remedy}")));
+    }
+    let mut secrets = Secrets::read(&args.secrets)?;
+    let of_nodes = secrets.limit_to_builds(topology);
+    if !of_nodes.is_empty() {
+        return Err(refusal.and(format!("remove {} from the file: {remedy}", listed(&of_nodes))));
+    }
+    Ok(secrets)
 }
 
 fn open_firewalls(run: &Run<'_>, version: &Version, options: &Options) -> Result<Exit, Failure> {

@@ -37,7 +37,7 @@ Exit codes:
   3  the file has errors")]
 pub(in crate::cli) struct Args {
     /// Read secrets from this file, or `-` for standard input: NAME=VALUE lines, or YAML or JSON as for the playbook.
-    /// A file of sops or age is decrypted. Nodes keep the values that they have. Can be repeated
+    /// A file of sops or age is decrypted. Nodes keep the values that they have; a build needs its secrets each time. Can be repeated
     #[arg(long, value_name = "FILE")]
     pub(super) secrets: Vec<PathBuf>,
     /// Change the image of a service in the file, once you have confirmed it. Can be repeated

@@ -42,7 +42,7 @@ pub(super) fn plan(context: Context<'_>, record: &Record, work: &Maintenance, mu
         Maintenance::Uninstall => removals(context, &mut plan),
     }
     notes::of_nodes(context, &mut plan);
-    plan.tasks = tasks(topology, &plan.steps);
+    plan.tasks = tasks(topology, &plan.steps, &plan.builds);
     plan
 }
 

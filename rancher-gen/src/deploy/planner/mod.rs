@@ -107,6 +107,6 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
         cluster.add_warnings(&mut plan);
     }
     notes::add(context, &version.record, &mut plan);
-    plan.tasks = tasks(topology, &plan.steps);
+    plan.tasks = tasks(topology, &plan.steps, &plan.builds);
     plan
 }

@@ -133,7 +133,8 @@ fn older_file(Context { topology, survey, .. }: Context<'_>, record: &Record) ->
             .then(|| format!("this is the file of deployment {}", known.number))
     };
     let earlier_image = || {
-        topology.services.iter().find_map(|own| {
+        // The name of a built image says nothing about its version.
+        topology.services.iter().filter(|service| service.build.is_none()).find_map(|own| {
             last.images.get(own.name.as_str()).filter(|image| **image != own.image)?;
             let known = earlier.iter().find(|one| one.images.get(own.name.as_str()) == Some(&own.image))?;
             Some(format!(

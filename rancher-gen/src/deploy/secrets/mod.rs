@@ -25,6 +25,8 @@ pub struct Secrets {
     values: BTreeMap<String, String>,
     /// The real paths of the files that were not encrypted.
     plain_files: Vec<PathBuf>,
+    /// True if the nodes get their secrets elsewhere.
+    is_for_builds: bool,
 }
 
 /// The entries of a file: the line, and the name with its value or the problem.
@@ -86,7 +88,7 @@ impl Secrets {
             }
         }
         if problems.is_empty() {
-            return Ok(Self { values, plain_files });
+            return Ok(Self { values, plain_files, is_for_builds: false });
         }
         Err(problems.into_iter().fold(Error::said(Exit::Topology, "the secrets cannot be read"), Error::and))
     }
@@ -108,14 +110,23 @@ impl Secrets {
         Ok(())
     }
 
-    /// Returns the names that no node needs. A typing error would otherwise look like a changed secret.
+    /// Keeps all values from the nodes. Returns the names that only nodes would use, which therefore have no effect.
+    #[doc(hidden)]
+    pub fn limit_to_builds(&mut self, topology: &Topology) -> Vec<String> {
+        self.is_for_builds = true;
+        let (of_nodes, of_builds) = (used_by_nodes(topology), used_by_builds(topology));
+        of_nodes.difference(&of_builds).filter(|name| self.values.contains_key(*name)).cloned().collect()
+    }
+
+    pub(super) fn value(&self, name: &str) -> Option<&str> {
+        self.values.get(name).map(String::as_str)
+    }
+
+    /// Returns the names that no node and no build needs. A typing error would otherwise look like a changed secret.
     #[must_use]
     pub fn unused(&self, topology: &Topology) -> Vec<&str> {
-        let used: BTreeSet<String> = topology
-            .node_ids()
-            .flat_map(|node| compose::secrets(topology, node))
-            .map(|name| name.to_string())
-            .collect_btree();
+        let mut used = used_by_nodes(topology);
+        used.append(&mut used_by_builds(topology));
         // The last line of wrapped Base64 looks like a name without a value.
         let unused = self.values.iter().filter(|(name, _)| !used.contains(*name));
         unused.map(|(name, value)| if value.is_empty() { "a line that ends in `=`" } else { name }).collect()
@@ -123,9 +134,22 @@ impl Secrets {
 
     /// Returns the lines of `secrets.env` for the secrets that a node needs.
     pub(super) fn lines_for(&self, topology: &Topology, node: NodeId) -> String {
+        if self.is_for_builds {
+            return String::new();
+        }
         let names = compose::secrets(topology, node);
         names.iter().filter_map(|name| Some(line(name.as_str(), self.values.get(name.as_str())?))).collect()
     }
+}
+
+fn used_by_nodes(topology: &Topology) -> BTreeSet<String> {
+    let names = topology.node_ids().flat_map(|node| compose::secrets(topology, node));
+    names.map(|name| name.to_string()).collect_btree()
+}
+
+fn used_by_builds(topology: &Topology) -> BTreeSet<String> {
+    let builds = topology.services.iter().filter_map(|service| service.build.as_ref());
+    builds.flat_map(|build| build.secrets.values()).map(ToString::to_string).collect_btree()
 }
 
 /// Quotes a value as the playbook does, so that a node of the playbook sees no change.

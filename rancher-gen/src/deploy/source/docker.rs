@@ -1,11 +1,13 @@
 //! The user's Docker, with the user's context, builder and logins.
 
+use std::collections::BTreeMap;
 use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use rancher_topology::topology::Build;
 
+use super::input::Input;
 use crate::deploy::version::short;
 use crate::tree::digest;
 
@@ -19,14 +21,14 @@ pub(in crate::deploy) struct Image {
 }
 
 impl Image {
-    /// Builds an image, and passes Docker's output to `show`. `pulls` renews the base images.
+    /// Builds an image, and passes Docker's output to `show`. `pulls` renews the base images. A dry run writes no cache.
     pub(super) fn build(
-        spec: &Build,
-        platform: &str,
-        folder: &Path,
+        input: &Input<'_>,
         pulls: bool,
+        dry_run: bool,
         show: &dyn Fn(&str),
     ) -> Result<Self, String> {
+        let Input { spec, platform, folder, .. } = *input;
         let (context, dockerfile, label) = if Build::is_url(&spec.context) {
             (spec.context.clone().into(), spec.dockerfile.clone().into(), None)
         } else {
@@ -43,19 +45,21 @@ impl Image {
             // `contents_format` lacks some settings, such as `HEALTHCHECK --start-period`, but has the labels.
             (context, dockerfile, Some(format!("--label=rancher-gen.dockerfile={}", digest(&text))))
         };
-        // The user's own tags stay. This one keeps the newest result, which is the cache of the classic builder.
-        let key = format!("{} {platform} {spec:?}", context.display());
-        let tag = format!("rancher-gen-build:{}", short(&digest(key.as_bytes())));
+        let tag = cache_tag(spec, platform, &context);
         let mut command = docker(&["build", "--tag", &tag, "--platform", platform]);
+        let help = build_help(spec, &mut command)?;
         // A builder in a container would keep its result, and the tag would name the build before.
-        command.args(output(&["build", "--help"])?.contains("--load").then_some("--load"));
+        command.args(help.contains("--load").then_some("--load"));
         command.args(pulls.then_some("--pull")).args(spec.target.iter().flat_map(|name| ["--target", name]));
-        command.args(spec.args.iter().map(|(name, value)| format!("--build-arg={name}={value}")));
+        command.args(input.args.iter().map(|(name, value)| format!("--build-arg={name}={value}")));
         command.args(label);
+        add_secrets(&mut command, &input.secret_values()?);
+        add_caches(&mut command, input, dry_run);
         // An attestation has a time, and turns the image into a list of manifests.
         command.env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1").arg("--file").arg(dockerfile).arg(context);
-        run(command, show)
-            .map_err(|reason| format!("{reason}\nCorrect the cause, and run the same command again"))?;
+        run(command, &|line| show(&input.masked(line))).map_err(|reason| {
+            format!("{}\nCorrect the cause, and run the same command again", input.masked(&reason))
+        })?;
         let format =
             [r#"{{index . "Id"}}|{{range .RootFS.Layers}}{{.}} {{end}}|"#, &contents_format()].concat();
         let printed = output(&["inspect", "--type=image", "--format", &format, &tag])?;
@@ -86,6 +90,70 @@ impl Image {
     /// Writes an archive without any name of the image.
     pub(super) fn save(&self, file: std::fs::File) -> Result<(), String> {
         finish(docker(&["save", &self.id]).stdout(file)).map(drop)
+    }
+}
+
+/// Returns the tag that keeps the newest result, which is the cache of the classic builder. The user's own tags stay.
+///
+/// It is the tag that 0.1.3 has used, so no old image stays for ever. Commits, secrets and caches do not change it.
+fn cache_tag(spec: &Build, platform: &str, root: &Path) -> String {
+    let Build { context, dockerfile, target, args, .. } = spec;
+    let key = format!(
+        "{} {platform} Build {{ context: {context:?}, dockerfile: {dockerfile:?}, target: {target:?}, args: {args:?} }}",
+        root.display()
+    );
+    format!("rancher-gen-build:{}", short(&digest(key.as_bytes())))
+}
+
+/// Returns the help of the builder that `build` will use. It turns `BuildKit` on for the keys that need it.
+fn build_help(spec: &Build, build: &mut Command) -> Result<String, String> {
+    let mut needs = Vec::new();
+    if !spec.secrets.is_empty() {
+        needs.push(("secrets", "--secret"));
+    }
+    if !spec.cache_to.is_empty() {
+        needs.push(("cache-to", "--cache-to"));
+    }
+    let mut help = docker(&["build", "--help"]);
+    if needs.is_empty() {
+        return finish(&mut help);
+    }
+    // Before Docker 23, the classic builder is the default.
+    if std::env::var_os("DOCKER_BUILDKIT").is_none() {
+        help.env("DOCKER_BUILDKIT", "1");
+        build.env("DOCKER_BUILDKIT", "1");
+    }
+    // Without buildx, a newer client fails here.
+    let printed = help.output().map_err(|error| not_started(&error))?.stdout;
+    let printed = String::from_utf8_lossy(&printed).into_owned();
+    for (key, option) in needs {
+        if !printed.contains(option) {
+            return Err(format!(
+                "`{key}` needs BuildKit, and `docker build` has no option {option} on this machine\n\
+                 Install Docker 23 or later with its plugin buildx, and do not set DOCKER_BUILDKIT=0"
+            ));
+        }
+    }
+    Ok(printed)
+}
+
+/// Only the environment of the client has the values. Their own names could be settings of Docker.
+fn add_secrets(build: &mut Command, values: &BTreeMap<&str, &str>) {
+    for (position, (id, value)) in values.iter().enumerate() {
+        let variable = format!("RANCHER_GEN_BUILD_SECRET_{position}");
+        build.arg(format!("--secret=id={id},env={variable}")).env(variable, value);
+    }
+}
+
+fn add_caches(build: &mut Command, Input { spec, folder, .. }: &Input<'_>, dry_run: bool) {
+    build.args(spec.cache_from.iter().map(|cache| format!("--cache-from={cache}")));
+    if !dry_run {
+        build.args(spec.cache_to.iter().map(|cache| format!("--cache-to={cache}")));
+    }
+    // The path of a local cache starts where the context does.
+    let has_cache = !spec.cache_from.is_empty() || !spec.cache_to.is_empty();
+    if has_cache && !folder.as_os_str().is_empty() {
+        build.current_dir(folder);
     }
 }
 

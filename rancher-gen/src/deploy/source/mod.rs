@@ -3,7 +3,9 @@
 //! An image keeps its name, and the result of a build is pinned like any other. So no rendered file depends on it.
 
 mod archive;
+mod commit;
 mod docker;
+mod input;
 mod shipping;
 
 use std::collections::BTreeMap;
@@ -12,13 +14,15 @@ use rancher_topology::Topology;
 use rancher_topology::topology::{self, Service};
 
 use self::docker::Image;
+use self::input::Input;
 pub(super) use self::shipping::Shipping;
+use super::identity;
 use super::obstacle::Obstacle;
 use super::options::Options;
 use super::progress::Progress;
+use super::secrets::Secrets;
 use super::survey::Survey;
-use super::version::{Build, short, split_image};
-use super::{build_context, identity};
+use super::version::{Build, DIRTY, short, split_image};
 use crate::answers::failure::words::listed;
 
 /// The users of one build: services by their names and the architectures of their nodes.
@@ -28,6 +32,7 @@ type Users<'a> = BTreeMap<(&'a str, &'a str), &'a Service>;
 pub(super) fn build(
     topology: &Topology,
     survey: &mut Survey,
+    secrets: &Secrets,
     options: &Options,
     progress: &Progress,
 ) -> Vec<Image> {
@@ -41,29 +46,64 @@ pub(super) fn build(
     {
         return images;
     }
+    let builder = Builder { survey, secrets, options, progress };
     let result = sources.iter().try_for_each(|((spec, platform), users)| {
-        if let Some(deployed) = deployed(users, survey).filter(|_| !options.restore.is_empty()) {
-            builds.extend(deployed);
-            return Ok(());
-        }
-        let digest = || build_context::digest(spec, platform, &options.folder).ok().flatten();
-        let pulls = users.keys().any(|(name, _)| options.pull.iter().any(|own| own == name));
-        let source = digest();
-        if let Some(known) = source.as_ref().filter(|_| !pulls).and_then(|own| known(own, users, survey)) {
-            builds.extend(known);
-            return Ok(());
+        let (provided, image) = builder.provide(spec, platform, users)?;
+        builds.extend(provided);
+        images.extend(image);
+        Ok::<(), String>(())
+    });
+    survey.failed_build = result.err().map(|reason| Obstacle::new("build-failed", reason));
+    survey.fetched.extend(builds);
+    images
+}
+
+struct Builder<'a> {
+    survey: &'a Survey,
+    secrets: &'a Secrets,
+    options: &'a Options,
+    progress: &'a Progress,
+}
+
+impl Builder<'_> {
+    /// Returns the build of a source for each of its users, and the image if it had to be built.
+    fn provide(
+        &self,
+        spec: &topology::Build,
+        platform: &str,
+        users: &Users<'_>,
+    ) -> Result<(Vec<Build>, Option<Image>), String> {
+        let Self { survey, secrets, options, progress } = *self;
+        if !options.restore.is_empty()
+            && let Some(builds) = deployed(users, survey)
+        {
+            return Ok((builds, None));
         }
         let mut names: Vec<&str> = users.keys().map(|(name, _)| *name).collect();
         names.dedup();
+        let pulls = options.pull.iter().any(|name| names.contains(&name.as_str()));
         let names = listed(&names);
+        let failed = |reason| format!("The image of {names} cannot be built: {reason}");
+        let input = Input::new(spec, platform, &options.folder, secrets).map_err(failed)?;
+        let mut source = input.digest();
+        if !pulls && let Some(mut builds) = source.as_ref().and_then(|digest| known(digest, users, survey)) {
+            for build in &mut builds {
+                build.commit = best_commit(build.commit.take(), input.commit.as_deref());
+            }
+            return Ok((builds, None));
+        }
+
         progress.notice(&format!("building the image of {names} for {platform}"));
         let show = |line: &str| progress.notice(&format!("  {line}"));
-        let image = Image::build(spec, platform, &options.folder, pulls, &show)
-            .map_err(|reason| format!("The image of {names} cannot be built: {reason}"))?;
+        let image = Image::build(&input, pulls, options.dry_run, &show).map_err(failed)?;
         progress.notice(&format!("the image of {names} is the build {}", short(&image.build)));
+        let mut commit = input.commit.clone();
         // After an edit during the build, it is unknown which files the image has.
-        let source = source.filter(|own| digest().as_ref() == Some(own));
-        let mut pushed = BTreeMap::new();
+        if input.digest() != source {
+            source = None;
+            commit = commit.map(|commit| format!("{}{DIRTY}", commit.trim_end_matches(DIRTY)));
+        }
+        let (mut builds, mut pushed) = (Vec::new(), BTreeMap::new());
         for ((_, architecture), service) in users {
             let repository = split_image(&service.image).0;
             if !service.is_sent_directly() && !options.dry_run && !pushed.contains_key(repository) {
@@ -75,14 +115,20 @@ pub(super) fn build(
                 id: image.build.clone(),
                 digest: pushed.get(repository).cloned(),
                 source: source.clone(),
+                commit: commit.clone(),
             });
         }
-        images.push(image);
-        Ok::<(), String>(())
-    });
-    survey.failed_build = result.err().map(|reason| Obstacle::new("build-failed", reason));
-    survey.fetched.extend(builds);
-    images
+        Ok((builds, Some(image)))
+    }
+}
+
+/// A build keeps its name while its source stays the same, unless that source has been committed since.
+fn best_commit(recorded: Option<String>, present: Option<&str>) -> Option<String> {
+    let is_clean = |commit: &str| !commit.ends_with(DIRTY);
+    if !recorded.as_deref().is_some_and(is_clean) && present.is_some_and(is_clean) {
+        return present.map(str::to_owned);
+    }
+    recorded
 }
 
 /// Returns each source and platform with its users.

@@ -7,20 +7,23 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
 use tempfile::NamedTempFile;
 
 use super::archive::{known_layers, without_layers};
 use super::docker::Image;
+use crate::answers::failure::words::listed;
 use crate::deploy::builds::Builds;
 use crate::deploy::progress::Progress;
 use crate::deploy::survey::Survey;
-use crate::deploy::version::{Build, short};
+use crate::deploy::version::Build;
 use crate::remote::{Action, Host, Nodes, Problem, Reply, locked};
 
 /// Nodes that get their missing builds before `Action::Pull`: from this machine, or else from another node.
 pub(in crate::deploy) struct Shipping<'a> {
     nodes: &'a dyn Nodes,
+    topology: &'a Topology,
     images: &'a [Image],
     builds: &'a Builds,
     survey: &'a Survey,
@@ -32,12 +35,13 @@ pub(in crate::deploy) struct Shipping<'a> {
 impl<'a> Shipping<'a> {
     pub(in crate::deploy) fn new(
         nodes: &'a dyn Nodes,
+        topology: &'a Topology,
         images: &'a [Image],
         builds: &'a Builds,
         survey: &'a Survey,
         progress: &'a Progress,
     ) -> Self {
-        Self { nodes, images, builds, survey, progress, archives: Mutex::default() }
+        Self { nodes, topology, images, builds, survey, progress, archives: Mutex::default() }
     }
 
     fn supply(&self, host: &Host, on_line: &dyn Fn(&str)) -> Result<(), Problem> {
@@ -56,13 +60,22 @@ impl<'a> Shipping<'a> {
                     result => result,
                 }?;
             } else if let Some(holder) = self.survey.holder_of(id) {
-                let what = format!("the build {} of {} from {}", short(id), build.image, holder.name);
+                let what = format!("{} ({}) from {}", self.title(build), build.name(), holder.name);
                 on_line(&format!("receiving {what}"));
                 self.nodes.watch(host, Action::LoadFrom(&build.image, id, holder), on_line)?;
                 self.progress.note(format!("{} has received {what}", host.name));
             }
         }
         Ok(())
+    }
+
+    /// Names an image by all its services, because each of them can have its own name for it.
+    fn title(&self, build: &Build) -> String {
+        let pins: Vec<&Build> =
+            self.builds.pins.values().flatten().filter(|pin| pin.id == build.id).collect();
+        let services = self.topology.services.iter();
+        let users = services.filter(|service| pins.iter().any(|pin| pin.image == service.image));
+        format!("the image of {}", listed(&users.map(|service| service.name.as_str()).collect::<Vec<_>>()))
     }
 
     fn send(
@@ -73,19 +86,19 @@ impl<'a> Shipping<'a> {
         known: usize,
         on_line: &dyn Fn(&str),
     ) -> Result<(), Problem> {
-        let (name, layers) = (&build.image, image.layers.len());
-        on_line(&format!("packing {name}"));
+        let (title, layers) = (self.title(build), image.layers.len());
+        on_line(&format!("packing {title}"));
         let (path, bytes) = self.archive(image, known).map_err(|error| {
-            Problem::failed(format!("the image {name} cannot be packed on this machine: {error}\nIf room is missing, name another folder in TMPDIR"))
+            Problem::failed(format!("{title} cannot be packed on this machine: {error}\nIf room is missing, name another folder in TMPDIR"))
         })?;
         let size = if bytes < 10_000_000 {
             format!("{} kB", bytes.div_ceil(1_000))
         } else {
             format!("{} MB", bytes / 1_000_000)
         };
-        let what = format!("{} of {layers} layers of {name} ({size})", layers - known);
+        let what = format!("{} of {layers} layers of {title} ({size})", layers - known);
         on_line(&format!("receiving {what}"));
-        self.nodes.watch(host, Action::Load(name, &build.id, &path), on_line)?;
+        self.nodes.watch(host, Action::Load(&build.image, &build.id, &path), on_line)?;
         self.progress.note(format!("{} has received {what}", host.name));
         Ok(())
     }

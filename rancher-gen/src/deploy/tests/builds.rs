@@ -133,6 +133,7 @@ fn a_rollback_needs_its_very_build() {
             id: id.to_owned(),
             digest,
             source: None,
+            commit: None,
         }];
         let back = Options { rollback_from: Some(u64::MAX), ..options() };
         assert_eq!(summary(&run(&with_builds(&nodes, "bb bb"), &version, &back).1).to_lowercase(), expected);

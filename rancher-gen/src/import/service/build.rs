@@ -1,9 +1,10 @@
 //! Converts `build`.
 
+use rancher_topology::foreign;
 use rancher_topology::topology::Build;
 
 use super::{Converter, Service};
-use crate::import::compose::{Map, joined};
+use crate::import::compose::{Map, Value, joined};
 
 impl Converter<'_> {
     /// Returns whether the service has got a `build`.
@@ -26,6 +27,23 @@ impl Converter<'_> {
             match key {
                 "context" | "args" => {}
                 "dockerfile" | "target" => new.set(key, value.clone()),
+                "secrets" => {
+                    for entry in value.items() {
+                        if let Some(secret) = self.build_secret(service, entry) {
+                            new.push(key, secret);
+                        }
+                    }
+                }
+                "cache_from" | "cache_to" => {
+                    for cache in value.items() {
+                        if cache.word().split(',').any(|setting| self.draft.secrets.is_in("", setting)) {
+                            let what = format!("an entry of `build.{key}`");
+                            self.leave_out(service, cache, &what, "it seems to have a secret");
+                        } else {
+                            new.push(&key.replace('_', "-"), cache.clone());
+                        }
+                    }
+                }
                 _ => self.leave_out(service, value, &format!("`build.{key}`"), "a topology has no such key"),
             }
         }
@@ -44,7 +62,7 @@ impl Converter<'_> {
                         service,
                         value,
                         &what,
-                        "it seems to have a secret, and cannot refer to one",
+                        "it seems to have a secret. List it under `secrets` of `build`, and mount it in the Dockerfile",
                     );
                 }
                 Some(_) => drop(args.insert(name.to_owned(), value.clone())),
@@ -57,6 +75,35 @@ impl Converter<'_> {
         new.set("args", old["args"].with(args));
         service.new.set("build", new);
         true
+    }
+
+    /// Converts an entry of `build.secrets`. The Dockerfile keeps its id, whatever name the secret gets.
+    fn build_secret(&mut self, service: &Service<'_>, entry: &Value) -> Option<Value> {
+        let project = self.site.project;
+        let key = entry.text().or(entry["source"].text())?;
+        let declared = &project.file["secrets"][key];
+        let variable = declared["environment"].word();
+        let wanted = if variable.is_empty() { key } else { variable };
+        let from_shell = project.variables.shell.get(variable).map(String::as_str);
+        let value = from_shell.or_else(|| Some(project.variables.written.get(variable)?.word()));
+        let name = if let Some(value) = value.filter(|value| !value.is_empty()) {
+            self.draft.secrets.name(value, wanted, service.name)
+        } else {
+            let name = foreign::secret_name(wanted);
+            let origin = declared["file"]
+                .text()
+                .map_or_else(|| "its value".to_owned(), |path| format!("the contents of {path}"));
+            self.files.doubt(
+                entry.place,
+                format!(
+                    "the build of `{}` needs the secret {name}: add {origin} to the file for --secrets",
+                    service.key
+                ),
+            );
+            name
+        };
+        let id = entry["target"].text().unwrap_or(key);
+        Some(entry.with_fields(&[("source", &name), ("target", id)]))
     }
 }
 

@@ -25,6 +25,7 @@ impl Forms<'_> {
         self.each(service, &["build"], Self::build);
         if let Some((_, build)) = self.find(service, &["build"]) {
             self.each(build, &["args"], |forms, value| forms.pairs(value, true));
+            self.each(build, &["secrets"], Self::secrets);
         }
         self.each(service, &["backup", "backups"], |forms, value| {
             forms.text(value)?;

@@ -80,7 +80,9 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     }
     let first = all.first()?;
     // That value has an error already.
-    if place.kind == Kind::Variable && secret::in_variable(place.name, place.texts[0].0) {
+    if matches!(place.kind, Kind::Variable | Kind::BuildArgument)
+        && secret::in_variable(place.name, place.texts[0].0)
+    {
         return None;
     }
     Some(finding(place, first, &all))
@@ -97,6 +99,9 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
         _ => "unlike a compose file, a topology file takes no variables from `.env` or the shell",
     };
     let finding = LINT.finding(message, place.span).why(why);
+    if place.kind == Kind::BuildArgument {
+        return finding.help(help_in_build(place.name, first));
+    }
     if reader == Reader::Shell && matches!(first.at.form, Form::Variable { .. }) {
         return finding.help(format!("write double quotes: `\"{}\"`", first.written));
     }
@@ -122,6 +127,19 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
     };
     let edit = replaced(place, all).and_then(|texts| place.with_texts(&texts));
     edit.into_iter().fold(finding.help(help), |own, edit| own.suggest(vec![edit]))
+}
+
+/// A build has its own secrets, and only one reference.
+fn help_in_build(argument: &str, literal: &Literal<'_>) -> String {
+    let names = format!("{argument} {}", literal.written).to_ascii_uppercase();
+    let mut words = names.split(|sign: char| !sign.is_ascii_alphanumeric());
+    if matches!(literal.meant, Meant::Secret(..)) {
+        secret::remedy_in_build(argument)
+    } else if words.any(|word| matches!(word, "COMMIT" | "REV" | "REVISION" | "SHA")) {
+        "write `${{ commit }}` for the Git commit of the source".to_owned()
+    } else {
+        "write the value itself, or `${{ commit }}` for the Git commit of the source".to_owned()
+    }
 }
 
 /// Returns the texts of a place without placeholders, if each has a replacement.

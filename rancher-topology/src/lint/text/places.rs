@@ -33,6 +33,7 @@ pub(super) enum Kind {
     File,
     /// A path, a host name or an option of the container.
     Setting,
+    BuildArgument,
 }
 
 /// One value of the topology file. A command has a text for each argument, and other values have one.
@@ -74,6 +75,9 @@ pub(super) fn check_places<F: IntoIterator<Item = Diagnostic>>(
         owner.pairs(&spec.labels).chain(owner.commands(spec, name.span)).for_each(&mut visit);
         owner.labels(Kind::SecretLabel, &spec.secret_labels).for_each(&mut visit);
         owner.files_and_settings(spec, service).for_each(&mut visit);
+        if let Some(build) = &spec.build {
+            owner.labels(Kind::BuildArgument, &build.args).for_each(&mut visit);
+        }
     }
     for (name, spec) in &cx.document.tunnels {
         let owner = Owner {
@@ -186,6 +190,7 @@ impl Place<'_> {
         match self.kind {
             Kind::Variable | Kind::File => format!("`{name}`"),
             Kind::Label | Kind::SecretLabel => format!("the label `{name}`"),
+            Kind::BuildArgument => format!("the build argument `{name}`"),
             Kind::Command | Kind::Setting => format!("`{name}` of `{}`", self.owner.name),
         }
     }

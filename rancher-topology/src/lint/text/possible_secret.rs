@@ -1,5 +1,7 @@
 //! A value that is probably a secret, and that `literal-secret` does not refuse.
 
+use std::collections::BTreeSet;
+
 use super::places::{Kind, Place, check_places};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -8,10 +10,11 @@ use crate::topology::secret;
 pub(super) const LINT: Lint = Lint {
     id: "possible-secret",
     severity: Severity::Warning,
-    summary: "A variable, an option or a label seems to contain a key or a password.",
+    summary: "A variable, an option, a label or a URL seems to contain a key or a password.",
     reason: "Many people can read the topology file and the rendered files, and a committed secret stays in the \
              history. This lint has the less certain signs: names such as `APP_KEY` and `SECRET_KEY_BASE`, a random \
-             value under a related name, a private key, and the tokens of well-known providers.",
+             value under a related name, a private key, the tokens of well-known providers, and a login in the \
+             URL of `build`.",
     source: "The Twelve-Factor App, \"Config\"; CWE-312.",
     bad: "\
 services:
@@ -29,6 +32,7 @@ const WHY: &str = "many people can read the topology file and the rendered files
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     check_places(cx, findings, look);
+    check_urls(cx, findings);
     let logging = cx.document.services.values().filter_map(|spec| spec.logging.as_ref());
     for (name, value) in logging.chain(&cx.document.logging).flat_map(|logging| &logging.options) {
         if secret::in_variable(name, value) || secret::is_possible(name, value) {
@@ -40,10 +44,29 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     }
 }
 
+/// Checks the URLs that cannot refer to a secret.
+fn check_urls(cx: &Context<'_>, findings: &mut Findings) {
+    let mut reported = BTreeSet::new();
+    for build in cx.document.services.values().filter_map(|spec| spec.build.as_ref()) {
+        for url in build.context.iter().chain(&build.dockerfile) {
+            if secret::in_url(url) && reported.insert(url.span) {
+                findings.push(
+                    LINT.finding("the URL of `build` seems to contain a password or a token", url.span).why(WHY).help(
+                        "remove it from the URL, and write `secrets: [GIT_AUTH_TOKEN]` under `build`: Docker fetches \
+                         the repository with that secret",
+                    ),
+                );
+            }
+        }
+    }
+}
+
 fn look(place: &Place<'_>) -> Option<Diagnostic> {
     let name = match (place.kind, &place.texts[..]) {
-        (Kind::Variable, [(text, _)]) if secret::in_variable(place.name, text) => return None,
-        (Kind::Variable | Kind::Label | Kind::SecretLabel, [(text, _)]) => {
+        (Kind::Variable | Kind::BuildArgument, [(text, _)]) if secret::in_variable(place.name, text) => {
+            return None;
+        }
+        (Kind::Variable | Kind::Label | Kind::SecretLabel | Kind::BuildArgument, [(text, _)]) => {
             secret::is_possible(place.name, text).then_some(place.name)?
         }
         (Kind::Command, _) => option(place)?,
@@ -52,6 +75,7 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     let secret = secret::named_after(name);
     let help = match place.kind {
         Kind::Variable => format!("write `{name}: {{secret: {secret}}}`"),
+        Kind::BuildArgument => secret::remedy_in_build(name),
         Kind::Label => format!("move it to `secret-labels`, with the value `${{{{ secret {secret} }}}}`"),
         _ => format!("write `${{{{ secret {secret} }}}}` as the value of `{name}`"),
     };

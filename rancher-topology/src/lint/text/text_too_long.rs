@@ -41,7 +41,7 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
                 "put the file on the node yourself, or into the image",
             ),
         ),
-        Kind::Label | Kind::SecretLabel | Kind::Setting => return None,
+        Kind::Label | Kind::SecretLabel | Kind::Setting | Kind::BuildArgument => return None,
     };
     let message = format!("{} has a text of {longest} bytes, and the limit is {most}", place.title());
     (longest > most).then(|| LINT.finding(message, place.span).why(why).help(help))

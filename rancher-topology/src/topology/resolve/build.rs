@@ -6,6 +6,8 @@ use super::{Resolver, secret};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Deploy, Spanned};
+use crate::scalar::{Key, Name};
+use crate::topology::build::with_commit;
 use crate::topology::{Build, Service, Topology};
 
 impl Resolver<'_> {
@@ -50,24 +52,9 @@ impl Resolver<'_> {
     }
 
     fn build(&mut self, spec: &document::Build) -> Build {
+        let is_fetched = spec.context.as_ref().is_some_and(|context| Build::is_url(context));
         for (name, value) in &spec.args {
-            if name.contains('=') || value.contains('\0') || value.contains("${{") {
-                self.wrong_build(
-                    name.span,
-                    &format!("`{}` is not a valid build argument", name.value),
-                    "write `NAME: VALUE` without references; pass secrets and addresses in `environment`",
-                );
-            } else if secret::in_variable(name, value) {
-                self.error(
-                    Diagnostic::error(
-                        "literal-secret",
-                        format!("`{}` contains a plaintext secret", name.value),
-                        name.span,
-                    )
-                    .why("many people can read the topology file, and an image keeps its build arguments")
-                    .help("remove the argument, and pass the secret in `environment`"),
-                );
-            }
+            self.check_build_argument(name, value, is_fetched);
         }
         let path = "write a path without `~` and variables, such as `./app`";
         Build {
@@ -77,7 +64,83 @@ impl Resolver<'_> {
                 .unwrap_or_else(|| "Dockerfile".to_owned()),
             target: self.build_text(spec.target.as_ref(), "write the name after `AS` in the Dockerfile"),
             args: spec.args.iter().map(|(name, value)| (name.to_string(), value.clone())).collect_btree(),
+            secrets: self.build_secrets(spec),
+            cache_from: self.build_caches(&spec.cache_from),
+            cache_to: self.build_caches(&spec.cache_to),
         }
+    }
+
+    fn check_build_argument(&mut self, name: &Spanned<Key>, value: &str, is_fetched: bool) {
+        let without_commit = with_commit(value, "");
+        let invalid = format!("`{}` is not a valid build argument", name.value);
+        if secret::has_secret_reference(value) {
+            self.error(
+                Diagnostic::error("wrong-value", invalid, name.span)
+                    .why("an image keeps its build arguments")
+                    .help(secret::remedy_in_build(name)),
+            );
+        } else if name.contains('=') || value.contains('\0') || without_commit.contains("${{") {
+            self.wrong_build(
+                name.span,
+                &invalid,
+                "write `NAME: VALUE` without references other than `${{ commit }}`; pass addresses in `environment`",
+            );
+        } else if is_fetched && without_commit != value {
+            self.wrong_build(
+                name.span,
+                "`${{ commit }}` is unknown for a context that Docker fetches",
+                "clone the repository, and write its folder as the context",
+            );
+        } else if secret::in_variable(name, value) {
+            let message = format!("`{}` contains a plaintext secret", name.value);
+            self.error(
+                Diagnostic::error("literal-secret", message, name.span)
+                    .why("many people can read the topology file, and an image keeps its build arguments")
+                    .help(secret::remedy_in_build(name)),
+            );
+        }
+    }
+
+    fn build_secrets(&mut self, spec: &document::Build) -> BTreeMap<String, Name> {
+        let mut secrets = BTreeMap::new();
+        for entry in &spec.secrets {
+            self.check_secret(&entry.source);
+            let (id, span) = match &entry.target {
+                Some(target) => (target.as_str(), target.span),
+                None => (entry.source.as_str(), entry.source.span),
+            };
+            // Docker reads the option as a list with commas.
+            if id.is_empty() || !id.chars().all(|sign| sign.is_ascii_alphanumeric() || "._-".contains(sign)) {
+                self.wrong_build(
+                    span,
+                    &format!("`{}` cannot be the id of a secret", id.escape_debug()),
+                    "write the word after `id=` in the Dockerfile, with letters, digits, `.`, `_` and `-`",
+                );
+            } else if secrets.insert(id.to_owned(), entry.source.value.clone()).is_some() {
+                self.wrong_build(
+                    span,
+                    &format!("two secrets of the build have the id `{id}`"),
+                    "remove one, or give each its own `target`",
+                );
+            }
+        }
+        secrets
+    }
+
+    fn build_caches(&mut self, written: &[Spanned<String>]) -> Vec<String> {
+        let help = "write the value of Docker's option without variables, such as `type=gha`";
+        let mut caches = Vec::new();
+        for cache in written {
+            if cache.split(',').any(|setting| secret::in_variable("", setting)) {
+                self.error(
+                    Diagnostic::error("literal-secret", "the cache contains a plaintext secret", cache.span)
+                        .why("many people can read the topology file and the command line of Docker")
+                        .help("remove the setting: Docker reads credentials from its logins and from the environment of `deploy`"),
+                );
+            }
+            caches.extend(self.build_text(Some(cache), help));
+        }
+        caches
     }
 
     fn build_text(&mut self, written: Option<&Spanned<String>>, help: &str) -> Option<String> {

@@ -71,6 +71,31 @@ pub(super) fn remedy(variable: &str) -> String {
     }
 }
 
+/// Returns the help for a build argument that contains a secret.
+pub(crate) fn remedy_in_build(argument: &str) -> String {
+    let name = named_after(argument);
+    format!(
+        "remove the argument, write `secrets: [{name}]` under `build`, and read it in the Dockerfile with \
+         `RUN --mount=type=secret,id={name}`"
+    )
+}
+
+/// Returns whether a URL in a text has a password, or a token as its user or in its query.
+pub(crate) fn in_url(text: &str) -> bool {
+    text.contains("://")
+        && (embeds_password(text.split('#').next().unwrap_or(text)) || has_token_as_user(text))
+}
+
+/// GitHub and others accept `https://TOKEN@host`. The key in a DSN of Sentry is public.
+fn has_token_as_user(text: &str) -> bool {
+    text.split("://").skip(1).any(|rest| {
+        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        let Some((user, _)) = authority.rsplit_once('@') else { return false };
+        let is_sentry = path.parse::<u64>().is_ok();
+        has_known_form(user) || (is_random(user) && !is_sentry)
+    })
+}
+
 fn in_capitals(name: &str) -> String {
     name.trim_start_matches('-').to_ascii_uppercase().replace(['-', '.'], "_")
 }
@@ -126,7 +151,7 @@ pub(crate) fn is_possible(name: &str, value: &str) -> bool {
         "AUTH COOKIE CREDENTIALS ENCRYPT KEY KEYS PASSWORD SECRET SECRETS SEED TOKEN TOKENS";
     const PUBLIC: &str = "ALGORITHM ANON ARN AUTHORIZED DIGEST FINGERPRINT GPG HASH HASHED HEADER HOST ID KMS NAME \
                           PREFIX PUB PUBLIC PUBLISHABLE SHA1 SHA2 SHA256 SITE TYPE USER USERNAME";
-    if has_known_form(value) && !has_secret_reference(value) {
+    if (has_known_form(value) || has_token_as_user(value)) && !has_secret_reference(value) {
         return true;
     }
     let capitals = in_capitals(name);
@@ -182,7 +207,7 @@ fn is_literal(value: &str) -> bool {
 }
 
 /// Returns whether a text has `${{ secret NAME }}`, or ends in its start because it was split at spaces.
-fn has_secret_reference(text: &str) -> bool {
+pub(super) fn has_secret_reference(text: &str) -> bool {
     let is_secret =
         |rest: &str| rest.is_empty() || rest.trim_start().to_ascii_lowercase().starts_with("secret");
     text.split("${{").skip(1).any(is_secret)
