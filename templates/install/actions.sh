@@ -10,6 +10,7 @@ prepare() {
     if check_neighbours; then
         check_ports
         needed
+        provide_assets
         return
     fi
     check_ports
@@ -19,6 +20,7 @@ prepare() {
         [ -n "$DRY" ] || die "Docker does not answer, so the containers of $TAKES_OVER cannot be taken over. To start it: systemctl start docker"
         say "  note: Docker does not answer, so it is unknown which containers of $TAKES_OVER the take-over stops"
     fi
+    provide_assets
 }
 
 install_all() {
@@ -108,6 +110,7 @@ install_all() {
     change rm -f "$UNFINISHED"
     forget_addresses
     end_stand_ins
+    remove_old_assets
     finish_kubernetes
     record_identities
     keep_running_builds

@@ -137,6 +137,8 @@ set -u
 
 . install/shipped.sh
 
+. install/assets.sh
+
 . install/certificates.sh
 
 . install/engine.sh

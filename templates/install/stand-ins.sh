@@ -146,6 +146,7 @@ start_stand_in() { # CONTAINER
     if [ -n "$DRY" ]; then return; fi
     create_folders
     give_volumes "$1"
+    add_assets stand-in "$1"
     change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$STAND_INS"; }
     change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
     look_at "$STAND_IN$1"

@@ -70,7 +70,7 @@ uninstall_all() {
         reset_failed_units 'rancher-gen-*'
         forget_addresses
         remove_account_key
-        change rm -rf "$BACKUPS"/*/cache
+        change rm -rf "$BACKUPS"/*/cache "$STATE/assets"
         forget_alerts
         drop_builds ''
         change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS"

@@ -20,6 +20,7 @@ mod support {
 mod acme;
 mod alerts;
 mod arbitrary;
+mod assets;
 mod audit;
 mod audit_terraform;
 mod aws_load_balancers;

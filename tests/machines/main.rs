@@ -27,6 +27,7 @@ mod support {
 
 mod accidents;
 mod alerts;
+mod assets;
 mod backups;
 mod builds;
 mod certificates;

@@ -90,6 +90,7 @@ pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
     own.named("environment", variables.map(|(name, value)| (name.to_string(), environment(topology, value))));
     own.list("volumes", service.volumes.iter().map(text));
     own.list("disposable", service.disposable.iter().map(text));
+    own.list("assets", service.assets.iter().map(text));
     own.maybe("volume-owner", service.options.volume_owner.as_ref().map(|owner| known(owner, text)));
     own.list("files", service.files.iter().map(file));
     own.maybe("certificate", service.certificate.as_ref().map(certificate));

@@ -35,6 +35,14 @@ pub fn needs_deploy(topology: &Topology) -> Option<String> {
     if let Some(service) = topology.services.iter().find(|own| own.build.is_some()) {
         return Some(format!("only `rancher-gen deploy` builds the image of {}", service.name));
     }
+    let has_replicas_with_assets =
+        |service: &&Service| !service.assets.is_empty() && service.placement.len() > 1;
+    if let Some(service) = topology.services.iter().find(has_replicas_with_assets) {
+        return Some(format!(
+            "only `rancher-gen deploy` gives all nodes the new assets of {} before it replaces a container",
+            service.name
+        ));
+    }
     if topology.acme.is_some() {
         return Some(
             "only `rancher-gen deploy` gives the proxies the account key for their certificates".to_owned(),

@@ -88,6 +88,8 @@ pub struct Service {
     pub volumes: Vec<String>,
     /// The named volumes and folders of the node whose contents the service can lose, without a slash at the end.
     pub disposable: Vec<String>,
+    /// The folders of the image that also get the files of the neighbouring versions, without a slash at the end.
+    pub assets: Vec<String>,
     /// Configuration files that belong to the topology.
     pub files: Vec<ConfigFile>,
     /// The secrets within the service's variables and commands.

@@ -82,7 +82,7 @@ pub(super) fn plan(version: &Version, survey: &Survey, options: &Options) -> Pla
 
     // 5. The steps.
     let due = jobs::due(topology, survey, &plan.reruns);
-    plan.steps.extend(sequence::pulls(survey, &installed, &plan.builds));
+    plan.steps.extend(sequence::pulls(context, &installed, &plan.builds));
     plan.steps.extend(sequence::open_firewalls(&installed));
     plan.steps.extend(restore.steps(&mut installed));
     plan.steps.extend(sequence::installations_and_jobs(

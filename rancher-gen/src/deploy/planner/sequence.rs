@@ -13,11 +13,27 @@ use crate::deploy::steps::{Change, Effect, Move, ServiceChange, Step};
 use crate::deploy::survey::Survey;
 use crate::remote::service_of;
 
-pub(super) fn pulls(survey: &Survey, changes: &[Change], builds: &Builds) -> Option<Step> {
-    let lacks =
-        |node: &NodeId| survey.of(*node).reply.pull || builds.are_missing(*node, &survey.of(*node).reply);
-    let nodes: Vec<NodeId> = changes.iter().map(|one| one.node).filter(lacks).collect();
+pub(super) fn pulls(
+    Context { topology, survey, .. }: Context<'_>,
+    changes: &[Change],
+    builds: &Builds,
+) -> Option<Step> {
+    let mut nodes = Vec::new();
+    for change in changes {
+        let reply = &survey.of(change.node).reply;
+        if reply.pull || builds.are_missing(change.node, reply) || brings_assets(topology, change) {
+            nodes.push(change.node);
+        }
+    }
     (!nodes.is_empty()).then_some(Step::Pull(nodes))
+}
+
+/// The pull also gives the running containers the new assets, so it is needed even if the node has the image.
+fn brings_assets(topology: &Topology, change: &Change) -> bool {
+    let mut with_assets = topology.services.iter().filter(|service| !service.assets.is_empty());
+    with_assets.any(|service| {
+        change.services.iter().any(|container| service_of(&container.name) == service.name.as_str())
+    })
 }
 
 pub(super) fn open_firewalls(changes: &[Change]) -> Option<Step> {

@@ -3,6 +3,7 @@
 //! `compose.yaml` has the containers that the operator starts. `compose.STARTER.yaml` has the containers that a service
 //! of the cluster starts. The format depends on the node's Docker version. Nothing here is specific to a product.
 
+mod assets;
 mod dialect;
 mod files;
 mod health;
@@ -256,6 +257,7 @@ impl Output for Compose {
             }
         }
         stand_in::render(cx, node, dialect, out)?;
+        assets::render(cx, node, out)?;
         files::render(topology, node, out)?;
         mounted::render(topology, node, out)?;
         if let Some(view) = network::unit(topology, node)? {

@@ -10,7 +10,7 @@ use rancher_topology::topology::{
 use serde::Serialize;
 
 use super::twin::Twin;
-use super::{Dialect, Stack, files, health, network, options, prepare, start, words};
+use super::{Dialect, Stack, assets, files, health, network, options, prepare, start, words};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
@@ -275,6 +275,7 @@ fn service(
             .cloned()
             .chain(files::volumes(topology, instance).map(|volume| stack.root() + &volume))
             .chain(secrets)
+            .chain(assets::volumes(topology, stack, instance))
             .collect(),
         tmpfs: service.tmpfs.clone(),
         labels: labels

@@ -57,6 +57,8 @@ struct Unit {
     preparation: Option<String>,
     /// The file in which that script stores encoded secrets.
     encoded: Option<String>,
+    /// The script that points the mounts of `assets` at the files for their images.
+    assets: Option<&'static str>,
     /// The seconds that the containers may need to stop.
     stop_timeout: Option<u64>,
     /// The separate unit that runs the script, if there is one.
@@ -252,6 +254,7 @@ fn unit(
         script: order.as_ref().map(|order| order.script.clone()),
         preparation: stack.preparation(topology),
         encoded: stack.encoded_secrets(topology),
+        assets: if stack.has_assets(topology) { Some("/etc/rancher-gen/assets.sh") } else { None },
         stop_timeout: stack.stop_timeout(topology),
         waiting: waiting.transpose()?,
         first: order.map(|order| order.first).unwrap_or_default(),

@@ -202,6 +202,7 @@ fn process(
         environment: Vec::new(),
         volumes: Vec::new(),
         disposable: Vec::new(),
+        assets: Vec::new(),
         secrets_in_text: std::collections::BTreeSet::new(),
         secrets_in_manifests: Vec::new(),
         files: files.map(file).into(),

@@ -6,6 +6,7 @@ mod access;
 mod acme;
 mod alerts;
 mod assertions;
+mod assets;
 mod aws;
 mod backups;
 mod bridges;
@@ -142,6 +143,7 @@ impl<'d> Resolver<'d> {
         self.builds(&mut services);
         let products = self.products(&mut services);
         self.disposable(&mut services);
+        self.assets(&mut services);
         let meshes = self.meshes(&pools, &nodes, &mut services);
         services.iter_mut().for_each(crate::topology::Service::find_secrets);
         let overlays = self.overlays();

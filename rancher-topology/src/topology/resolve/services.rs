@@ -150,6 +150,7 @@ impl Resolver<'_> {
                 environment: self.environment(&spec.environment, pools),
                 volumes: self.volumes(name, &spec.volumes),
                 disposable: Vec::new(),
+                assets: Vec::new(),
                 files: self.files(spec),
                 secrets_in_text: std::collections::BTreeSet::new(),
                 secrets_in_manifests: Vec::new(),
