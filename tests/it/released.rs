@@ -12,6 +12,8 @@ mod program;
 mod program_0_1_1;
 #[path = "../released/0.1.2/program.rs"]
 mod program_0_1_2;
+#[path = "../released/0.1.3/program.rs"]
+mod program_0_1_3;
 
 use crate::support::examples::{topology, web_aws};
 use crate::support::fixtures::open_ports::host;
@@ -93,4 +95,39 @@ fn a_program_written_against_0_1_2_builds_and_runs() {
         assert!(lines.iter().any(|own| own == line), "{line} is missing in {lines:#?}");
     }
     assert!(program_0_1_2::mended(&SMALL.replace("publish:", "ports:")).contains("publish:"));
+}
+
+#[test]
+fn a_program_written_against_0_1_3_builds_and_runs() {
+    use program_0_1_3::SITE;
+    let moved = SITE.replace("placement: shop-2", "placement: shop-1");
+    let lines =
+        [program_0_1_3::describe(SITE).unwrap(), program_0_1_3::update(SITE, &moved).unwrap()].concat();
+    for line in [
+        r#"web is built from app/Dockerfile with {"RUBY": "3.4"}"#,
+        "web starts first",
+        "web gets the port 21521",
+        "db reads DB_PASSWORD once",
+        "TYPO is unused",
+        "db has to move",
+        "0 obstacles",
+        "db is interrupted",
+        "install shop-2",
+    ] {
+        assert!(lines.iter().any(|own| own == line), "{line} is missing in {lines:#?}");
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    let compose = folder.path().join("compose.yaml");
+    let services =
+        "services: {web: {build: ./app, image: 'web:${TAG}', environment: {DB_PASSWORD: k3Jx9qLm2v}}}";
+    std::fs::write(&compose, services).unwrap();
+    let (text, secrets) = program_0_1_3::import_project(&compose).unwrap();
+    assert!(text.contains("web:1.4.2") && text.contains("build: app"), "{text}");
+    assert_eq!(secrets, ["DB_PASSWORD"]);
+
+    // The missing configuration file stops it before any connection.
+    let refusal = program_0_1_3::operate(SITE, &folder.path().join("absent"), std::sync::mpsc::channel().0)
+        .unwrap_err();
+    assert!(refusal.to_string().contains("absent"), "{refusal}");
 }

@@ -2,7 +2,7 @@
 //!
 //! The files `COMMIT` in `tests/released` name the releases. `tests/install` builds their programs as the reference.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,7 +19,7 @@ use crate::support::tools::{self, installed, program};
 /// A topology file that came with a release, and an edit for `diff` and `plan`: its path, the old text and the new text.
 type Example = (&'static str, &'static str, &'static str);
 
-const EXAMPLES: [Example; 9] = [
+const EXAMPLES: [Example; 10] = [
     ("rancher-1-ha-aws/as-written.yaml", "/tcp, from: ", "/udp, from: "),
     ("rancher-1-ha-aws/hardened.yaml", "/tcp, from: ", "/udp, from: "),
     ("init.yaml", "/tcp, from: ", "/udp, from: "),
@@ -29,6 +29,7 @@ const EXAMPLES: [Example; 9] = [
     ("rancher-rke2/topology.yaml", "count: 1", "count: 2"),
     ("rancher-rke2-aws/topology.yaml", "count: 3", "count: 5"),
     ("rancher-k3s-aws/topology.yaml", "count: 2", "count: 3"),
+    ("rented-servers/topology.yaml", "shop:1.0.0", "shop:1.0.1"),
 ];
 
 struct Release {
@@ -39,8 +40,9 @@ struct Release {
 
 const V0_1_0: Release = Release { folder: ".", examples: EXAMPLES.split_at(3).0 };
 const V0_1_1: Release = Release { folder: "0.1.1", examples: EXAMPLES.split_at(5).0 };
-const V0_1_2: Release = Release { folder: "0.1.2", examples: &EXAMPLES };
-const RELEASES: [Release; 3] = [V0_1_0, V0_1_1, V0_1_2];
+const V0_1_2: Release = Release { folder: "0.1.2", examples: EXAMPLES.split_at(9).0 };
+const V0_1_3: Release = Release { folder: "0.1.3", examples: &EXAMPLES };
+const RELEASES: [Release; 4] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3];
 
 impl Release {
     fn path(&self, name: &str) -> PathBuf {
@@ -163,6 +165,45 @@ fn json_keeps_every_key_of_0_1_2_with_its_type() {
     assert_json_since_0_1_1(&V0_1_2);
 }
 
+#[test]
+fn json_keeps_every_key_of_0_1_3_with_its_type() {
+    assert_json_since_0_1_1(&V0_1_3);
+}
+
+/// Returns the files that decide whether a container is recreated or a job runs again, without their comments.
+fn definitions(tree: &Path) -> BTreeMap<String, String> {
+    let mut find = program("find");
+    find.args(["nodes", "-type", "f", "(", "-name", "compose*.yaml", "-o", "-name", "jobs.list"]);
+    find.args(["-o", "-path", "nodes/*/files/*", ")", "!", "-path", "*/processes/*"]);
+    let mut files = BTreeMap::new();
+    for path in tools::run(find.current_dir(tree)).lines() {
+        let text = fs::read_to_string(tree.join(path)).unwrap();
+        let is_compose = path.contains("/compose");
+        let lines: Vec<_> = text.lines().filter(|line| !is_compose || !line.starts_with('#')).collect();
+        files.insert(path.to_owned(), lines.join("\n"));
+    }
+    files
+}
+
+/// The host ports are a part of the definitions.
+#[test]
+fn files_of_0_1_3_keep_their_host_ports_and_the_definitions_of_their_containers() {
+    let sites = top().join("tests/released/0.1.3/sites.yaml").to_str().unwrap().to_owned();
+    let mut compared = 0;
+    for file in V0_1_3.files().chain([sites]) {
+        let folder = tempfile::tempdir().unwrap();
+        tools::run(&mut V0_1_3.command(folder.path(), &["render", &file, "--out", "released"]));
+        let now = rancher_gen(folder.path(), &["render", &file, "--out", "now"]);
+        assert_eq!(now.code, Some(0), "{}", now.err);
+        let after = definitions(&folder.path().join("now"));
+        for (path, before) in definitions(&folder.path().join("released")) {
+            assert_eq!(after.get(&path), Some(&before), "{path} of {file}");
+            compared += 1;
+        }
+    }
+    assert!(compared > 30, "{compared}");
+}
+
 /// Lists what a JSON Schema promises about each path: its types, its fixed values, and its required keys.
 fn promises(root: &Value, schema: &Value, path: &str, all: &mut BTreeSet<String>) {
     let list = |key: &str| match &schema[key] {
@@ -187,9 +228,11 @@ fn promises(root: &Value, schema: &Value, path: &str, all: &mut BTreeSet<String>
 
 /// The schemas also have the keys that only a failure prints. `tests/machines/released.rs` compares real output.
 #[test]
-fn the_schemas_of_deploy_rollback_and_status_keep_their_keys_and_values() {
-    for name in ["deploy", "status"] {
-        V0_1_2.assert_keeps(&["schema", name], |printed| {
+fn the_schemas_of_deploy_rollback_status_and_history_keep_their_keys_and_values() {
+    for (release, name) in
+        [(V0_1_2, "deploy"), (V0_1_2, "status"), (V0_1_3, "deploy"), (V0_1_3, "status"), (V0_1_3, "history")]
+    {
+        release.assert_keeps(&["schema", name], |printed| {
             let (schema, mut all) = (serde_json::from_str(printed).unwrap(), BTreeSet::new());
             promises(&schema, &schema, "", &mut all);
             all
@@ -251,11 +294,21 @@ const INSTALLER_OPTIONS: &str = "--confirm, --restart, --pull, --open, --health,
     --receive /a, --received a /a, --moved a /a, --drain 10.0.1.10 9, --undrain 10.0.1.10 9, --keep a, --record, \
     --restoring, --revert";
 
+/// The options that 0.1.3 has added.
+const INSTALLER_OPTIONS_OF_0_1_3: &str = "--problems, --test-alert, --stand-in a, --leave a, --accept missing-mount, \
+    --checksum /a, --copy a, --acme order, --backup list, --fetch a, --layers, --save a, --load a a, --maintain look, \
+    --reboot-need";
+
 #[test]
 fn the_installer_keeps_its_options() {
+    assert_installer_accepts(&V0_1_2, INSTALLER_OPTIONS);
+    assert_installer_accepts(&V0_1_3, INSTALLER_OPTIONS_OF_0_1_3);
+}
+
+fn assert_installer_accepts(release: &Release, options: &str) {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("small.yaml"), SMALL).unwrap();
-    tools::run(&mut V0_1_2.command(folder.path(), &["render", "small.yaml", "--out", "released"]));
+    tools::run(&mut release.command(folder.path(), &["render", "small.yaml", "--out", "released"]));
     assert_eq!(rancher_gen(folder.path(), &["render", "small.yaml", "--out", "now"]).code, Some(0));
     for version in ["released", "now"] {
         // The missing folder stops the installer once it has accepted the option.
@@ -267,7 +320,7 @@ fn the_installer_keeps_its_options() {
             output.status.code() == Some(1)
                 && String::from_utf8_lossy(&output.stderr).contains("--root needs")
         };
-        let lost: Vec<_> = INSTALLER_OPTIONS.split(", ").filter(|option| !accepts(option)).collect();
+        let lost: Vec<_> = options.split(", ").filter(|option| !accepts(option)).collect();
         assert!(lost.is_empty(), "{version}: {lost:?}");
         assert!(!accepts("--unknown"), "{version}");
     }

@@ -1,6 +1,7 @@
 //! One rented server with two sites grows to three servers. Clients on the internet judge.
 
 mod lab;
+mod released;
 mod rules;
 mod updates;
 
