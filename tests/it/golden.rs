@@ -13,13 +13,14 @@ use crate::support::cli::rancher_gen;
 use crate::support::examples::top;
 
 /// The folder of the expected files, and the arguments of `render`. Paths are relative to `examples`.
-const EXAMPLES: [(&str, &[&str]); 12] = [
+const EXAMPLES: [(&str, &[&str]); 13] = [
     ("rancher-1-ha-aws/rendered/as-written", &["rancher-1-ha-aws/as-written.yaml"]),
     ("rancher-1-ha-aws/rendered/hardened", &["rancher-1-ha-aws/hardened.yaml"]),
     ("rendered/init", &["../templates/init/topology.yaml"]),
     ("rendered/patroni", &["patroni/topology.yaml"]),
     ("rendered/rented-servers", &["rented-servers/topology.yaml"]),
     ("rendered/shop", &["shop/topology.yaml"]),
+    ("rendered/socket-io", &["socket-io/topology.yaml"]),
     ("rendered/web-aws", &["web-aws/topology.yaml"]),
     ("rendered/rancher-rke2", &["rancher-rke2/topology.yaml"]),
     ("rendered/rancher-rke2-aws", &["rancher-rke2-aws/topology.yaml"]),

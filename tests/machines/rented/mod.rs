@@ -3,6 +3,7 @@
 mod lab;
 mod released;
 mod rules;
+mod socket_io;
 mod updates;
 
 use std::fs;
