@@ -35,6 +35,7 @@ mod changes;
 mod clients;
 mod data;
 mod debian_13;
+mod django;
 mod failures;
 mod first_boot;
 mod first_example;
