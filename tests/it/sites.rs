@@ -251,6 +251,11 @@ fn on_aws_a_rule_is_translated_or_refused() {
     let private = load(&private_sites_on_aws());
     assert!(private.unwrap().load_balancers[0].listeners[1].default_group().is_none());
 
+    let checked = format!(
+        "{SITES_ON_AWS}load-balancers: {{sites: {{listeners: {{listen: 443/https, health-check: 'HTTP:9/up'}}}}}}"
+    );
+    has(&findings(&checked), "health-check-unanswered");
+
     let serving = load(&SITES_ON_AWS.replace("maintenance: true", "maintenance: false")).unwrap();
     has(&format!("{:?}", ResourceChanges::between(&serving, &topology).changes), "the status 503");
     for key in [

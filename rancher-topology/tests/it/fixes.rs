@@ -246,6 +246,8 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "rancher-1-exposed-port",
             "listen-on-loopback",
             "health-check-host",
+            "health-check-unused",
+            "site-is-public",
             "publish-closed",
         ],
     ),

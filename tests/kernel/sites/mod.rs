@@ -147,17 +147,18 @@ fn a_busy_application_is_slow_and_a_dead_node_leaves() {
         let lab = Lab::start(REPLICAS, &path);
         let answers = scope(|scope| {
             let table = lab.application.table.write().unwrap();
-            let early = scope.spawn(|| lab.get("https://example.com/early"));
+            // With HTTP/2, curl repeats a request that the proxy has cut.
+            let early = scope.spawn(|| lab.get("https://example.com/early --http1.1"));
             eventually("no target passes its check", || lab.log().contains(":3000 has no server available"));
             let before = lab.application.connections.load(Ordering::Relaxed);
-            let late = scope.spawn(|| lab.get("https://example.com/late"));
+            let late = scope.spawn(|| lab.get("https://example.com/late --http1.1"));
             eventually("the request waits in the application", || {
                 late.is_finished() || lab.application.connections.load(Ordering::Relaxed) > before
             });
             drop(table);
             [early, late].map(|request| request.join().unwrap())
         });
-        assert!(answers.iter().all(|answer| answer.starts_with("HTTP/2 200")), "{answers:?}");
+        assert!(answers.iter().all(|answer| answer.starts_with("HTTP/1.1 200")), "{answers:?}");
 
         eventually("both targets pass", || {
             ["a is UP", "b is UP"].iter().all(|line| lab.log().contains(line))
@@ -210,8 +211,9 @@ fn connections_are_reused_and_none_lasts() {
             [4_000, 1]
         );
         let connections = lab.application.connections.load(Ordering::Relaxed);
-        // Without reuse there are 4,000, and without an end 2.
-        assert!((10..3_000).contains(&connections), "{connections}");
+        assert!(connections < 3_000, "{connections} connections");
+        // The proxy also closes idle connections, so only this header shows that it ends busy ones.
+        assert!(answers.matches("\nconnection: close").count() >= 10);
         eventually("idle connections end", || lab.application.open_connections.load(Ordering::Relaxed) == 0);
     }
 }

@@ -135,17 +135,31 @@ fn serve(balancer: &mut LoadBalancer, listen: ListenerPort, sites: &[&Site<'_>],
         None => listener.health_check.clone().or(inherited_check),
     };
     let rules = Rules { is_on_aws, written_check: written_check.as_ref() }.of(sites);
-    // On AWS, the requests for other names go to the first site that everyone may use as a whole.
-    let default = rules.iter().find(|rule| rule.clients.is_empty() && rule.path.is_empty());
-    if let Some(default) = default
-        && is_on_aws
-        && listener.stated_forward().is_none()
-        && listener.redirect.is_none()
-    {
-        let ListenerRule { forward, targets, health_check, .. } = default.value.clone();
-        (listener.forward, listener.targets, listener.health_check) = (forward, targets, health_check);
-    }
+    let first_derived = listener.rules.len();
+    let takes_other_names = is_on_aws && listener.stated_forward().is_none() && listener.redirect.is_none();
     listener.rules.extend(rules);
+    if takes_other_names {
+        forward_other_names(listener, first_derived);
+    }
+}
+
+/// Sends the requests that match no rule to the first site that everyone may use as a whole.
+fn forward_other_names(listener: &mut Listener, first_derived: usize) {
+    let rules = &mut listener.rules[first_derived..];
+    let Some(default) = rules.iter().find(|rule| rule.clients.is_empty() && rule.path.is_empty()) else {
+        return;
+    };
+    let ListenerRule { forward, targets, mut health_check, .. } = default.value.clone();
+    // A written check that names the port of no site belongs to the listener's own targets, and must not be dropped.
+    if let Some(written) = &listener.health_check
+        && rules.iter().flat_map(|rule| &rule.health_check).all(|check| check.span != written.span)
+    {
+        health_check = Some(written.clone());
+        for rule in rules.iter_mut().filter(|rule| rule.forward == forward) {
+            rule.health_check.clone_from(&health_check);
+        }
+    }
+    (listener.forward, listener.targets, listener.health_check) = (forward, targets, health_check);
 }
 
 fn add_names(listener: &mut Listener, sites: &[&Site<'_>]) {
