@@ -136,10 +136,10 @@ fn answers_know_the_clients_of_a_site() {
         ("reach t.yaml internet admin", "forwards these requests only for"),
         ("reach t.yaml internet admin --port 4000", "no: "),
         ("reach t.yaml admins admin --port 4000", "no: "),
-        ("reach t.yaml office admin", "yes: "),
-        ("reach t.yaml 198.51.100.7 admin", "yes: "),
+        ("reach t.yaml office admin --port 4000", "yes: "),
+        ("reach t.yaml 198.51.100.7 admin --port 4000", "yes: "),
         ("reach t.yaml 198.51.0.0/16 admin --port 4000", "no: "),
-        ("reach t.yaml internet web", "yes: "),
+        ("reach t.yaml internet web --port 3000", "yes: "),
         ("matrix t.yaml", "sites:443 admin.example.com: only office"),
         ("matrix t.yaml --format json", "\"restricted\""),
     ] {
@@ -155,7 +155,7 @@ fn answers_know_the_clients_of_a_site() {
     // A second rule leads everyone to the same port.
     let open = text.replace("listen: 4000", "listen: 4000, publish: '4000:4000'")
         + "load-balancers: {sites: {listeners: {listen: 443/https, rules: {host: b.example.com, forward: 4000/http}}}}\n";
-    has(&Project::new(&open).run("reach t.yaml internet admin"), "yes: ");
+    has(&Project::new(&open).run("reach t.yaml internet admin --port 4000"), "yes: ");
 }
 
 #[test]
