@@ -16,9 +16,10 @@ docker() { timeout -k 1 30 docker "$@"; }
 
 # Runs with the node's bash in the container's network, so the image needs no program. PORT [PATH HOST [FOLDER]]
 # With FOR_OTHERS, it asks the addresses that clients use. It then asks the loopback address only if the server hides the path there.
+# With AS_HTTPS, it has the header that an HTTPS listener adds.
 # It ignores SIGPIPE, because bash writes line by line, and a server can answer the first line and close.
 PROBE='trap "" PIPE
-own=$(hostname -I) status= request="GET %s HTTP/1.0\r\nHost: %s\r\n\r\n"
+own=$(hostname -I) status= request="GET %s HTTP/1.0\r\nHost: %s\r\n${AS_HTTPS:+X-Forwarded-Proto: https\r\n}\r\n"
 if [ -n "$FOR_OTHERS" ]; then addresses="$own 127.0.0.1"; else addresses="127.0.0.1 $own"; fi
 for address in $addresses; do
     if [[ $address == 127.0.0.1 && -n $FOR_OTHERS && -n ${own// /} && $status != 40[134]* ]]; then break; fi
@@ -27,23 +28,46 @@ for address in $addresses; do
     printf "$request" "$2" "$3" >&3
     read -r _ status _ <&3
     [[ $status != 2[0-9][0-9]* ]] || exit 0
+    status=${status%[[:cntrl:]]}
     answer="answers GET $2 ${4:+over TLS }with ${status:-nothing}"
-    case $status in 400* | 403* | 421*) answer+=". If the server does not accept the name $3, write its name as \`host\` in the probe" ;; esac
+    while [[ $status == 30? ]] && read -r -t 1 header value <&3 && [ -n "$value" ]; do
+        if [ "${header,,}" = location: ]; then answer+=" to ${value%%[?[:cntrl:]]*}"; fi
+    done
 done
 echo "${answer-refuses connections}"
 exit 1'
 
+# Prints the usual cause of an answer, with its remedy.
+advice() { # ANSWER PATH HOST
+    case $1 in
+    *" with 30"?" to https://$3${2%%\?*}")
+        if [ -n "${AS_HTTPS-}" ]; then
+            echo 'Let the server trust the header X-Forwarded-Proto of its proxy: SECURE_PROXY_SSL_HEADER in Django, config.assume_ssl in Rails'
+        else
+            echo 'No HTTPS listener leads to this service, so exempt the path from the redirect: SECURE_REDIRECT_EXEMPT in Django, config.ssl_options in Rails'
+        fi
+        ;;
+    *" with 30"[12378]*)
+        echo 'A probe follows no redirect, so write a path that answers by itself. The usual causes are a login, a missing final slash, and a redirect to HTTPS or to another name'
+        ;;
+    *" with 400" | *" with 403" | *" with 421")
+        echo "The usual cause is the list of allowed hosts: ALLOWED_HOSTS in Django, config.hosts in Rails. If the server does not accept the name $3, write its name as \`host\` in the probe"
+        ;;
+    esac
+}
+
 ask() { # CONTAINER SECONDS PORT [PATH HOST [FOLDER]]: one check; REASON says why it failed
     # install.sh and `watch` have looked up the process already.
-    local answer pid=${RANCHER_GEN_PID-}
+    local answer remedy pid=${RANCHER_GEN_PID-}
     [ -n "$pid" ] || pid=$(docker inspect -f '{{.State.Pid}}' "$1" 2>/dev/null) || pid=0
     if [ "$pid" = 0 ] && ! docker ps -q >/dev/null; then REASON='Docker does not answer' && return 1; fi
     if [ "$pid" = 0 ]; then
         REASON='it is not running'
         return 1
     fi
-    answer=$(FOR_OTHERS=${FOR_OTHERS-} timeout -k 1 "$2" nsenter --target "$pid" --net bash -c "$PROBE" probe "${@:3}" 2>/dev/null) && return
-    REASON="port $3 ${answer:-does not answer within $2 s}"
+    answer=$(FOR_OTHERS=${FOR_OTHERS-} AS_HTTPS=${AS_HTTPS-} timeout -k 1 "$2" nsenter --target "$pid" --net bash -c "$PROBE" probe "${@:3}" 2>/dev/null) && return
+    remedy=$(advice "$answer" "${4-}" "${5-}")
+    REASON="port $3 ${answer:-does not answer within $2 s}${remedy:+. $remedy}"
     return 1
 }
 

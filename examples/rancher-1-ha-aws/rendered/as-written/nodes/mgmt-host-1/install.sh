@@ -40,6 +40,7 @@
 #       stopped-server           start a server of Kubernetes that was stopped for a restore
 #       leased-address           install Kubernetes with flannel and a virtual address beside an address from DHCP
 #       missing-mount            let Docker create an empty folder for a read-only mount
+#       port-in-use              start a service although another program holds its port
 #       backup-differs           restore a backup whose restored data differs from its dump
 #       backup-password          replace the password of the backups
 #   --force                      accept all of the above up to stopped-server
@@ -68,6 +69,7 @@
 #  --undrain ADDRESS SECONDS     return the target, and wait for its health check
 #  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
 #  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, begin or end SERVICE; stage, replace or load SERVICE ID; stop NAMES
+#  --await-servers JOB           wait until the servers on this node accept the connections of a job
 #  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #  --layers                      install Docker if it is missing, and report the layers of all images
@@ -192,7 +194,7 @@ read_options() { # ARGUMENTS
         --health | --data | --status | --inspect | --lock | --unlock) ACTION=${1#--} DRY=yes ;;
         --confirm | --restart | --open | --pull | --uninstall | --hand-back | --resume | --record | --revert) ACTION=${1#--} ;;
         --checksum) ACTION=checksum OPERANDS=("${2-}") DRY=yes && shift ;;
-        --send | --receive | --job | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
+        --send | --receive | --job | --await-servers | --run | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
         --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --backup) ACTION=backup && read -ra OPERANDS <<<"${2-}" && shift ;;
         --maintain) ACTION=maintain OPERANDS=("${2-}") && shift ;;
@@ -330,7 +332,7 @@ die() {
 
 # --force stands for these. A new id does not belong here, because scripts pass --force without knowing about it.
 FORCED_IDS='edited-files firewall-removal other-authority ufw shared-data take-over-data removed-containers other-token stopped-server'
-REFUSAL_IDS="$FORCED_IDS missing-mount leased-address backup-differs backup-password"
+REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs backup-password"
 REFUSED=''
 
 add_accepted() { # ID
@@ -559,7 +561,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -2494,6 +2496,41 @@ save_build() { # BUILD
     (set -o pipefail && docker save "$IMAGE_ID" | gzip -1) || die "the build ${1:0:12} cannot be sent from $NODE"
 }
 
+# --- assets of neighbouring versions ---------------------------------------------------------------------------------
+# Owns the calls of assets.sh around an installation. The unit of the containers points their mounts at the files.
+
+# Prints the name under which the node has a container's next image. A pinned build gets the image's own tag only later.
+tag_of_next_image() { # CONTAINER IMAGE
+    local build=''
+    read -r _ _ _ build _ < <(pinned_containers | awk -v name="$1" '$2 == name')
+    if [ -n "$build" ]; then echo "$(repository_of "$2"):rancher-gen-$build"; else echo "$2"; fi
+}
+
+add_assets() { # add|stand-in CONTAINER
+    local image told
+    image=$(awk -F"$TAB" -v name="$2" '$1 == name { print $2; exit }' "$HERE/assets.list" 2>/dev/null)
+    if [ -z "$image" ]; then return; fi
+    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$(tag_of_next_image "$2" "$image")" ||
+        die "no service was changed, because $told"
+}
+
+# A deployment does this on all nodes before it replaces a container, so each replica can answer for the pages of the others.
+provide_assets() {
+    local name
+    if [ ! -e "$HERE/assets.list" ] || ! live || [ -n "$DRY" ] || ! engine_answers; then return 0; fi
+    while read -r name; do add_assets add "$name" </dev/null; done < <(cut -f1 "$HERE/assets.list" | uniq)
+}
+
+# Comes after the stand-ins have ended. A held container still has the mounts of the earlier version.
+remove_old_assets() {
+    if [ ! -e "$STATE/assets" ] || [ -n "$HELD" ] || [ -n "$STILL" ]; then return; fi
+    if [ -e "$HERE/assets.list" ]; then
+        change bash "$HERE/assets.sh" prune || say "  note: the old assets in $STATE/assets cannot be removed"
+    else
+        change rm -rf "$STATE/assets"
+    fi
+}
+
 # --- TLS certificates -----------------------------------------------------------------------------------------------
 # Owns the folders with certificates, and the checks of new ones.
 # Shares: CERTIFICATES
@@ -4150,6 +4187,130 @@ Put them there, or list them under \`files\` of the service. To start with an em
     while IFS= read -r line; do say "  note: $line, so Docker creates an empty folder"; done <<<"$missing"
 }
 
+# --- the owners of new named volumes ---------------------------------------------------------------------------------
+# Owns their creation for a user other than root. A volume that has files keeps its owner.
+#
+# Docker creates a volume for root. Whenever it creates a container while the volume is empty, it copies the image's folder
+# at that place into the volume, with its owner. Most images of applications have no such folder, or one of root.
+
+# This container is created to look into an image, and never starts.
+SAMPLE=rancher-gen-volume-sample
+
+# Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
+# The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
+mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
+
+# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
+next_image_of() { # CONTAINER
+    local row stack name image build
+    for row in "${CONTAINERS[@]}"; do # never empty
+        read -r stack name image <<<"$row"
+        if [ "$name" != "$1" ] || ! has_line "$(needed_stacks)" "$stack"; then continue; fi
+        # The tag can still name the running build.
+        build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
+        if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
+        docker inspect --type=image -f '{{.Id}}' "$image" 2>/dev/null
+        return
+    done
+    return 1
+}
+
+remove_sample() { docker rm -fv "$SAMPLE" >/dev/null 2>&1 || true; }
+
+create_sample() { # IMAGE [OPTIONS of `docker create`]
+    remove_sample
+    docker create --name "$SAMPLE" --net none "${@:2}" "$1" true >/dev/null 2>&1
+}
+
+sample_file() { docker cp -L "$SAMPLE:$1" - 2>/dev/null | tar -xOf - 2>/dev/null; } # PATH
+
+# Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
+ids_in_image() { # IMAGE USER[:GROUP]
+    local user group uid gid
+    IFS=: read -r user group <<<"$2"
+    create_sample "$1" || return
+    read -r uid gid < <(sample_file /etc/passwd | awk -F: -v user="$user" '$1 == user || $3 == user { print $3, $4; exit }')
+    if [[ $user =~ ^[0-9]+$ ]]; then uid=$user; fi
+    if [[ $group =~ ^[0-9]+$ ]]; then
+        gid=$group
+    elif [ -n "$group" ]; then
+        gid=$(sample_file /etc/group | awk -F: -v group="$group" '$1 == group { print $3; exit }')
+    fi
+    remove_sample
+    [[ $uid:${gid:=0} =~ ^[0-9]+:[0-9]+$ ]] && echo "$uid:$gid"
+}
+
+# Prints UID:GID of the first writer that is not root.
+writer_of_volume() { # VOLUME
+    local name writer image user ids
+    while IFS=$TAB read -r _ name writer _; do
+        if [[ $writer != user=* ]] || ! image=$(next_image_of "$name"); then continue; fi
+        user=${writer#user=}
+        if [ -z "$user" ]; then user=$(docker inspect --type=image -f '{{.Config.User}}' "$image" 2>/dev/null); fi
+        case ${user%%:*} in '' | 0 | root) continue ;; esac
+        if ids=$(change ids_in_image "$image" "$user") && [[ $ids != 0:* ]]; then echo "$ids" && return; fi
+    done < <(mounts_of_volume "$1")
+    return 1
+}
+
+can_write() { # UID:GID FOLDER
+    local uid gid mode
+    read -r uid gid mode < <(stat -c '%u %g %A' "$2")
+    if [ "$uid" = "${1%:*}" ]; then
+        [[ $mode == ??w* ]]
+    elif [ "$gid" = "${1#*:}" ]; then
+        [[ $mode == ?????w* ]]
+    else
+        [[ $mode == ????????w* ]]
+    fi
+}
+
+# Lets Docker copy the folder of each image now, and corrects the owner afterwards.
+outlast_copies() { # VOLUME FOLDER UID:GID
+    local name mount image
+    while IFS=$TAB read -r _ name _ mount; do
+        if [ -n "$(ls -A "$2")" ] || ! image=$(next_image_of "$name"); then continue; fi
+        create_sample "$image" -v "$mount"
+        remove_sample
+        if can_write "$3" "$2"; then continue; fi
+        # Docker copies nothing into a volume with an entry. Checks for empty folders ignore this name, because a new disk has it too.
+        if [ -z "$(ls -A "$2")" ]; then mkdir "$2/lost+found" || return; fi
+        chown -hR "$3" "$2" || return
+    done < <(mounts_of_volume "$1")
+}
+
+give_volume() { # VOLUME
+    local folder owner
+    folder=$(locate_data "$1") || return 0
+    if [ -n "$folder" ] && [ -n "$(ls -A "$folder")" ]; then return; fi
+    owner=$(mounts_of_volume "$1" | sed -n "1s/.*${TAB}owner=\([0-9:]*\)$TAB.*/\1/p")
+    if [ -z "$owner" ]; then
+        # A dry run creates no container, so it cannot look into an image.
+        if [ -n "$DRY" ] || { [ -n "$folder" ] && [ "$(stat -c %u "$folder")" != 0 ]; }; then return; fi
+        owner=$(writer_of_volume "$1") || return 0
+    fi
+    if [ -z "$folder" ]; then
+        run docker volume create --name "$1"
+        if [ -n "$DRY" ] || ! folder=$(locate_data "$1"); then return 0; fi
+    fi
+    if can_write "$owner" "$folder"; then return; fi
+    run chown "$owner" "$folder"
+    if [ -n "$DRY" ]; then mark_changed; fi
+    change outlast_copies "$1" "$folder" "$owner" || die "the volume $1 cannot be given to the user $owner"
+}
+
+# A held service can still be waiting for a copy of its data, which needs an empty volume. So can a job that has not had its turn.
+give_volumes() { # [CONTAINER]: only those of this one
+    local volume name seen=' '
+    if [ ! -e "$HERE/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
+    while IFS=$TAB read -r volume name _; do
+        if [ "$name" != "${1-$name}" ] || [[ $seen == *" $volume "* ]]; then continue; fi
+        if [ "$#" = 0 ] && { is_held "$name" || [ "$(job_field "$name" 3)" = once ]; }; then continue; fi
+        give_volume "$volume" </dev/null
+        seen+="$volume "
+    done <"$HERE/volumes.list"
+}
+
 # --- units --------------------------------------------------------------------------------------------------------
 # Owns the modes and stacks of this folder, the links that enable units, and the loading of the firewall.
 # Shares: FIREWALL_IS_LOADED
@@ -4500,7 +4661,7 @@ restart_broken() {
     local name
     for name in $(waiting_for_restart); do
         # A single failed check can be chance.
-        is_well "$name" || { sleep "$STEADY" && is_well "$name"; } || run docker restart "$name"
+        is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
     done
 }
 
@@ -4918,6 +5079,14 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     return 1
 }
 
+# A server whose workers are all occupied answers its probe late. Before it is given up or restarted, it gets time to finish its requests.
+unless_busy() { # CHECK...: repeats the check while it only times out
+    local until=$((SECONDS + PATIENCE))
+    until "$@"; do
+        if [[ $WHY != *'does not answer within'* && $WHY != *'does not end within'* ]] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
+    done
+}
+
 # A client can crash while a deployment replaces its server. It is healthy if it does not crash again. WHY stays otherwise.
 wait_until_settled() { # NAME
     local reason=$WHY
@@ -5077,7 +5246,7 @@ advise() {
 
 # --- containers and networks of this host that are not ours -----------------------------------------------------------
 # Owns the list of all containers, and the conflicts with ours.
-# Shares: NAME_OF OTHERS OWN POLICY_OF PROBLEMS PROJECT_OF RUNS SERVICE_OF THEIR_DATA THEIR_NETWORKS US
+# Shares: NAME_OF OTHERS OWN POLICY_OF PROBLEMS PROJECT_OF RUNS SERVICE_OF THEIR_DATA THEIR_NETWORKS THEIR_PORTS US
 
 # The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
 US=$'\037'
@@ -5302,6 +5471,141 @@ remove_old_networks() {
         done
         attempt docker network rm "$name"
     done
+}
+
+# --- ports that other programs hold ----------------------------------------------------------------------------------
+# Owns the comparison of the ports that services need with the open sockets of this host.
+#
+# ports.list has a line for each: the container or process, the protocol, the first and the last port, and the address.
+# The address is `all` for every one, and `unknown` if the service's own settings choose it.
+
+# Prints the protocol, the address, the port, a process id and its program for each listener. A socket of the kernel has no process.
+open_sockets() {
+    ss -lntup 2>/dev/null | awk 'NR > 1 {
+        port = address = $5; sub(/.*:/, "", port); sub(/:[^:]*$/, "", address); sub(/%.*/, "", address)
+        gsub(/[][]/, "", address); sub(/^::ffff:/, "", address)
+        if (address == "*" || address == "0.0.0.0" || address == "::") address = "all"
+        pid = program = ""
+        if (match($0, /\(\("[^"]*",pid=[0-9]+/)) { split(substr($0, RSTART + 3, RLENGTH - 3), parts, /",pid=/); program = parts[1]; pid = parts[2] }
+        print $1, address, port, pid, program
+    }'
+}
+
+control_groups_of() { cat "/proc/$1/cgroup" 2>/dev/null; } # PID
+
+is_running_here() { # CONTAINER or PROCESS
+    local id
+    if is_process "$1"; then
+        systemctl -q is-active "$(process_setting "$ETC" "$1" unit)"
+        return
+    fi
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        if [ "${NAME_OF[$id]}/${RUNS[$id]}" = "$1/true" ]; then return 0; fi
+    done
+    return 1
+}
+
+# Prints the lines of ports.list whose ports their services do not have yet.
+new_port_claims() {
+    local line name containers installed=$STATE/folder/ports.list
+    containers=$(started_containers)
+    while IFS= read -r line; do
+        name=${line%% *}
+        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$containers" "$name"; then continue; fi
+        # Earlier releases have no list. A helper of a running service can hold its port.
+        if grep -qsxF -- "$line" "$installed" || [[ ! -e $installed && $line == *' unknown' ]]; then
+            if is_running_here "$name"; then continue; fi
+        fi
+        echo "$line"
+    done <"$HERE/ports.list"
+}
+
+addresses_collide() { # OURS THEIRS
+    case $1 in
+    all) true ;;
+    # A resolver on 127.0.0.53 leaves room for a server on the node's address.
+    unknown) [[ $2 == all || $2 == 127.0.0.1 || " $ADDRESSES " == *" $2 "* ]] ;;
+    *) [[ $2 == all || $2 == "$1" ]] ;;
+    esac
+}
+
+# Succeeds if the installation restarts or stops a unit. postgresql.service, for example, runs its servers as postgresql@NAME.service.
+is_unit_of_process() { # UNIT
+    cat "$HERE"/processes/*/settings "$ETC"/processes/*/settings 2>/dev/null | grep -qxF -e "unit$TAB$1" -e "unit$TAB${1%%@*}.service"
+}
+
+container_with_port() { # PROTOCOL PORT: prints the id of the running container that publishes it
+    local row id protocol ports
+    for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do
+        IFS=$US read -r id protocol _ ports <<<"$row"
+        if [[ $protocol == "$1" && -n $ports && ${RUNS[$id]} == true && ${ports%-*} -le $2 && ${ports#*-} -ge $2 ]]; then echo "$id" && return; fi
+    done
+    return 1
+}
+
+describe_rival() { # ID
+    if is_rival "$1"; then echo "$(described "$1") has it. To replace it, write \`takes-over: [$(entry_of "$1")]\` in the pool of $NODE"; fi
+}
+
+# Prints who holds a socket, and the remedy. It prints nothing if the socket is ours, or if this installation replaces its holder.
+describe_holder() { # CLAIMANT PROTOCOL PORT PID|'' PROGRAM
+    local groups id unit claimant_unit
+    claimant_unit=$(process_setting "$HERE" "$1" unit)
+    if [ -z "$4" ]; then
+        # The unit of WireGuard or NFS asks the kernel to listen.
+        if [ -z "$claimant_unit" ] || ! systemctl -q is-active "$claimant_unit"; then echo 'the kernel has it. Choose another port'; fi
+        return
+    fi
+    if [ "$4" = 1 ]; then
+        if [ -n "$claimant_unit" ] && [[ $(property "$claimant_unit" TriggeredBy) == *.socket* ]]; then return; fi
+        echo "systemd has it for a socket unit, which \`systemctl list-sockets\` names. Disable that unit, or choose another port"
+        return
+    fi
+    if [[ $5 == docker* ]] && id=$(container_with_port "$2" "$3"); then
+        # `find_conflicts` has judged this for a container that does not run yet.
+        if [ -n "$claimant_unit" ] || is_running_here "$1"; then describe_rival "$id"; fi
+        return
+    fi
+    # If Docker does not answer, the container can be ours.
+    if [[ $5 == docker-proxy && -z ${NAME_OF[*]-} ]]; then return; fi
+    groups=$(control_groups_of "$4")
+    if [[ $groups =~ [0-9a-f]{64} ]] && [ -n "${NAME_OF[${BASH_REMATCH[0]}]-}" ]; then
+        describe_rival "${BASH_REMATCH[0]}"
+    elif [[ $groups =~ /system\.slice/([^/]*\.slice/)?([^/[:space:]]*\.service) ]]; then
+        unit=${BASH_REMATCH[2]}
+        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or stop that program: systemctl disable --now $unit"
+    else
+        echo "$5 (process $4) has it. Choose another port, or stop that program"
+    fi
+}
+
+port_conflicts() { # CLAIMS
+    local sockets name protocol first last address their_address port process program holder
+    sockets=$(open_sockets)
+    while read -r name protocol first last address; do
+        while read -r _ their_address port process program; do
+            addresses_collide "$address" "$their_address" || continue
+            holder=$(describe_holder "$name" "$protocol" "$port" "$process" "$program")
+            if [ -n "$holder" ]; then echo "$name needs the port $port/$protocol, but $holder"; fi
+        done < <(awk -v protocol="$protocol" -v first="$first" -v last="$last" '$1 == protocol && $3 >= first && $3 <= last' <<<"$sockets")
+    done <<<"$1" | awk '!seen[$0]++'
+}
+
+# Comes after `check_neighbours`, which has read the containers of a node that needs Docker.
+check_ports() {
+    local claims conflicts line
+    if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
+    claims=$(new_port_claims)
+    if [ -z "$claims" ]; then return; fi
+    if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
+    conflicts=$(port_conflicts "$claims")
+    if [ -z "$conflicts" ]; then return; fi
+    if refuses port-in-use; then
+        die "no service was changed, because ports are in use on $NODE:
+  ${conflicts//$'\n'/$'\n'  }
+If both programs can have the port, for example on different addresses, add --accept port-in-use"
+    fi
+    while IFS= read -r line; do say "  note: ${line%%. *}"; done <<<"$conflicts"
 }
 
 # --- the take-over of containers that ran here before ---------------------------------------------------------------
@@ -5671,9 +5975,18 @@ haproxy_targets() {
 }
 
 set_target() { # BACKEND/SERVER drain|ready
-    local answer
-    answer=$(change ask_haproxy "set server $1 state $2") && [ -z "$answer" ]
+    local answer state=$2
+    # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
+    if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
+    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
 }
+
+is_sticky() { # BACKEND
+    awk -v name="$1" '$1 == "backend" { inside = $2 == name } inside && $1 == "cookie" { found = 1 } END { exit !found }' /etc/haproxy/haproxy.cfg 2>/dev/null
+}
+
+# Messages leave out the backend that gets the requests while no target of another backend passes its check.
+is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
 
 drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
 
@@ -5707,7 +6020,7 @@ drain_node() { # ADDRESS SECONDS
     while read -r target; do
         if has_other_target "$target" "$targets"; then
             drained+=("$target")
-        else
+        elif ! is_fallback "$target"; then
             say "$target stays, because it is the only healthy target"
         fi
     done < <(awk -v address="$1" '$2 == address && $3 == "in" { print $1 }' <<<"$targets")
@@ -5716,7 +6029,7 @@ drain_node() { # ADDRESS SECONDS
     write_file "$DRAINED/$1" "$HOLDER" "$2" "${drained[@]}" # never empty
     if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 7>&- 8>&- & fi
     for target in "${drained[@]}"; do # never empty
-        say "  draining $target"
+        is_fallback "$target" || say "  draining $target"
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
@@ -5797,7 +6110,7 @@ poll_targets() { # TARGETS SECONDS
     while waiting=$(haproxy_targets | awk '$3 == "out" { print $1 }' | grep -xF -- "$1") && [ "$SECONDS" -lt "$until" ]; do
         sleep 0.2
     done
-    for target in $waiting; do
+    for target in $(printf '%s\n' "$waiting" | sed 's|:busy/|/|' | sort -u); do
         say "$target does not pass its health check"
         report_text failing-listeners "${target%/*}"
     done
@@ -5998,6 +6311,8 @@ start_stand_in() { # CONTAINER
     say "  start a stand-in for $1"
     if [ -n "$DRY" ]; then return; fi
     create_folders
+    give_volumes "$1"
+    add_assets stand-in "$1"
     change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$STAND_INS"; }
     change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
     look_at "$STAND_IN$1"
@@ -6009,7 +6324,7 @@ start_stand_in() { # CONTAINER
     (exec </dev/null >/dev/null 2>&1 7>&- 8>&- && change remove_switch_with "$1" "${FACT[id]}") &
     change add_switch "$1" || give_up_stand_in "$1" 'cannot get its ports'
     wait_for_connections "$1" "$(stand_in_setting "$1" drain)"
-    stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
+    unless_busy stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
     report changed true
     say "$NODE: the stand-in serves until an installation has replaced $1"
 }
@@ -6371,6 +6686,67 @@ write_records() {
     done
 }
 
+# --- the servers of a job -------------------------------------------------------------------------------------------
+# Owns the wait until they accept clients over TCP. It reads their sockets, so no server logs a failed connection.
+#
+# At its first start, the image of a database runs a server without a TCP port, or with one on a loopback address.
+# That server counts as running, and passes checks such as `pg_isready`.
+
+# The seconds that a server gets from its start to its first listener, in addition to PATIENCE.
+FIRST_START=240
+
+# A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
+job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+
+# The kernel writes ports in hexadecimal, the bytes of an address in reverse order, and 0A for a listener.
+has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
+    local address port
+    while read -r _ address _; do
+        case $2/${address%:*} in
+        outside/??????7F | outside/0000000000000000FFFF0000??????7F | outside/00000000000000000000000001000000) continue ;;
+        esac
+        port=$((16#${address#*:}))
+        if [[ " $3 " == *" $port "* ]]; then return 0; fi
+    done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
+    return 1
+}
+
+# Sets `pid` and `started` of the caller. Fails if the server does not run.
+find_server() { # NAME
+    local unit
+    if is_process "$1"; then
+        unit=$(process_setting "$ETC" "$1" unit)
+        pid=$$ started=$(property "$unit" InactiveExitTimestamp)
+        [[ $(property "$unit" ActiveState) == activ* ]]
+        return
+    fi
+    look_at "$1"
+    facts_of "$1" && [ "${FACT[running]}" = true ] && pid=${FACT[pid]} started=${FACT[started]}
+}
+
+# A port in the topology can be wrong. So a server that has had its time delays no job, and the job's own result decides.
+poll_server() { # JOB NAME any|outside PORTS
+    local pid started limit=$((FIRST_START + PATIENCE)) begin=$SECONDS
+    while find_server "$2"; do
+        if has_listener "/proc/$pid/net" "$3" "$4"; then return; fi
+        # A server that keeps crashing has always just started.
+        if is_older "$started" "$limit" || [ "$((SECONDS - begin))" -ge "$limit" ]; then
+            say "  note: $limit s after its start, $2 does not listen on port ${4// / or }, so the job $1 waits no longer. If $2 needs more time, raise \`start-period\` in its \`health\`"
+            return
+        fi
+        sleep 1
+    done
+}
+
+await_servers() { # JOB
+    local job name addresses ports
+    if ! live; then die "--await-servers is for the running host, without --root"; fi
+    while IFS=$TAB read -r job name addresses ports; do
+        if [ "$job" != "$1" ]; then continue; fi
+        waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
+    done < <(job_server_list)
+}
+
 # --- jobs, and the services that wait for them --------------------------------------------------------------------
 # Owns their runs and records, and the services that are held.
 # Shares: HELD ONLY_JOB
@@ -6615,6 +6991,7 @@ install_job() { # JOB
     if [ -n "$has_record" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(tail -n1 "$RECORD")"; fi
     install_job_secrets "$1"
     create_folders
+    give_volumes "$1"
     ONLY_JOB=$1 install_certificates
     run systemctl daemon-reload
 }
@@ -6640,6 +7017,15 @@ job_log() { # JOB LINES OPTIONS of journalctl
     journalctl -u "$(job_unit "$1")" "${@:3}" -q -o cat --no-pager 2>&1 | tail -n 200 | without_secrets | tail -n "$2"
 }
 
+# Shortens the output of a job for a deployment. Its secrets are masked already, so no cut leaves a part of one.
+last_lines_of_job() { # JOB
+    awk -v job="$1" -v most=30 -v width=300 '{ lines[NR] = length($0) > width ? substr($0, 1, width) " ..." : $0 }
+        END {
+            if (NR > most) print "... (`rancher-gen logs FILE " job "` has the earlier lines)"
+            for (number = NR > most ? NR - most + 1 : 1; number <= NR; number++) print lines[number]
+        }'
+}
+
 # Starts the installed job unless it is running, and waits for its end.
 start_job() { # JOB
     local unit began code output told failed='' since=$BEGAN ending='was interrupted, or could not start'
@@ -6649,10 +7035,9 @@ start_job() { # JOB
     waiting_for "the job $1" "$(job_remedy "$1")" change_quietly systemctl start "$unit" || failed=yes
     return_tag
     if [ -z "$failed" ]; then
-        if [ "$ACTION" = run ]; then
-            output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
-            if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
-        fi
+        output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
+        if [ "$ACTION" != run ]; then output=$(last_lines_of_job "$1" <<<"$output"); fi
+        if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
         report changed true
         say "$NODE: the job $1 has succeeded"
         return
@@ -6687,6 +7072,7 @@ job_all() { # JOB
     if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
     if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
     say "$NODE: job $1"
+    await_servers "$1"
     install_job "$1"
     borrow_tag "$1"
     start_job "$1"
@@ -6995,15 +7381,19 @@ prepare() {
     report_differences
     units_are_whole
     if check_neighbours; then
+        check_ports
         needed
+        provide_assets
         return
     fi
+    check_ports
     # This installs or starts Docker.
     needed
     if ! check_neighbours && [ -n "$TAKES_OVER" ]; then
         [ -n "$DRY" ] || die "Docker does not answer, so the containers of $TAKES_OVER cannot be taken over. To start it: systemctl start docker"
         say "  note: Docker does not answer, so it is unknown which containers of $TAKES_OVER the take-over stops"
     fi
+    provide_assets
 }
 
 install_all() {
@@ -7070,6 +7460,7 @@ install_all() {
     remember_addresses
     set_sysctls
     create_folders
+    give_volumes
     install_certificates
     prepare_acme
     start_alerts
@@ -7092,6 +7483,7 @@ install_all() {
     change rm -f "$UNFINISHED"
     forget_addresses
     end_stand_ins
+    remove_old_assets
     finish_kubernetes
     record_identities
     keep_running_builds
@@ -7456,7 +7848,7 @@ uninstall_all() {
         reset_failed_units 'rancher-gen-*'
         forget_addresses
         remove_account_key
-        change rm -rf "$BACKUPS"/*/cache
+        change rm -rf "$BACKUPS"/*/cache "$STATE/assets"
         forget_alerts
         drop_builds ''
         change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS"
@@ -7537,6 +7929,7 @@ run_action() { # OPERANDS
     uninstall) uninstall_all ;;
     hand-back) hand_back ;;
     job) job_all "$1" ;;
+    await-servers) await_servers "$1" ;;
     run) run_now "$1" ;;
     kubernetes) if [[ $1 == *=* ]]; then kubernetes_action "${1%%=*}" "${1#*=}"; else kubernetes_action "$1" ''; fi ;;
     status)

@@ -165,8 +165,27 @@ status() {
 
 # --- the test before an order, because authorities limit failed validations -----------------------------------------------
 
-# The authority does not see /etc/hosts. Unlike `ahostsv6`, `hosts` finds AAAA records on a node without IPv6 too.
-records() { { getent -s dns ahostsv4 "$1."; getent -s dns hosts "$1."; } | cut -d' ' -f1 | sort -u; } # NAME
+# Unlike `ahostsv6`, `hosts` finds AAAA records on a node without IPv6 too.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+LOOK_UP='getent -s dns ahostsv4 "$0."; getent -s dns hosts "$0."; true'
+# The servers that systemd-resolved asks.
+UPSTREAM=/run/systemd/resolve/resolv.conf
+
+is_local_name() { [ "$1" = "${HOSTNAME,,}" ] || getent -s files hosts "$1" >/dev/null; } # NAME
+
+look_up_upstream() { # NAME
+    grep -qs '^nameserver' "$UPSTREAM" && unshare --mount bash -c "mount --bind $UPSTREAM /etc/resolv.conf || exit; $LOOK_UP" "$1" 2>/dev/null
+}
+
+# The authority sees neither /etc/hosts nor the node's host name. A local resolver answers from both, and cloud-init writes
+# `127.0.1.1 NAME` for a server that is named like its domain. Such an answer also hides the real records.
+records() { # NAME
+    if is_local_name "$1"; then
+        { look_up_upstream "$1" || bash -c "$LOOK_UP" "$1"; } | grep -Ev '^(127\.|::1 )'
+    else
+        bash -c "$LOOK_UP" "$1"
+    fi | cut -d' ' -f1 | sort -u
+}
 
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 challenge() { # NAME ADDRESS

@@ -1,0 +1,26 @@
+# The job migrate on docs-1. Rendered by rancher-gen from the topology documents. Do not edit.
+# rancher-gen-job@migrate.service runs this file. To run the job now:
+#   systemctl start rancher-gen-job@migrate.service
+name: "rancher-gen-job_migrate"
+services:
+  migrate:
+    container_name: "migrate"
+    image: "documents-migrate"
+    command: ["python", "manage.py", "migrate", "--noinput"]
+    networks:
+      - "rancher-gen-172.16.252.0-22"
+    environment:
+      ALLOWED_HOSTS: "docs.example.com"
+      SECRET_KEY: "${SECRET_KEY:?write it into /etc/rancher-gen/secrets.env}"
+      DB_HOST: "db"
+      DB_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
+    logging:
+      driver: "json-file"
+      options:
+        "max-size": "10m"
+        "max-file": "3"
+    restart: "no"
+# The network that the services of this node share. rancher-gen-network@services.service creates it.
+networks:
+  "rancher-gen-172.16.252.0-22":
+    external: true

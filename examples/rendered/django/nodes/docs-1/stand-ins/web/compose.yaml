@@ -1,0 +1,31 @@
+# The container that serves while web is replaced. Rendered by rancher-gen from the topology documents. Do not edit.
+# `install.sh --stand-in` starts this file, and the end of the installation removes the container.
+name: "rancher-gen-stand-in_web"
+services:
+  rancher-gen-stand-in:
+    container_name: "rancher-gen-stand-in.web"
+    image: "documents-web"
+    networks:
+      - "rancher-gen-172.16.252.0-22"
+    ports:
+      - "127.0.0.1::8000"
+    environment:
+      ALLOWED_HOSTS: "docs.example.com"
+      SECRET_KEY: "${SECRET_KEY:?write it into /etc/rancher-gen/secrets.env}"
+      DB_HOST: "db"
+      DB_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
+    volumes:
+      - "media:/app/media"
+    logging:
+      driver: "json-file"
+      options:
+        "max-size": "10m"
+        "max-file": "3"
+    restart: "no"
+volumes:
+  "media":
+    external: true
+# The network that the services of this node share. rancher-gen-network@services.service creates it.
+networks:
+  "rancher-gen-172.16.252.0-22":
+    external: true
