@@ -54,6 +54,10 @@ fn all_keys_together_have_no_finding_and_are_written_back() {
 fn mistakes_name_their_cause() {
     for (keys, message) in [
         ("clients: office", "`clients` has no effect without `domain`"),
+        ("domain: a.example.com, clients: []", "`clients` is empty"),
+        ("domain: a.example.com, clients: ", "`clients` is empty"),
+        ("domain: a.example.com, basic-auth: {}", "`basic-auth` is empty"),
+        ("domain: '*.com', https: false", "would also get the requests for example.com"),
         ("https: false", "`https` has no effect without `domain`"),
         ("domain: example.com", "example.com is listed twice"),
         ("domain: [example.com/a, example.com/a/]", "example.com is listed twice"),
@@ -80,6 +84,11 @@ fn mistakes_name_their_cause() {
     ] {
         has(&findings(&with_admin(keys)), message);
     }
+    let rule = "load-balancers: {sites: {listeners: {listen: 443/https, rules: {path: /a, forward: 80/http, clients: []}}}}";
+    has(&findings(&format!("{START}{rule}")), "`clients` is empty");
+    let private = |keys| with_admin(keys).replace("health: /up", "health: /up, clients: office");
+    has(&findings(&private("domain: example.com/api")), "everyone reaches example.com/api");
+    assert_eq!(findings(&private("domain: example.com/api, clients: office")), "");
     let anywhere =
         with_admin("domain: a.example.com, clients: office").replace("198.51.100.0/24", "internet");
     has(&findings(&anywhere), "everyone would be a client");
@@ -243,6 +252,7 @@ fn on_aws_a_rule_is_translated_or_refused() {
             "example.com /admin /admin/* []: the status 403".to_owned(),
             format!("example.com []: {web}"),
             "blog.example.com []: the status 503".to_owned(),
+            "blog.example.com []: `443 to 28241/http on app`".to_owned(),
             "www.example.com []: a redirect to example.com".to_owned(),
         ]
     );
@@ -251,6 +261,8 @@ fn on_aws_a_rule_is_translated_or_refused() {
     let private = load(&private_sites_on_aws());
     assert!(private.unwrap().load_balancers[0].listeners[1].default_group().is_none());
 
+    let closed = load(&SITES_ON_AWS.replace("sticky: true", "maintenance: true")).unwrap();
+    assert!(closed.load_balancers[0].listeners[1].default_group().is_none());
     let checked = format!(
         "{SITES_ON_AWS}load-balancers: {{sites: {{listeners: {{listen: 443/https, health-check: 'HTTP:9/up'}}}}}}"
     );

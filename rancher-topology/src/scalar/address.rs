@@ -98,6 +98,18 @@ impl DnsName {
         self.0.find('/').map_or("", |start| &self.0[start..])
     }
 
+    /// Returns whether the host and the path of this `domain` match every request for another one.
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        let (host, other_host) = (self.host().0, other.host().0);
+        let has_host =
+            host == other_host || host.strip_prefix('*').is_some_and(|end| other_host.ends_with(end));
+        has_host
+            && other
+                .path()
+                .strip_prefix(self.path())
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
     /// Returns whether a certificate for this wildcard is valid for `other` (RFC 9525, section 6.3).
     pub(crate) fn covers(&self, other: &Self) -> bool {
         other.0.split_once('.').is_some_and(|(_, rest)| self.0.strip_prefix("*.") == Some(rest))

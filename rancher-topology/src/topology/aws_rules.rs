@@ -58,6 +58,16 @@ impl Listener {
         for rule in &self.rules {
             self.add_aws_rules(rule, &mut rules);
         }
+        // AWS checks only the targets that a rule forwards to, and a deployment waits for these checks. No request gets this far.
+        for rule in self.rules.iter().filter(|rule| rule.settings.is_in_maintenance) {
+            let (hosts, paths) = (rule.hosts.clone(), rule.paths.clone());
+            rules.push(AwsRule {
+                hosts,
+                paths,
+                sources: Vec::new(),
+                action: AwsAction::Forward(self.group_of(rule)),
+            });
+        }
         let redirects = self.host_redirects.iter().map(|redirect| AwsRule {
             hosts: vec![redirect.from.to_string()],
             paths: Vec::new(),

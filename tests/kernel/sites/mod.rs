@@ -124,6 +124,7 @@ fn check_log(lab: &Lab) {
         |part: &str| log.lines().find(|line| line.contains(part)).unwrap_or_else(|| panic!("{part}: {log}"));
     has(line("/status/404"), "10.0.0.8 GET example.com/status/404 404 ");
     has(line("admin.example.com/"), " 403 ");
+    has(line("staging.example.com/"), " 401 ");
     has(line("/silent"), "no response for 3s: see idle-timeout of sites");
     assert!(!line("/status/504").contains("idle-timeout"), "{log}");
     assert!(!log.contains("hidden") && !log.contains("/fine"), "{log}");

@@ -1,4 +1,4 @@
-//! A site that the file seems to give to one endpoint, and that everyone reaches.
+//! A site that looks private in the file, and that everyone reaches.
 
 use crate::diagnostic::Severity;
 use crate::document::Scheme;
@@ -28,10 +28,10 @@ endpoints:
 pub(super) const LINT: Lint = Lint {
     id: "site-is-public",
     severity: Severity::Warning,
-    summary: "An endpoint has `traffic-to` for a site, and everyone else reaches the site too.",
+    summary: "A site looks private, because of a `traffic-to` or a private site above its path, and everyone reaches it.",
     reason: "`traffic-to` opens a port, and all sites share the public ports of their load balancer. An entry for a service \
              with a `domain` only adds a path to its host port, without TLS. `clients` beside `domain` limits who gets \
-             the site.",
+             the site, and applies to one service.",
     source: "RFC 9110, section 7.2: one server tells its sites apart by the `Host` header.",
     bad: with_office!("", ", admin"),
     good: with_office!(", clients: office", ""),
@@ -40,6 +40,38 @@ pub(super) const LINT: Lint = Lint {
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
+    check_endpoints(cx, findings);
+    check_paths(cx, findings);
+}
+
+/// Reports the public paths below a private site, such as the API of a staging site.
+fn check_paths(cx: &Context<'_>, findings: &mut Findings) {
+    let (public, private): (Vec<_>, Vec<_>) = cx
+        .document
+        .services
+        .iter()
+        .partition(|(_, spec)| spec.clients.is_empty() && spec.basic_auth.is_empty());
+    for (name, spec) in public {
+        for path in spec.domain.iter().filter(|domain| !domain.path().is_empty()) {
+            let mut private_domains = private.iter().flat_map(|(_, spec)| &spec.domain);
+            let Some(site) = private_domains.find(|site| site.includes(path)) else { continue };
+            findings.push(
+                LINT.finding(
+                    format!("everyone reaches {}, although {} is private", path.value, site.value),
+                    path.span,
+                )
+                .also(site.span, "the private site")
+                .why("`clients` and `basic-auth` apply only to the requests for their own service")
+                .help(format!(
+                    "repeat these keys in `{}`, or allow this finding if the path is meant to be public",
+                    name.value
+                )),
+            );
+        }
+    }
+}
+
+fn check_endpoints(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.external_ids() {
         let endpoint = &cx.topology[id];
         let mut reported = Vec::new();

@@ -11,8 +11,8 @@ use indexmap::IndexSet;
 use self::rules::Rules;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
-    Document, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, OneOrMany, Probe, Provider,
-    Service, Spanned,
+    Document, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, Maintenance, OneOrMany, Probe,
+    Provider, Service, Spanned,
 };
 use crate::scalar::{DnsName, ListenerPort, ListenerProtocol, Name, PortNumber, Protocol, Publish};
 use crate::topology::Topology;
@@ -105,6 +105,7 @@ pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
         balancer.targets = places;
     }
     let (secure, plain): (Vec<&Site<'_>>, Vec<&Site<'_>>) = all.iter().partition(|site| site.has_https());
+    refuse_plain_overlaps(&plain, &secure, errors);
     if !secure.is_empty() {
         let listener = listener(balancer, HTTP, span);
         if listener.stated_forward().is_none() {
@@ -143,12 +144,15 @@ fn serve(balancer: &mut LoadBalancer, listen: ListenerPort, sites: &[&Site<'_>],
     }
 }
 
-/// Sends the requests that match no rule to the first site that everyone may use as a whole.
+/// Sends the requests that match no rule to the first site that everyone may use as a whole, unless it is in maintenance.
 fn forward_other_names(listener: &mut Listener, first_derived: usize) {
     let rules = &mut listener.rules[first_derived..];
     let Some(default) = rules.iter().find(|rule| rule.clients.is_empty() && rule.path.is_empty()) else {
         return;
     };
+    if default.maintenance.as_ref().is_some_and(|written| written.value != Maintenance::Off) {
+        return;
+    }
     let ListenerRule { forward, targets, mut health_check, .. } = default.value.clone();
     // A written check that names the port of no site belongs to the listener's own targets, and must not be dropped.
     if let Some(written) = &listener.health_check
@@ -242,6 +246,21 @@ fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
             }
             _ => {}
         }
+    }
+}
+
+/// The rule of a plain site on port 80 would take requests that have to be redirected to a site with HTTPS.
+fn refuse_plain_overlaps(plain: &[&Site<'_>], secure: &[&Site<'_>], errors: &mut Vec<Diagnostic>) {
+    for wide in plain.iter().flat_map(|site| &site.spec.domain) {
+        let mut domains = secure.iter().flat_map(|site| &site.spec.domain);
+        let Some(narrow) = domains.find(|narrow| wide.includes(narrow)) else { continue };
+        let message =
+            format!("{} has plain HTTP, and would also get the requests for {}", wide.value, narrow.value);
+        errors.push(
+            Diagnostic::error("wrong-value", message, wide.span)
+                .also(narrow.span, "this site has HTTPS")
+                .help("write the same `https` in both services, or give them separate names"),
+        );
     }
 }
 
