@@ -28,6 +28,9 @@ die() {
     exit 1
 }
 
+# Before coreutils 8.24, `sync` has no option for one file system.
+sync_disk_of() { if sync --help | grep -qe --file-system; then sync -f "$1"; else sync; fi; } # FOLDER
+
 image_id() { # IMAGE
     local id
     id=$(docker inspect --type=image -f '{{.Id}}' "$1" 2>/dev/null) || return
@@ -46,7 +49,7 @@ extract() { # ID FOLDER STORE
     docker rm -fv "$READER" >/dev/null 2>&1 || true
     if [ "$code" = 0 ] && [ -z "$(ls "$3/new")" ]; then echo 'the folder is empty' && code=1; fi
     if [ "$code" != 0 ]; then rm -rf "$3/new" && return 1; fi
-    { sync -f "$3/new" && mv -T "$3/new" "$target"; } 2>&1
+    { sync_disk_of "$3/new" && mv -T "$3/new" "$target"; } 2>&1
 }
 
 # Hidden files are left out, because Sprockets would read the hidden manifest of another version. It follows no link of an image.
@@ -99,7 +102,7 @@ point() { # NAME ID STORE
     if [[ -d $link && ! -L $link ]]; then rmdir "$link"; fi
     ln -sfT "../served/$2" "$3/link"
     mv -fT "$3/link" "$link"
-    sync -f "$3"
+    sync_disk_of "$3"
 }
 
 use_all() {

@@ -2499,18 +2499,12 @@ save_build() { # BUILD
 # --- assets of neighbouring versions ---------------------------------------------------------------------------------
 # Owns the calls of assets.sh around an installation. The unit of the containers points their mounts at the files.
 
-# Prints the name under which the node has a container's next image. A pinned build gets the image's own tag only later.
-tag_of_next_image() { # CONTAINER IMAGE
-    local build=''
-    read -r _ _ _ build _ < <(pinned_containers | awk -v name="$1" '$2 == name')
-    if [ -n "$build" ]; then echo "$(repository_of "$2"):rancher-gen-$build"; else echo "$2"; fi
-}
-
+# An image that is still missing gets its assets from the unit, which pulls it.
 add_assets() { # add|stand-in CONTAINER
     local image told
-    image=$(awk -F"$TAB" -v name="$2" '$1 == name { print $2; exit }' "$HERE/assets.list" 2>/dev/null)
-    if [ -z "$image" ]; then return; fi
-    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$(tag_of_next_image "$2" "$image")" ||
+    if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
+    image=$(next_image_of "$2") || return 0
+    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
         die "no service was changed, because $told"
 }
 
