@@ -86,6 +86,8 @@ fn main() {
         println!("| {name} | {median:.0} | {:.2} |", medians[0] / median);
     }
 
+    // The idle connections of the peers would keep the old container waiting.
+    cluster.run("n-1", "systemctl stop caddy traefik");
     let client = start_load(&cluster, 443, "1h");
     for tag in 1..=RELEASES {
         let printed = cluster.deploy(&TOPOLOGY.replace("TAG", &tag.to_string()), "");
@@ -119,13 +121,15 @@ fn start_peers(cluster: &Cluster, pem: &str) {
         feed(&mut cluster.machines["n-1"].command(&format!("cat >/root/{file}")), text);
     }
     // The machines of the lab set GOGC. The peers get Go's default, as after an ordinary installation.
-    let start = format!("systemd-run -E GOGC=100 {}/usr/bin", on_machines("proxies"));
-    cluster.run("n-1", &format!("{start}/caddy run --config /root/Caddyfile"));
+    let start =
+        |name: &str| format!("systemd-run -u {name} -E GOGC=100 {}/usr/bin/{name}", on_machines("proxies"));
+    cluster.run("n-1", &format!("{} run --config /root/Caddyfile", start("caddy")));
     cluster.run(
         "n-1",
         &format!(
-            "{start}/traefik --global.checknewversion=false --global.sendanonymoususage=false \
-             --entrypoints.web.address=:9443 --providers.file.filename=/root/traefik.yaml"
+            "{} --global.checknewversion=false --global.sendanonymoususage=false \
+             --entrypoints.web.address=:9443 --providers.file.filename=/root/traefik.yaml",
+            start("traefik")
         ),
     );
     for (_, port) in PROXIES {
