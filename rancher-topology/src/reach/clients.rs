@@ -50,7 +50,7 @@ impl Reach<'_> {
         path
     }
 
-    /// Returns the addresses from which a client can arrive, and whether it stands for each of them.
+    /// Returns the possible source addresses of a client, and `true` if the client is that whole set and not one unknown member.
     fn possible_sources(&self, client: &ReachEndpoint) -> (Endpoints, bool) {
         match client {
             ReachEndpoint::Internet(addresses) | ReachEndpoint::Addresses(addresses) => {

@@ -176,9 +176,7 @@ impl Topology {
         for listener in self.load_balancers.iter().flat_map(|balancer| &balancer.listeners) {
             for rule in &listener.rules {
                 let group = listener.group_of(rule);
-                let Some(port) = self.port_behind(service, group.forward.port) else { continue };
-                let listens = service.listen.iter().any(|ports| ports.range.contains(port));
-                if listens && service.placement.iter().any(|node| group.has(*node)) {
+                if self.served_port(service, group, group.forward.port).is_some() {
                     found.push((listener, rule));
                 }
             }

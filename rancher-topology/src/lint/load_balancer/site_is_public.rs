@@ -81,8 +81,11 @@ fn check_endpoints(cx: &Context<'_>, findings: &mut Findings) {
                 FlowEndpoint::LoadBalancer(balancer) => public_sites(cx, &cx.topology[balancer], endpoint),
                 _ => None,
             };
+            let Some(site) = site else { continue };
             // An entry for a load balancer has a flow for each listener.
-            let Some(site) = site.filter(|_| !reported.contains(&flow.span)) else { continue };
+            if reported.contains(&flow.span) {
+                continue;
+            }
             reported.push(flow.span);
             let name = &endpoint.name;
             findings.push(

@@ -18,7 +18,9 @@ impl Resolver<'_> {
         for (balancer, balancer_spec) in load_balancers.iter_mut().zip(self.document.load_balancers.values())
         {
             let access_log = balancer_spec.access_log.as_ref();
-            if let Some(access_log) = access_log.filter(|_| *balancer.kind != LoadBalancerKind::Haproxy) {
+            if let Some(access_log) = access_log
+                && *balancer.kind != LoadBalancerKind::Haproxy
+            {
                 self.error(
                     Diagnostic::error(
                         "load-balancer-key",
