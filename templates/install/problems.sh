@@ -2,7 +2,7 @@
 # Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
 
 # Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_backups check_disks check_proxy_certificates check_watcher'
+CHECKS='check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
 FULL_PERCENT=90
 EXPIRY_DAYS=14
 PROBLEM_LINES=''
@@ -58,6 +58,14 @@ check_proxy_certificates() {
         expiry=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
         check_expiry "$(basename "$path" .pem)" "${expiry#*=}"
     done
+}
+
+# Someone has asked for the maintenance, so `status` shows it, and no alert is sent.
+check_maintenance() {
+    local site
+    while IFS= read -r site; do
+        report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
+    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
 }
 
 check_disks() {

@@ -64,13 +64,14 @@ fn mistakes_name_their_cause() {
         ("domain: example.com/a/../b", "is not a path prefix"),
         ("domain: 'example.com/a?b'", "is not a path prefix"),
         ("domain: 'http://wiki.lan'", "`https: false`"),
+        ("domain: a.example.com, idle-timeout: 5m", "{sites: {idle-timeout: 5m}}"),
         ("domain: a.example.com, ssl: false", "`https`"),
         ("domain: a.example.com, redirect-from: example.com", "its service would get no request"),
         ("domain: a.example.com, redirect-from: a.example.com", "its service would get no request"),
         ("domain: '*.lan', https: false, redirect-from: b.example.com", "cannot redirect to a wildcard"),
         ("domain: a.example.com, clients: ofice", "did you mean `office`?"),
         ("domain: a.example.com, clients: 10.1.0.0/16", "addresses: 10.1.0.0/16"),
-        ("domain: a.example.com, basic-auth: {team: hunter2}", "secret"),
+        ("domain: a.example.com, basic-auth: {secret: A}", "{team: {secret: STAGING_PASSWORD}}"),
         ("domain: a.example.com, basic-auth: {'a:b': {secret: A}}", "cannot be a user"),
         ("domain: a.example.com, response-headers: {'X Y': a}", "not the name of a header"),
         ("domain: a.example.com, response-headers: {Content-Length: 1}", "remove this header"),
@@ -178,6 +179,7 @@ fn a_plan_names_the_sites_that_close_or_become_public() {
         (", clients: office", ", clients: [office, admins]", "all services stay available"),
         (", maintenance: true", "", "all services stay available"),
         (", clients: office", "", "admin.example.com becomes public"),
+        (&format!("{password}, clients: office"), password, "loses one of `clients` and `basic-auth`"),
         (password, "", "admin.example.com becomes public"),
     ] {
         let [old, new] = [before, after].map(|keys| with_admin(&format!("domain: admin.example.com{keys}")));
@@ -187,6 +189,11 @@ fn a_plan_names_the_sites_that_close_or_become_public() {
         has(&plan, expected);
         assert!(!expected.contains("will be") || !plan.contains("stay available"), "{plan}");
     }
+    let with_api = with_admin("domain: example.com/api");
+    let project = Project::new(&with_api.replace("health: /up", "health: /up, maintenance: true"));
+    project.write("old.yaml", &with_api);
+    let plan = project.run("plan old.yaml t.yaml").split_whitespace().collect::<Vec<_>>().join(" ");
+    has(&plan, "Other services stay open: example.com /api");
 }
 
 #[test]

@@ -147,7 +147,6 @@ fn ask<'a>(nodes: &dyn Nodes, topology: &Topology) -> (Status<'a>, Vec<NodeId>) 
         answers.iter().filter_map(|(host, answer)| Some((host.name.as_str(), answer.as_ref().ok()?)));
     let replies: Vec<_> = replies.collect();
     status.differences = [differences::secrets(topology, &replies), differences::builds(&replies)].concat();
-    status.warnings.extend(topology.maintenance_warning());
     (status.last_deployment, status.problems) = last_deployment(topology, answers.clone());
     let commits = build_commits(topology, answers.clone());
     status.problems.extend(split_cluster(replies.into_iter()));
@@ -326,7 +325,9 @@ impl Status<'_> {
             match kind.as_str() {
                 // The tables have these.
                 "service" | "job" | "domain" => {}
-                "disk" | "certificate" | "neighbour" => self.warnings.push(format!("{node}: {text}")),
+                "disk" | "certificate" | "maintenance" | "neighbour" => {
+                    self.warnings.push(format!("{node}: {text}"))
+                }
                 _ => self.problems.push(format!("{node}: {text}")),
             }
         }

@@ -17,13 +17,18 @@ pub(super) fn closed_sites(old: &Topology, new: &Topology) -> Vec<Unchecked> {
     closed
 }
 
-/// Returns the private sites that become public.
+/// Returns the sites that lose their `clients` or their password, each with the restrictions that remain.
 #[must_use]
-pub fn opened_sites(old: &Topology, new: &Topology) -> Vec<String> {
-    let is_public = |settings: &RuleSettings| settings.clients.is_empty() && settings.users.is_empty();
-    let opened =
-        kept_sites(old, new).into_iter().filter(|(_, before, after)| !is_public(before) && is_public(after));
-    opened.map(|(site, ..)| site).collect()
+pub fn opened_sites(old: &Topology, new: &Topology) -> Vec<(String, Vec<String>)> {
+    let mut opened = Vec::new();
+    for (site, before, after) in kept_sites(old, new) {
+        let loses_clients = !before.clients.is_empty() && after.clients.is_empty();
+        let loses_password = !before.users.is_empty() && after.users.is_empty();
+        if loses_clients || loses_password {
+            opened.push((site, after.restrictions()));
+        }
+    }
+    opened
 }
 
 fn is_narrower(after: &RuleSettings, before: &RuleSettings) -> bool {

@@ -179,7 +179,11 @@ fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
 impl Unread {
     fn at(&self, source: &str, file: &ConfigFile) -> Diagnostic {
         let source = source.escape_debug();
-        let on_the_node = "put the file on the node yourself, and mount it with `volumes`";
+        let on_the_node = if file.path.starts_with(Page::FOLDER) {
+            "write a short HTML page in its place"
+        } else {
+            "put the file on the node yourself, and mount it with `volumes`"
+        };
         let error = |message| Diagnostic::error("file-contents", message, file.span);
         match self {
             Self::Refused(reason) if reason.kind() == io::ErrorKind::NotFound => {

@@ -63,10 +63,13 @@ impl Page {
     /// The largest page in bytes. HAProxy needs a page and its headers in one buffer of 16 kB.
     pub(super) const MOST_BYTES: usize = 14_000;
 
+    /// The folder of the pages on the proxies.
+    pub(super) const FOLDER: &str = "/etc/haproxy/pages/";
+
     /// Returns the path of the file on the proxies.
     #[must_use]
     pub fn path(&self) -> String {
-        format!("/etc/haproxy/pages/{:016x}.html", digest(&self.source))
+        format!("{}{:016x}.html", Self::FOLDER, digest(&self.source))
     }
 }
 
@@ -156,19 +159,6 @@ fn distinct_clients<'l>(rules: impl Iterator<Item = &'l ListenerRule>) -> Vec<&'
 }
 
 impl Topology {
-    /// Returns a warning if sites are in maintenance. Their services are healthy, so nothing else shows it.
-    #[must_use]
-    pub fn maintenance_warning(&self) -> Option<String> {
-        let listeners = self.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
-        let closed =
-            listeners.flat_map(|listener| &listener.rules).filter(|rule| rule.settings.is_in_maintenance);
-        let sites: Vec<String> = closed.map(ListenerRule::condition).collect();
-        if sites.is_empty() {
-            return None;
-        }
-        Some(format!("the file has `maintenance` for {}, so visitors get the status 503", sites.join(", ")))
-    }
-
     /// Returns the rules that forward to a service, each with its listener.
     #[must_use]
     pub fn rules_to(&self, service: &Service) -> Vec<(&Listener, &ListenerRule)> {

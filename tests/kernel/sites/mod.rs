@@ -125,6 +125,8 @@ fn check_log(lab: &Lab) {
     has(line("/status/404"), "10.0.0.8 GET example.com/status/404 404 ");
     has(line("admin.example.com/"), " 403 ");
     has(line("staging.example.com/"), " 401 ");
+    has(line("gone.example.com/"), " 503 ");
+    has(line("blog.example.com/"), " maintenance");
     has(line("/silent"), "no response for 3s: see idle-timeout of sites");
     assert!(!line("/status/504").contains("idle-timeout"), "{log}");
     assert!(!log.contains("hidden") && !log.contains("/fine"), "{log}");

@@ -65,11 +65,12 @@ fn private_sites_and_other_names_get_certificates_and_rules_change_without_a_res
     let closed = FILE.replace("error-page: down.html", "error-page: down.html, maintenance: true");
     assert_says(&cluster.deploy(&closed, "--secrets secrets.env"), "maintenance");
     assert_says(&ask(&lab, "shop", ""), "down for maintenance");
-    assert_says(&cluster.ends_with(0, "status"), "`maintenance` for shop.example.com");
+    // The node reports it, whatever the file says.
+    cluster.write(FILE);
+    assert_says(&cluster.ends_with(0, "status"), "shop.example.com is in maintenance");
     assert!(ask(&lab, "staging", "-uteam:#a:$b%*!ä").ends_with("401"));
     assert_eq!(ask(&lab, "staging", "-uteam:second-password"), "shop200");
     cluster.ends_with(0, "rollback --yes");
-    cluster.write(FILE);
     assert_eq!(ask(&lab, "shop", ""), "shop200");
     assert_eq!(started(), before);
 

@@ -14,6 +14,8 @@ use crate::template::Raw;
 pub(super) struct Route {
     backend: Raw,
     has_fallback: bool,
+    /// The hosts and paths, for people.
+    condition: String,
     hosts: Vec<Pattern>,
     paths: Vec<Pattern>,
     /// True if it takes only the requests that a trusted proxy has received over HTTPS.
@@ -73,6 +75,7 @@ impl Route {
         Ok(Self {
             backend: backend_id(balancer, listener, Some(group))?,
             has_fallback: has_fallback(topology, listener, group),
+            condition: rule.condition(),
             hosts: rule.hosts.iter().map(|host| pattern(host)).collect(),
             paths: rule.paths.iter().map(|path| pattern(path)).collect(),
             was_secure,
@@ -93,6 +96,7 @@ impl Route {
         Ok(Self {
             backend: backend_id(balancer, secure, None)?,
             has_fallback: secure.default_group().is_some_and(|group| has_fallback(topology, secure, group)),
+            condition: String::new(),
             hosts: Vec::new(),
             paths: Vec::new(),
             was_secure: true,

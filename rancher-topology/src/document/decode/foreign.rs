@@ -300,6 +300,10 @@ const LOAD_BALANCER: Rows = &[
     ("acme lets_encrypt", ACME),
     ("domain domains zone dns certificate", DOMAIN),
     ("access_logs stickiness ip_address_type", OVERRIDE),
+    (
+        "clients basic_auth maintenance error_page response_headers compress sticky",
+        Help("write this key beside the `domain` of a service, or in a listener's rule"),
+    ),
     ("waf", OWN_TERRAFORM),
     ("tags", TAGS),
     ("type load_balancer_type", Key("kind")),
@@ -362,6 +366,11 @@ const SERVICE: Rows = &[
     ),
     ("image_pull_policy", NOT_SUPPORTED),
     ("ssl tls", Key("https")),
+    (
+        "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout trusted_proxies",
+        Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),
+    ),
+    ("rate_limit", Help("this is not supported: limit the requests in the application")),
     ("redirect redirects", Key("redirect-from")),
     ("headers", Key("response-headers")),
     ("hsts", Help("write `response-headers: {Strict-Transport-Security: max-age=31536000}`")),

@@ -50,7 +50,7 @@ pub(super) fn unfold(tree: &mut Tree) -> Vec<Diagnostic> {
         forms.container(thing);
     }
     forms.require_programs();
-    forms.refuse_empty_restrictions();
+    forms.check_restrictions();
     for group in forms.values("security-groups") {
         forms.each(group, INBOUND, Forms::rules);
         forms.each(group, OUTBOUND, Forms::rules);

@@ -1,10 +1,10 @@
-//! Refuses an empty `clients` or `basic-auth`. It reads as "nobody", and would be decoded like a missing key: "everyone".
+//! Refuses wrong forms of `clients` and `basic-auth`. An empty value would be decoded like a missing key, and open the site.
 
 use super::Forms;
 use crate::document::source::{Kind, NodeId};
 
 impl Forms<'_> {
-    pub(super) fn refuse_empty_restrictions(&mut self) {
+    pub(super) fn check_restrictions(&mut self) {
         let mut sites = self.values("services");
         for balancer in self.values("load-balancers") {
             for listener in self.items_of(balancer, "listeners") {
@@ -12,6 +12,9 @@ impl Forms<'_> {
             }
         }
         for site in sites {
+            if let Some((_, users)) = self.find(site, &["basic-auth"]) {
+                self.refuse_passwords_as_text(users);
+            }
             for key in ["clients", "basic-auth"] {
                 let Some((position, value)) = self.find(site, &[key]) else { continue };
                 let is_empty = match self.kind(value) {
@@ -30,6 +33,17 @@ impl Forms<'_> {
                 }
             }
         }
+    }
+
+    /// Names the whole form for a mapping whose values are texts. The decoder would only ask for `{secret: …}` again.
+    fn refuse_passwords_as_text(&mut self, users: NodeId) {
+        let mut entries = self.tree.entries(users).into_iter().flatten();
+        let Some(&(user, _)) = entries.find(|(_, password)| self.text(*password).is_some()) else { return };
+        self.refuse(
+            user,
+            "`basic-auth` maps each user to a secret",
+            "write `basic-auth: {team: {secret: STAGING_PASSWORD}}`, and put the password into your secrets",
+        );
     }
 
     /// Returns the items of a key that has a list or a single item.
