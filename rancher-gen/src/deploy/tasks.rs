@@ -84,7 +84,7 @@ pub(super) fn tasks(topology: &Topology, steps: &[Step], builds: &Builds) -> Vec
                 }
             }
             Step::Cycle(node, services) => {
-                add(name(node), "restart", effects(services, "", &version), services)
+                add(name(node), "restart", effects(services, "", &version), services);
             }
             Step::Reboot(change, reboot) => {
                 let parts: Vec<_> =

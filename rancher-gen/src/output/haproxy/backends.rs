@@ -18,6 +18,7 @@ const CALM_INTERVAL: u64 = 10_000;
 const LONGEST_TIMER: u64 = i32::MAX as u64;
 
 #[derive(Clone, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each decides on one line of the template")]
 pub(super) struct Backend {
     id: Raw,
     /// True if a target gets clients only after its first check.
