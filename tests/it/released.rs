@@ -126,8 +126,9 @@ fn a_program_written_against_0_1_3_builds_and_runs() {
     assert!(text.contains("web:1.4.2") && text.contains("build: app"), "{text}");
     assert_eq!(secrets, ["DB_PASSWORD"]);
 
-    // The missing configuration file stops it before any connection.
+    // A missing ssh, or else the missing configuration file, stops it before any connection.
     let refusal = program_0_1_3::operate(SITE, &folder.path().join("absent"), std::sync::mpsc::channel().0)
         .unwrap_err();
-    assert!(refusal.to_string().contains("absent"), "{refusal}");
+    let refusal = refusal.to_string();
+    assert!(refusal.contains("`ssh` cannot be started") || refusal.contains("absent"), "{refusal}");
 }

@@ -156,7 +156,7 @@ fn answers_know_the_clients_of_a_site() {
         has(&project.run(question), answer);
     }
     project.write("old.yaml", &with_admin("domain: admin.example.com"));
-    has(&project.run("diff old.yaml t.yaml"), "only for office");
+    has(&project.run("diff old.yaml t.yaml"), "for office, was");
     has(&project.render().of_node("../docs/map.svg"), "only for office");
 
     let claims = "assert: [internet cannot reach admin, office can reach admin]\n";

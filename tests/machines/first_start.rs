@@ -91,7 +91,7 @@ load-balancers:
     let printed = cluster.deploy_fails(&file, "--accept edited-files", "ports are in use on n-1");
     assert_says(&printed, "web needs the port 8001/tcp, but python3 (process");
     assert_says(&printed, "agent needs the port 8002/tcp, but python3 (process");
-    assert_says(&printed, "systemctl disable --now old-8002.service");
+    assert_says(&printed, "systemctl stop old-8002.service");
     assert_says(&printed, "haproxy needs the port 80/tcp, but the container legacy has it");
     assert!(!printed.contains("81/tcp"), "{printed}");
     run("[ ! -e /etc/rancher-gen ]");
