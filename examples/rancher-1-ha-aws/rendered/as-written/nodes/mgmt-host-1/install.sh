@@ -5567,7 +5567,7 @@ describe_holder() { # CLAIMANT PROTOCOL PORT PID|'' PROGRAM
         describe_rival "${BASH_REMATCH[0]}"
     elif [[ $groups =~ /system\.slice/([^/]*\.slice/)?([^/[:space:]]*\.service) ]]; then
         unit=${BASH_REMATCH[2]}
-        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or stop that program: systemctl disable --now $unit"
+        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or stop that program: systemctl disable $unit; systemctl stop $unit"
     else
         echo "$5 (process $4) has it. Choose another port, or stop that program"
     fi
@@ -6389,7 +6389,7 @@ acme_to_do() {
 # Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
 
 # Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_backups check_disks check_proxy_certificates check_watcher'
+CHECKS='check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
 FULL_PERCENT=90
 EXPIRY_DAYS=14
 PROBLEM_LINES=''
@@ -6445,6 +6445,14 @@ check_proxy_certificates() {
         expiry=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
         check_expiry "$(basename "$path" .pem)" "${expiry#*=}"
     done
+}
+
+# Someone has asked for the maintenance, so `status` shows it, and no alert is sent.
+check_maintenance() {
+    local site
+    while IFS= read -r site; do
+        report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
+    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
 }
 
 check_disks() {
