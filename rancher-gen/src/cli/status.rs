@@ -326,7 +326,7 @@ impl Status<'_> {
                 // The tables have these.
                 "service" | "job" | "domain" => {}
                 "disk" | "certificate" | "maintenance" | "neighbour" => {
-                    self.warnings.push(format!("{node}: {text}"))
+                    self.warnings.push(format!("{node}: {text}"));
                 }
                 _ => self.problems.push(format!("{node}: {text}")),
             }

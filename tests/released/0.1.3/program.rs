@@ -84,7 +84,7 @@ pub(crate) fn import_project(file: &Path) -> Result<(String, Vec<String>), Box<d
     options.nodes.push(("box".parse()?, "10.0.1.10/24".parse()?));
     options.variables.insert("TAG".into(), "1.4.2".into());
     options.project_name = Some("shop".to_owned());
-    options.folder = file.parent().ok_or("no folder")?.to_owned();
+    options.folder = file.parent().ok_or("no folder")?.into();
     let imported = import::import(&options)?;
     assert!(
         imported.report.topology.is_some() && imported.secrets_file.is_some() && !imported.has_placeholder

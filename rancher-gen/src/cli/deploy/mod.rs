@@ -130,7 +130,7 @@ fn run_with(args: &Args, options: &Options) -> Result<Exit, Failure> {
 /// Nodes that use Systems Manager read Parameter Store, so only their builds can get secrets from a file.
 fn read_secrets(args: &Args, topology: &rancher_topology::Topology) -> Result<Secrets, Failure> {
     if *topology.deploy != Deploy::SystemsManager || args.secrets.is_empty() {
-        return Ok(Secrets::read(&args.secrets)?);
+        return Secrets::read(&args.secrets);
     }
     let refusal = Failure::said(
         Exit::Usage,
