@@ -161,7 +161,7 @@ fn answers_know_the_clients_of_a_site() {
 
     let claims = "assert: [internet cannot reach admin, office can reach admin]\n";
     assert_eq!(findings(&format!("{text}{claims}")), "");
-    has(&findings(&(with_admin("domain: admin.example.com") + claims)), "internet cannot reach admin");
+    has(&findings(&(with_admin("domain: admin.example.com") + claims)), "assertion-fails");
     // A second rule leads everyone to the same port.
     let open = text.replace("listen: 4000", "listen: 4000, publish: '4000:4000'")
         + "load-balancers: {sites: {listeners: {listen: 443/https, rules: {host: b.example.com, forward: 4000/http}}}}\n";
