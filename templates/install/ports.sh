@@ -98,7 +98,7 @@ describe_holder() { # CLAIMANT PROTOCOL PORT PID|'' PROGRAM
         describe_rival "${BASH_REMATCH[0]}"
     elif [[ $groups =~ /system\.slice/([^/]*\.slice/)?([^/[:space:]]*\.service) ]]; then
         unit=${BASH_REMATCH[2]}
-        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or stop that program: systemctl disable $unit; systemctl stop $unit"
+        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or disable that unit and stop it: systemctl stop $unit"
     else
         echo "$5 (process $4) has it. Choose another port, or stop that program"
     fi
