@@ -22,8 +22,7 @@ fn a_port_is_refused_unless_the_installation_replaces_its_holder() {
     node.write("processes/haproxy/settings", "unit\thaproxy.service\n");
     node.write("processes/db/settings", "unit\tpostgresql.service\n");
     node.write("etc/rancher-gen/processes/former/settings", "unit\tformer.service\n");
-    let nginx =
-        "haproxy needs the port 80/tcp, but nginx (process 7 of nginx.service) has it.…systemctl stop nginx.service";
+    let nginx = "haproxy needs the port 80/tcp, but nginx (process 7 of nginx.service) has it.…systemctl stop nginx.service";
     node.check(
         TAKEN,
         &[
