@@ -212,6 +212,7 @@ fn a_domain_is_on_the_row_of_its_service() {
     assert_eq!(answers["from=internet&to=shop.example.com"]["title"], "Yes");
     assert_eq!(answers["from=internet&to=*.admin.example.com"]["title"], "No");
     assert!(answers["about=service:web"].to_string().contains("www.example.com"));
+    assert!(!answers["about=service:api"].to_string().contains("Redirects"));
 
     let [_, svg] = rendered(include_str!("../../examples/rancher-rke2/topology.yaml"), &["docs"]);
     assert_eq!(texts(&svg, "domain"), ["rancher.example.com"]);
@@ -260,12 +261,62 @@ fn reach_follows_a_domain_through_its_listener() {
             2,
             "error: there is nothing called `https://shop.example.com`\n  did you mean `shop.example.com`?",
         ),
+        ("admin eu.admin.example.com --port 80", 1, "no: admin@shop-1 does not reach sites "),
+        ("web shop.example.com/ --port 443", 0, "yes: web@shop-1 reaches sites "),
+        ("internet eu.admin.example.com --port 80-81", 1, "no: internet does not reach admin@shop-1 "),
+        ("office eu.admin.example.com --port 443", 1, "no: office does not reach sites "),
+        ("internet shop.example.com/api?page=2 --port 443", 0, "yes: internet reaches api@shop-1 "),
+        (
+            "internet shop.example.com:443",
+            2,
+            "error: there is nothing called `shop.example.com:443`\n  did you mean `shop.example.com --port 443`?",
+        ),
+        ("internet web@eu.admin.example.com", 2, "error: "),
         ("shop.example.com web", 2, "error: the domain `shop.example.com` cannot open a connection"),
     ] {
         let arguments: Vec<&str> = ["reach", "t.yaml"].into_iter().chain(question.split(' ')).collect();
         let ran = rancher_gen(folder.path(), &arguments);
         let printed = ran.out + &ran.err;
         assert!(ran.code == Some(code) && printed.starts_with(start), "{question}: {printed}");
+    }
+}
+
+#[test]
+fn reach_says_what_the_load_balancer_does_with_a_request() {
+    let more_sites = "  old: {image: 'example/old:1.0.0', domain: old.example.com/v1, maintenance: true, listen: 6000}
+  wiki: {image: 'example/wiki:1.0.0', domain: wiki, https: false, basic-auth: {team: {secret: TEAM}}, listen: 7000}";
+    // The private rule and the default lead to the same port.
+    let written = "name: shop
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {shop-1: 203.0.113.17}}}
+endpoints:
+  office: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}
+  users: {addresses: internet, traffic-to: 'front:80'}
+services: {web: {image: 'example/shop:1.0.0', listen: 3000, publish: '8080:3000'}}
+load-balancers:
+  front:
+    kind: haproxy
+    placement: app
+    targets: app
+    listeners: {listen: 80/http, forward: 8080/http, rules: [{host: admin.example.com, clients: office, forward: 8080/http}]}";
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("sites"), format!("{SITES}{more_sites}")).unwrap();
+    std::fs::write(folder.path().join("written"), written).unwrap();
+    for (question, code, words) in [
+        ("sites internet www.example.com --port 443", 0, "www.example.com redirects to shop.example.com"),
+        ("sites internet shop.example.com --port 80", 0, "port 80 redirects to port 443"),
+        ("sites internet old.example.com/v1 --port 443", 0, "is in maintenance"),
+        ("sites internet old.example.com/v2 --port 443", 1, "has no site for this address on port 443"),
+        ("sites internet old.example.com/v2", 1, "has no site"),
+        ("sites internet wiki --port 80", 1, "To ask about its site, write `wiki/`"),
+        ("sites internet wiki/ --port 80", 0, "wiki asks for a password"),
+        ("written internet admin.example.com --port 80", 1, "only for `office`"),
+        ("written office admin.example.com --port 80", 0, "yes: office reaches web@shop-1"),
+        ("written internet web --port 3000", 0, "yes: "),
+    ] {
+        let arguments: Vec<&str> = ["reach"].into_iter().chain(question.split(' ')).collect();
+        let ran = rancher_gen(folder.path(), &arguments);
+        let printed = (ran.out + &ran.err).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(ran.code == Some(code) && printed.contains(words), "{question}: {printed}");
     }
 }
 

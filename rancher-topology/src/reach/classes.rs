@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Reach;
 use super::answer::{Alike, Cause, HopKind, Pairs, ReachEndpoint, Via, Way};
+use super::path::Asked;
 use crate::collections::CollectBTree as _;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::{DirectRouting, GroupRef, Member, RuleRef, Verdict};
@@ -60,7 +61,7 @@ impl Reach<'_> {
         &self,
         clients: Vec<ReachEndpoint>,
         servers: Vec<ReachEndpoint>,
-        asked: Option<Ports>,
+        asked: Asked<'_>,
     ) -> Vec<Alike> {
         let networks = self.gates.networks();
         let nodes: BTreeSet<NodeId> =
@@ -127,14 +128,14 @@ impl Reach<'_> {
         &self,
         client: &ReachEndpoint,
         server: &ReachEndpoint,
-        asked: Option<Ports>,
+        asked: Asked<'_>,
     ) -> Vec<(Option<Ports>, Vec<Way>)> {
         let sockets = self.sockets(client, server);
-        let pieces = self.pieces(server, &sockets, asked);
+        let pieces = self.pieces(server, &sockets, asked.ports);
         if pieces.is_empty() {
             return vec![(None, vec![self.nothing_to_ask_for(client, server)])];
         }
-        pieces.into_iter().map(|ports| (Some(ports), self.ways(client, server, ports))).collect()
+        pieces.into_iter().map(|ports| (Some(ports), self.ways(client, server, ports, asked.route))).collect()
     }
 
     /// Returns the services whose placement affects the paths. `None` means all services.
@@ -216,7 +217,7 @@ impl Reach<'_> {
     }
 
     /// Evaluates two classes using one pair on the same node and one pair on different nodes.
-    fn between(&self, clients: &Class, servers: &Class, asked: Option<Ports>, rows: &mut Vec<Row>) {
+    fn between(&self, clients: &Class, servers: &Class, asked: Asked<'_>, rows: &mut Vec<Row>) {
         let same = same_node(clients, servers).map(|found| (Pairs::SameNode, found));
         let other = other_node(clients, servers).map(|found| (Pairs::OtherNode, found));
         let is_one = same.is_none() || other.is_none();

@@ -7,18 +7,35 @@ use super::answer::{Cause, ReachEndpoint, Refusal};
 use super::path::Path;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::Endpoints;
-use crate::topology::{Listener, LoadBalancerId, TargetGroup};
+use crate::topology::{Listener, LoadBalancerId, RuleClient, TargetGroup};
 
 impl Reach<'_> {
     /// Checks the last hop of a path, which ends at a listener, against the clients of the groups that lead on to the server.
     pub(super) fn among_clients<'q>(
         &self,
-        mut path: Path<'q>,
+        path: Path<'q>,
         balancer: LoadBalancerId,
         listener: &Listener,
         leads_on: impl Fn(&TargetGroup) -> bool,
     ) -> Path<'q> {
-        let Some(clients) = listener.clients_of(leads_on) else { return path };
+        // Several rules can lead to one server, and a request for a domain passes only one of them.
+        let clients = match path.question.route {
+            Some(route) => route.settings.clients.iter().collect(),
+            None => listener.clients_of(leads_on).unwrap_or_default(),
+        };
+        self.only_for(path, balancer, &clients)
+    }
+
+    /// Checks the last hop of a path against `clients`. An empty list allows every client.
+    pub(super) fn only_for<'q>(
+        &self,
+        mut path: Path<'q>,
+        balancer: LoadBalancerId,
+        clients: &[&RuleClient],
+    ) -> Path<'q> {
+        if clients.is_empty() {
+            return path;
+        }
         let balancer = &self.topology[balancer];
         let allowed = Endpoints::networks(clients.iter().flat_map(|client| &client.addresses).copied());
         let proxies = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);

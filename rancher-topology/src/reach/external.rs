@@ -120,7 +120,7 @@ impl Reach<'_> {
 
     /// Returns the path to a server outside the cluster. Only routes and rules can block it.
     pub(super) fn to_outside(&self, question: &Question<'_>) -> Way {
-        let Question { client, server, ports } = *question;
+        let Question { client, server, ports, .. } = *question;
         let topology = self.topology;
         let mut path = self.cross(Path::new(question), client, server, ports);
         let is_named = |end: &ReachEndpoint| !end.externals(topology).is_empty();

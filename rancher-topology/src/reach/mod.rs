@@ -11,6 +11,7 @@ mod assertion;
 mod classes;
 mod clients;
 mod crossing;
+mod domain;
 mod external;
 mod isolation;
 mod matrix;
@@ -28,6 +29,8 @@ pub use answer::{
 pub use assertion::Counterexample;
 pub(crate) use classes::as_one;
 pub use matrix::{Class, Listening, Matrix, Opening, Owner};
+
+use path::Asked;
 
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
@@ -93,7 +96,11 @@ impl<'t> Reach<'t> {
     /// Checks connections from `from` to `to` on `ports`. Without ports, checks every port that the servers listen on.
     #[must_use]
     pub fn ask(&self, from: &[Endpoint], to: &[Endpoint], ports: Option<Ports>) -> Reachability {
-        let topology = self.topology;
+        Reachability { alike: self.answer(from, to, Asked { ports, route: None }), asked: ports }
+    }
+
+    fn answer(&self, from: &[Endpoint], to: &[Endpoint], asked: Asked<'_>) -> Vec<Alike> {
+        let (topology, ports) = (self.topology, asked.ports);
         let [clients, mut servers] = self
             .over_internet(from, to)
             .unwrap_or_else(|| [self.ends(from, Role::Client), self.ends(to, Role::Server(ports))]);
@@ -107,7 +114,7 @@ impl<'t> Reach<'t> {
         if servers.iter().any(listens) {
             servers.retain(listens);
         }
-        Reachability { alike: self.alike(clients, servers, ports), asked: ports }
+        self.alike(clients, servers, asked)
     }
 
     /// Returns the IPv6 rules. The matrix does not cover them.

@@ -3,6 +3,7 @@
 use super::answer::{Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use crate::policy::Endpoints;
 use crate::scalar::{PortRange, Ports};
+use crate::topology::DomainRoute;
 
 /// A [`Way`] under construction.
 pub(super) struct Path<'q> {
@@ -16,6 +17,16 @@ pub(super) struct Question<'q> {
     pub(super) client: &'q ReachEndpoint,
     pub(super) server: &'q ReachEndpoint,
     pub(super) ports: Ports,
+    /// The route of the requests, if the query is about a domain.
+    pub(super) route: Option<&'q DomainRoute>,
+}
+
+/// The traffic that a query is about.
+#[derive(Clone, Copy)]
+pub(super) struct Asked<'q> {
+    /// `None` for every port that the server listens on.
+    pub(super) ports: Option<Ports>,
+    pub(super) route: Option<&'q DomainRoute>,
 }
 
 impl<'q> Path<'q> {

@@ -10,7 +10,9 @@ use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner, Route};
 use crate::policy::private;
 use crate::policy::{DirectRouting, Endpoints, Member};
 use crate::scalar::{ListenerProtocol, PortNumber, PortRange, Ports, Protocol, Publish};
-use crate::topology::{InstanceId, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceNetwork, TargetGroup};
+use crate::topology::{
+    DomainRoute, InstanceId, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceNetwork, TargetGroup,
+};
 
 const LOCALHOST: Ipv4Addr = Ipv4Addr::LOCALHOST;
 
@@ -26,8 +28,14 @@ enum Behind {
 
 impl Reach<'_> {
     /// Returns every path from `client` to the ports of `server`. If none exists, returns one blocked path.
-    pub(super) fn ways(&self, client: &ReachEndpoint, server: &ReachEndpoint, ports: Ports) -> Vec<Way> {
-        let question = &Question { client, server, ports };
+    pub(super) fn ways(
+        &self,
+        client: &ReachEndpoint,
+        server: &ReachEndpoint,
+        ports: Ports,
+        route: Option<&DomainRoute>,
+    ) -> Vec<Way> {
+        let question = &Question { client, server, ports, route };
         let mut ways = match server {
             _ if ports.protocol == Protocol::Ip && self.node(server).is_some() => {
                 vec![self.of_protocol(question)]
@@ -63,7 +71,7 @@ impl Reach<'_> {
 
     /// Returns the path of a whole protocol to a node. The kernel receives it, so it needs no listener.
     fn of_protocol(&self, question: &Question<'_>) -> Way {
-        let Question { client, server, ports } = *question;
+        let Question { client, server, ports, .. } = *question;
         let path = self.cross(Path::new(question), client, server, ports);
         if !self.has_own_network(server) {
             return path.done(Via::Direct);
@@ -581,7 +589,7 @@ impl Reach<'_> {
         let listens =
             balancer.listeners.iter().any(|listener| listener.listen.sockets().any(|own| own == ports));
         if listens {
-            return path.taken_by(balancer.name.to_string());
+            return self.served_by_route(path.taken_by(balancer.name.to_string()));
         }
         // A listener has one port.
         let is_one = ports.range.first() == ports.range.last() && ports.protocol == Protocol::Tcp;

@@ -134,7 +134,7 @@ fn change(
 
 /// Suggests a `traffic-to` entry, for groups whose rules are derived from flows.
 fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
-    let Question { client, server, ports } = *question;
+    let Question { client, server, ports, .. } = *question;
     let topology = reach.topology;
     let entry = |name: &str, ports: Ports| {
         let port = ports.to_string();

@@ -2,13 +2,14 @@
 
 use indexmap::IndexSet;
 
-use super::{Listener, LoadBalancerId, ServiceId, TargetGroup, Topology};
+use super::{Listener, ListenerRule, LoadBalancerId, RuleSettings, ServiceId, TargetGroup, Topology};
+use crate::scalar::{Ports, Protocol};
 
 /// The ports on which the ingress controller of Kubernetes serves Rancher.
 const RANCHER_PORTS: [u16; 2] = [80, 443];
 
 /// The destination of some requests for a domain at one listener.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct DomainRoute {
     /// The host name. It can have a wildcard.
@@ -19,10 +20,28 @@ pub struct DomainRoute {
     pub balancer: LoadBalancerId,
     /// The port of the listener.
     pub port: u16,
-    /// The other host name, if the listener redirects this one.
-    pub redirects_to: Option<String>,
+    /// The listener's decision about these requests.
+    pub action: RouteAction,
+    /// The clients, passwords and pages of the rule that takes the requests. Without a rule, there are none.
+    pub settings: RuleSettings,
     /// The services that get the requests, each with the port that it listens on. Empty if no service gets them.
     pub servers: Vec<(ServiceId, u16)>,
+}
+
+/// The decision of a listener about a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RouteAction {
+    /// The request goes to a target group.
+    Forward,
+    /// The domain has rules only for other paths, so the request goes to the listener's default target group.
+    FallBack,
+    /// The client is sent to this host name.
+    RedirectToHost(String),
+    /// The client is sent to this port.
+    RedirectToPort(u16),
+    /// The listener answers with the status 404.
+    NotFound,
 }
 
 impl DomainRoute {
@@ -43,30 +62,58 @@ impl Topology {
         let mut routes = Vec::new();
         for (balancer, listener) in self.listeners_with_balancers() {
             for domain in self.names_of_listener(balancer, listener) {
-                routes.extend(self.routes_at(balancer, listener, &domain));
+                routes.extend(self.routes_of_path(balancer, listener, &domain, ""));
             }
         }
         routes
     }
 
-    /// Returns the routes of `DOMAIN` or of `DOMAIN/PATH`. The result is empty if no listener names the domain.
+    /// Returns the routes of `DOMAIN` or of `DOMAIN/PATH` at the listeners that name the domain.
     ///
-    /// With a path, each listener has at most one route. A wildcard in the topology file matches the names below it.
+    /// With a path, each listener has one route. A wildcard in the topology file matches the names below it.
     #[must_use]
     pub fn routes_of_domain(&self, address: &str) -> Vec<DomainRoute> {
-        let (host, path) = address.split_at(address.find('/').unwrap_or(address.len()));
-        let domain = host.trim_end_matches('.').to_ascii_lowercase();
+        let Some((domain, path)) = split(address) else { return Vec::new() };
         let mut routes = Vec::new();
         for (balancer, listener) in self.listeners_with_balancers() {
-            if !self.names_of_listener(balancer, listener).iter().any(|name| is_match(name, &domain)) {
-                continue;
+            if self.names_of_listener(balancer, listener).iter().any(|name| is_match(name, &domain)) {
+                routes.extend(self.routes_of_path(balancer, listener, &domain, path));
             }
-            let candidates = self.routes_at(balancer, listener, &domain);
-            if path.is_empty() {
-                routes.extend(candidates);
-            } else {
-                routes.extend(candidates.into_iter().find(|route| accepts(&route.paths, path)));
+        }
+        routes
+    }
+
+    /// Returns the routes of such an address on some ports of a load balancer, whether their listeners name the domain or not.
+    pub(crate) fn routes_on_ports(
+        &self,
+        address: &str,
+        balancer: LoadBalancerId,
+        ports: Ports,
+    ) -> Vec<DomainRoute> {
+        let Some((domain, path)) = split(address) else { return Vec::new() };
+        let mut routes = Vec::new();
+        for listener in &self[balancer].listeners {
+            if ports.protocol == Protocol::Tcp && ports.range.contains(listener.listen.port) {
+                routes.extend(self.routes_of_path(balancer, listener, &domain, path));
             }
+        }
+        routes
+    }
+
+    /// An empty `path` stands for all paths that the listener serves.
+    fn routes_of_path(
+        &self,
+        balancer: LoadBalancerId,
+        listener: &Listener,
+        domain: &str,
+        path: &str,
+    ) -> Vec<DomainRoute> {
+        let mut routes = self.routes_at(balancer, listener, domain);
+        if !path.is_empty() {
+            routes.retain(|route| accepts(&route.paths, path));
+            routes.truncate(1);
+        } else if routes.len() > 1 {
+            routes.retain(|route| matches!(route.action, RouteAction::Forward | RouteAction::FallBack));
         }
         routes
     }
@@ -90,30 +137,35 @@ impl Topology {
         names
     }
 
-    /// Returns the routes of a domain in the order in which the listener tries them.
+    /// Returns the routes of a domain in the order in which the listener tries them. The last one takes every path.
     fn routes_at(&self, balancer: LoadBalancerId, listener: &Listener, domain: &str) -> Vec<DomainRoute> {
-        let route = |paths: &[String], group: Option<&TargetGroup>| DomainRoute {
+        let route = |action, rule: Option<&ListenerRule>, group: Option<&TargetGroup>| DomainRoute {
             domain: domain.to_owned(),
-            paths: paths.to_vec(),
+            paths: rule.map(|rule| rule.paths.clone()).unwrap_or_default(),
             balancer,
             port: listener.listen.port,
-            redirects_to: None,
+            action,
+            settings: rule.map(|rule| rule.settings.clone()).unwrap_or_default(),
             servers: group.map(|group| self.servers_of_group(group)).unwrap_or_default(),
         };
         let mut redirects = listener.host_redirects.iter();
         if let Some(redirect) = redirects.find(|redirect| is_match(&redirect.from.to_string(), domain)) {
-            return vec![DomainRoute { redirects_to: Some(redirect.to.to_string()), ..route(&[], None) }];
+            return vec![route(RouteAction::RedirectToHost(redirect.to.to_string()), None, None)];
         }
         let mut routes = Vec::new();
         for rule in listener.rules.iter().filter(|rule| accepts(&rule.hosts, domain)) {
-            routes.push(route(&rule.paths, Some(listener.group_of(rule))));
+            routes.push(route(RouteAction::Forward, Some(rule), Some(listener.group_of(rule))));
             if rule.paths.is_empty() {
                 return routes;
             }
         }
-        if routes.is_empty() || listener.default_group().is_some() {
-            routes.push(route(&[], listener.default_group()));
-        }
+        let action = match (listener.default_group(), listener.redirect) {
+            (Some(_), _) if routes.is_empty() => RouteAction::Forward,
+            (Some(_), _) => RouteAction::FallBack,
+            (None, Some(target)) => RouteAction::RedirectToPort(target.port),
+            (None, None) => RouteAction::NotFound,
+        };
+        routes.push(route(action, None, listener.default_group()));
         routes
     }
 
@@ -126,6 +178,13 @@ impl Topology {
         }
         servers
     }
+}
+
+/// Returns the host name in lowercase and the path, without a query. Returns `None` for an address with a user or a port.
+fn split(address: &str) -> Option<(String, &str)> {
+    let (host, rest) = address.split_at(address.find('/').unwrap_or(address.len()));
+    let path = rest.split(['?', '#']).next().unwrap_or_default();
+    (!host.contains(['@', ':'])).then(|| (host.trim_end_matches('.').to_ascii_lowercase(), path))
 }
 
 /// A rule without patterns accepts every text.

@@ -61,7 +61,7 @@ pub use database::DatabaseUser;
 pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;
-pub use domain_routes::DomainRoute;
+pub use domain_routes::{DomainRoute, RouteAction};
 pub use endpoint::{Endpoint, EndpointError};
 pub use external::External;
 pub use files::{ConfigFile, Sources};

@@ -1,6 +1,5 @@
 //! The answer of `reach`. Its JSON Schema is generated from the same types.
 
-mod domain;
 mod words;
 
 use rancher_topology::Topology;
@@ -36,6 +35,9 @@ pub struct Reached {
     /// The assumptions about routes and rules that another configuration owns. Absent without an existing VPC.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub assumes: Vec<String>,
+    /// For a domain: the responses that come from the load balancer itself, such as a redirect. Absent without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remarks: Vec<String>,
     /// A remark on the whole answer.
     #[serde(skip)]
     pub note: Option<&'static str>,
@@ -240,14 +242,16 @@ pub fn ask(
 ) -> Result<Reached, InvalidQuestion> {
     let topology = analysis.topology;
     let clients = named(topology, from)?;
-    let answer = match named(topology, to) {
-        Ok(servers) => analysis.reach().ask(&clients, &servers, port),
+    let (answer, remarks) = match named(topology, to) {
+        Ok(servers) => {
+            let is_domain_too = !topology.routes_of_domain(to).is_empty();
+            let remark = is_domain_too
+                .then(|| format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
+            (analysis.reach().ask(&clients, &servers, port), Vec::from_iter(remark))
+        }
         Err(unknown) => {
-            let routes = topology.routes_of_domain(to);
-            if routes.is_empty() {
-                return Err(unknown);
-            }
-            domain::ask(analysis, &clients, &routes, port)
+            let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
+            (answer, words::responses(&routes))
         }
     };
     if answer.alike.is_empty() {
@@ -264,6 +268,7 @@ pub fn ask(
         verdict: Said::of(answer.verdict()),
         answers: answer.alike.iter().map(|alike| group(analysis, alike, detail)).collect(),
         assumes: topology.assumptions_about_network(),
+        remarks,
         note: is_not_enforced.then_some(
             "the rendered host firewalls filter inbound traffic only. On plain\n\
              machines, a missing outbound rule does not block the connection.",
@@ -303,6 +308,11 @@ fn help_for_unknown_name(topology: &Topology, word: &str) -> String {
     let domains: Vec<String> = topology.domain_routes().iter().map(DomainRoute::address).collect();
     // A user can paste a URL.
     let address = word.split_once("://").map_or(word, |(_, address)| address);
+    if let Some((host, port)) = address.split('/').next().and_then(|server| server.split_once(':'))
+        && !topology.routes_of_domain(host).is_empty()
+    {
+        return format!("did you mean `{host} --port {port}`?");
+    }
     if !topology.routes_of_domain(address).is_empty() {
         return format!("did you mean `{address}`?");
     }

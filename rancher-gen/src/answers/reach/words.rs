@@ -1,8 +1,10 @@
 //! The sentences of an answer of `reach`.
 
+use indexmap::IndexSet;
 use rancher_topology::Topology;
 use rancher_topology::policy::Verdict;
 use rancher_topology::reach::{Alike, Cause, Hop, HopKind, Refusal, Via, Way};
+use rancher_topology::topology::{DomainRoute, RouteAction};
 
 use crate::answers::Analysis;
 use crate::answers::names::all_names;
@@ -16,6 +18,28 @@ pub(super) fn verb(topology: &Topology, alike: &Alike) -> &'static str {
         (Verdict::No, 1) => "does not reach",
         (Verdict::No, _) => "do not reach",
     }
+}
+
+/// Describes the requests that the load balancer answers itself, although the connection is allowed.
+pub(super) fn responses(routes: &[DomainRoute]) -> Vec<String> {
+    let mut sentences = IndexSet::new();
+    for route in routes {
+        let address = route.address();
+        sentences.extend(match &route.action {
+            RouteAction::RedirectToHost(host) => Some(format!("{address} redirects to {host}")),
+            RouteAction::RedirectToPort(port) => {
+                Some(format!("port {} redirects to port {port}", route.port))
+            }
+            _ => None,
+        });
+        if !route.settings.users.is_empty() {
+            sentences.insert(format!("{address} asks for a password"));
+        }
+        if route.settings.is_in_maintenance {
+            sentences.insert(format!("{address} is in maintenance, so the load balancer answers 503"));
+        }
+    }
+    sentences.into_iter().collect()
 }
 
 pub(super) fn reason(analysis: &Analysis<'_>, alike: &Alike) -> String {

@@ -17,6 +17,7 @@ pub(super) fn human(file: &str, answer: &Reached) -> String {
         parts.join("\n")
     };
     out.extend(answer.note.map(|note| format!("\nnote: {note}\n")));
+    out.extend(answer.remarks.iter().map(|remark| format!("\nnote: {remark}\n")));
     if !answer.assumes.is_empty() {
         out.push_str("\nthe network exists, so this answer assumes that:\n");
         out.extend(answer.assumes.iter().map(|sentence| paragraph("  - ", sentence)));

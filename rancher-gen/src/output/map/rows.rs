@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 use ipnet::IpNet;
 use rancher_topology::collections::CollectBTree as _;
+use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::{LoadBalancerKind, Provider};
 use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::lint::Report;
 use rancher_topology::policy::Member;
 use rancher_topology::topology::{
-    Backup, DatabaseId, ExternalId, LoadBalancerId, MeshId, NodeId, PoolId, ServiceId, SubnetId,
+    Backup, DatabaseId, ExternalId, LoadBalancerId, MeshId, NodeId, PoolId, RouteAction, ServiceId, SubnetId,
 };
 use rancher_topology::{Severity, Span, Topology};
 
@@ -302,18 +303,30 @@ fn status(topology: &Topology, subject: Subject) -> [String; 2] {
 
 /// Gives each domain to the services that get its requests. A domain without such a service goes to its load balancer.
 pub(super) fn add_domains(topology: &Topology, positions: &BTreeMap<Subject, usize>, rows: &mut [Row]) {
-    let routes = topology.domain_routes();
-    let mut rows_of_domains: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
+    let mut routes = topology.domain_routes();
+    // The default service of a listener also gets the remaining paths of other sites. If it has a domain of its own, those are not its sites.
+    routes.order_by_key(|route| route.action == RouteAction::FallBack);
+    let mut rows_with_own_domain = BTreeSet::new();
+    let mut rows_of_addresses: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+    let mut served_domains = BTreeSet::new();
     for route in &routes {
         for (service, _) in &route.servers {
             let subject = Subject::of(topology, FlowEndpoint::Service(*service), Subject::ToInternet);
             let Some(&row) = positions.get(&subject) else { continue };
+            if route.action != RouteAction::FallBack {
+                rows_with_own_domain.insert(row);
+            } else if rows_with_own_domain.contains(&row) {
+                continue;
+            }
             rows[row].domains.insert(route.address());
-            rows_of_domains.entry(&route.domain).or_default().insert(row);
+            rows_of_addresses.entry(route.address()).or_default().insert(row);
+            served_domains.insert(&route.domain);
         }
     }
-    for route in routes.iter().filter(|route| !rows_of_domains.contains_key(route.domain.as_str())) {
-        if let Some(targets) = route.redirects_to.as_deref().and_then(|target| rows_of_domains.get(target)) {
+    for route in routes.iter().filter(|route| !served_domains.contains(&route.domain)) {
+        if let RouteAction::RedirectToHost(host) = &route.action
+            && let Some(targets) = rows_of_addresses.get(host)
+        {
             for row in targets {
                 rows[*row].redirects.insert(route.domain.clone());
             }

@@ -82,9 +82,7 @@ impl Page<'_> {
 
     fn reason_to_withhold(&self, path: &str) -> Option<String> {
         if self.tree().is_withheld(path) {
-            return Some(
-                "This file has text from `files` of a service, which can contain a password.".to_owned(),
-            );
+            return Some("This file has text from a file of yours, which can contain a password.".to_owned());
         }
         // Each format quotes a value in its own way, so a search for the value could miss it. Firewall rules have no
         // settings of services.

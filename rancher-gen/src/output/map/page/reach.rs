@@ -45,7 +45,9 @@ impl Page<'_> {
         let more = answer.answers.len().checked_sub(MOST_GROUPS).filter(|more| *more > 0);
         let more = more.map(|more| format!("The command lists {more} more answers."));
         let notes = Block::notes(
-            more.into_iter().chain(answer.note.map(|note| format!("Note: {}", note.replace('\n', " ")))),
+            more.into_iter()
+                .chain(answer.note.map(|note| format!("Note: {}", note.replace('\n', " "))))
+                .chain(answer.remarks.iter().map(|remark| format!("Note: {remark}."))),
         );
         let blocks = answer.answers.iter().take(MOST_GROUPS).filter_map(card).chain([notes]);
         let is_asked = |row: &Row| {
@@ -53,6 +55,7 @@ impl Page<'_> {
             word == Some(from) && row.subject != Subject::ToInternet
                 || word == Some(to) && row.subject != Subject::FromInternet
                 || row.domains.contains(to)
+                || row.redirects.contains(to)
         };
         let rows = self.map.rows.iter().enumerate().filter(|(_, row)| is_asked(row));
         let marks = rows.map(|(position, _)| (format!("r{position}"), "selected")).collect();

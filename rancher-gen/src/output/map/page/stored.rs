@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::Page;
 use super::pack::pack;
+use crate::output::map::rows::Subject;
 use crate::parallel;
 
 /// The most rows, columns and flows with details.
@@ -20,6 +21,9 @@ const MOST_WORK: usize = 80_000;
 
 /// Three failures at once are stored only if so few things can fail.
 const MOST_FOR_TRIPLES: usize = 6;
+
+/// The answers about so many domains come before those about flows.
+const MOST_EARLY_DOMAINS: usize = 20;
 
 /// The most questions that a thread answers and compresses together. Smaller batches compress less well.
 const MOST_PER_BATCH: usize = 48;
@@ -39,7 +43,8 @@ impl Page<'_> {
             MOST_BYTES.saturating_sub(rest + parts.iter().map(String::len).sum::<usize>()).max(LEAST_BYTES);
         let mut seen = BTreeSet::new();
         let questions = self.questions().filter(|question| seen.insert(question.clone()));
-        parts.extend(self.packed(&questions.take(MOST_WORK / self.size()).collect::<Vec<_>>(), room));
+        let most_questions = MOST_WORK / (self.size() + self.domains().len());
+        parts.extend(self.packed(&questions.take(most_questions).collect::<Vec<_>>(), room));
         parts
     }
 
@@ -93,8 +98,13 @@ impl Page<'_> {
         let pairs = (0..map.rows.len()).flat_map(|from| (0..map.rows.len()).map(move |to| (from, to)));
         let pairs = pairs.filter_map(|(from, to)| self.path_question(from, to));
         let domains = self.domains();
-        let visits: Vec<String> = domains.iter().map(|domain| format!("from=internet&to={domain}")).collect();
-        let clients = map.rows.iter().filter_map(|row| row.word.as_deref());
+        let visits: Vec<String> = domains
+            .iter()
+            .take(MOST_EARLY_DOMAINS)
+            .map(|domain| format!("from=internet&to={domain}"))
+            .collect();
+        let clients = map.rows.iter().filter(|row| !matches!(row.subject, Subject::Balancer(_)));
+        let clients = clients.filter_map(|row| row.word.as_deref());
         let other_visits = clients.flat_map(move |from| {
             domains.iter().map(|domain| format!("from={from}&to={domain}")).collect::<Vec<_>>()
         });
