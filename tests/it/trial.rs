@@ -100,5 +100,5 @@ fn no_command_falls_back_to_the_real_nodes() {
 #[test]
 fn advice_about_the_command_line_leads_to_the_trial_too() {
     let printed = refusal(include_str!("../../examples/shop/topology.yaml"), "run --trial web", None);
-    assert_says(&printed, "rancher-gen exec --trial FILE web");
+    assert_says(&printed, "rancher-gen exec --trial topology.yaml web");
 }

@@ -54,7 +54,7 @@ fn one_off_commands_work_after_a_failed_migration(pair: &Pair) {
     pair.cluster.run("n-2", "docker stop -t 0 web");
     assert_says(
         &pair.cluster.ends_with(1, "exec web --node n-2 -- true"),
-        "rancher-gen run FILE web -- COMMAND",
+        "rancher-gen run topology.yaml web -- COMMAND",
     );
     assert_eq!(one_off(pair, "web --node n-2", version, 0).0, "1 first 1\n");
     assert_eq!(pair.cluster.run("n-2", "docker ps -q --filter name=web"), "");

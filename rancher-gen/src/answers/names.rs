@@ -1,5 +1,6 @@
 //! Formatting of endpoints.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 use rancher_topology::Topology;
@@ -19,8 +20,15 @@ pub fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
         words.truncate(MOST - 1);
         words.push(format!("{more} more"));
     }
+    with_and(&words)
+}
+
+/// Joins words as `a, b and c`.
+#[doc(hidden)]
+#[must_use]
+pub fn with_and<T: Borrow<str>>(words: &[T]) -> String {
     match words.split_last() {
-        Some((last, before)) if !before.is_empty() => format!("{} and {last}", before.join(", ")),
+        Some((last, before)) if !before.is_empty() => format!("{} and {}", before.join(", "), last.borrow()),
         _ => words.concat(),
     }
 }

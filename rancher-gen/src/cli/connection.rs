@@ -1,7 +1,7 @@
 //! The options that lead to the nodes.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use rancher_gen::deploy::{Cluster, Event};
 use rancher_gen::remote::{Access, Connection};
@@ -9,7 +9,7 @@ use rancher_topology::Topology;
 
 use super::Failure;
 use super::input::Input;
-use super::trial::Trial;
+use super::trial::{self, Trial};
 
 /// The options of the commands that connect to the nodes.
 #[derive(Debug, Default, clap::Args)]
@@ -31,6 +31,8 @@ pub(super) struct ConnectionArgs {
     /// Use the nodes of `rancher-gen trial up` on this machine, and not the real ones. The trial has its own login
     #[arg(long, conflicts_with_all = ["rendered", "deployment"])]
     trial: bool,
+    #[arg(skip)]
+    entered: OnceLock<Trial>,
 }
 
 impl ConnectionArgs {
@@ -39,8 +41,17 @@ impl ConnectionArgs {
     }
 
     /// Returns the running trial of the file, if the command is meant for it.
-    pub(super) fn trial(&self, input: &Input, topology: &Topology) -> Result<Option<Trial>, Failure> {
-        if self.trial { Trial::enter(input, topology).map(Some) } else { Ok(None) }
+    pub(super) fn trial(&self, input: &Input, topology: &Topology) -> Result<Option<&Trial>, Failure> {
+        if !self.trial {
+            return Ok(None);
+        }
+        if let Some(entered) = self.entered.get() {
+            // `serve` follows the edits of the file, and one of them could lead to real servers.
+            trial::limits::check(topology)?;
+            return Ok(Some(entered));
+        }
+        let entered = Trial::enter(input, topology)?;
+        Ok(Some(self.entered.get_or_init(|| entered)))
     }
 
     pub(super) fn access(&self, input: &Input, topology: &Topology) -> Result<Access, Failure> {

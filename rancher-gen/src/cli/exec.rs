@@ -84,7 +84,7 @@ fn running_check(container: &str, service: &str) -> String {
         "case $(docker inspect --type=container -f '{{{{.State.Status}}}}' {} 2>/dev/null || echo absent) in \
          *absent | created | restarting | exited | dead) echo {} >&2; exit 1 ;; esac",
         quoted(container),
-        quoted(&super::trial::advice::redirected(&advice))
+        quoted(&super::advice::in_message(&advice))
     )
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rancher_gen::answers::names::with_and;
 use rancher_gen::deploy::{Deployment, build_name, split_image};
 use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
@@ -111,7 +112,7 @@ fn changed_images(
             _ => format!("{service} {tag}"),
         });
     }
-    parts.extend(built.iter().map(|(version, services)| format!("{} {version}", services.join(" and "))));
+    parts.extend(built.iter().map(|(version, services)| format!("{} {version}", with_and(services))));
     if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
 }
 

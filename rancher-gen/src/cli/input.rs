@@ -45,8 +45,11 @@ impl Input {
 
     /// Returns the file and its environment as words of a command that the user can run.
     pub(super) fn words(&self) -> String {
+        self.file_word() + &super::environment::option(self.environment())
+    }
+
+    pub(super) fn file_word(&self) -> String {
         self.file().map_or_else(|| "FILE".to_owned(), |path| quoted(&path.to_string_lossy()))
-            + &super::environment::option(self.environment())
     }
 
     /// Reads and resolves the topology.

@@ -1,5 +1,6 @@
 //! The command line. Each subcommand has a module that takes its arguments and returns an exit code.
 
+mod advice;
 mod apply;
 mod audit;
 mod changed_files;
@@ -151,7 +152,7 @@ Exit codes:
 pub(crate) fn run() -> Exit {
     let command = default_file::in_usage(help::grouped(Cli::command()), "");
     let words: Vec<_> = std::env::args_os().collect();
-    let matches = default_file::parse(&command, &words).inspect(trial::advice::follow);
+    let matches = default_file::parse(&command, &words).inspect(advice::follow);
     let cli = match matches.and_then(|mut all| Cli::from_arg_matches_mut(&mut all)) {
         Ok(cli) => cli,
         Err(error) => {
@@ -241,7 +242,7 @@ impl Compared {
 
 /// Prints to the standard output. A closed pipe (`| head`) is not an error and does not change the exit code.
 fn print(text: &str) -> Result<(), Failure> {
-    let text = &*trial::advice::redirected(text);
+    let text = &*advice::in_output(text);
     let text = if std::io::stdout().is_terminal() { visible(text) } else { text.into() };
     let mut out = anstream::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -258,7 +259,7 @@ fn json(value: &impl Serialize) -> String {
 
 /// Prints to the standard error.
 fn tell(text: &str) {
-    let text = &*trial::advice::redirected(text);
+    let text = &*advice::in_message(text);
     let text = if std::io::stderr().is_terminal() { visible(text) } else { text.into() };
     let _ = write!(anstream::stderr().lock(), "{text}");
 }

@@ -71,8 +71,9 @@ fn outputs() -> PossibleValuesParser {
     PossibleValuesParser::new(output::ALL.map(output::Output::name))
 }
 
-/// Loads the folder of `--templates`, and warns about its files that have no effect.
-pub(super) fn own_templates(folder: &Path) -> Result<Templates, Failure> {
+/// Loads the folder of `--templates`, if there is one, and warns about its files that have no effect.
+pub(super) fn templates(folder: Option<&Path>) -> Result<Templates, Failure> {
+    let Some(folder) = folder else { return Ok(Templates::embedded()) };
     let templates = Templates::from_dir(folder)?;
     for (path, near) in templates.ignored(folder) {
         super::tell(&format!("warning: {} is ignored: no template has this path\n", path.display()));
@@ -84,10 +85,7 @@ pub(super) fn own_templates(folder: &Path) -> Result<Templates, Failure> {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let templates = match &args.templates {
-        Some(folder) => own_templates(folder)?,
-        None => Templates::embedded(),
-    };
+    let templates = templates(args.templates.as_deref())?;
     let project = args.sources.project(&args.input);
     let (source, report) = args.input.report(Some(&project))?;
     let Some(topology) = &report.topology else {

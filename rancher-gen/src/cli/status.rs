@@ -64,13 +64,6 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let cluster = args.connection.cluster(&args.input, &topology)?;
     let mut status = cluster.status();
     let audits = if args.audit { audit_nodes(&cluster, &topology, &mut status) } else { Vec::new() };
-    if args.format == Format::Human
-        && let Some(file) = args.input.file()
-    {
-        for text in status.problems.iter_mut().chain(&mut status.warnings) {
-            *text = text.replace(" FILE", &format!(" {}", file.display()));
-        }
-    }
     super::print(&match args.format {
         Format::Human if audits.is_empty() => human(&status),
         Format::Human => human(&status) + "\n" + &audit::human(&audits),

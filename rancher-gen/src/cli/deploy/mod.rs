@@ -106,7 +106,7 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
     }
     let version = Version::new(topology, source.text.clone(), &common.templates()?)?;
     let mut edited = file.filter(|_| source.text != read.source.text);
-    if let Some(trial) = &trial {
+    if let Some(trial) = trial {
         trial.prepare_deployment(version.topology(), options, &mut secrets)?;
         if let Some(path) = edited.take() {
             super::tell(&format!(

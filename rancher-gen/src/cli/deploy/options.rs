@@ -178,9 +178,6 @@ impl CommonArgs {
     }
 
     pub(in crate::cli) fn templates(&self) -> Result<Arc<Templates>, Failure> {
-        self.templates
-            .as_deref()
-            .map_or_else(|| Ok(Templates::embedded()), crate::cli::render::own_templates)
-            .map(Arc::new)
+        crate::cli::render::templates(self.templates.as_deref()).map(Arc::new)
     }
 }

@@ -109,13 +109,12 @@ impl<'a> Run<'a> {
     ) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.input.words(), printer.start.elapsed().as_secs());
-        // The planner and the nodes do not know the command line.
+        // Only these two commands take the files of secrets.
         let add = |words: String, path: &PathBuf| words + " --secrets " + &quoted(&path.to_string_lossy());
         let words = self.secrets.iter().fold(self.args.input.words(), add);
         let summary = summary
             .replace(" restore FILE", &format!(" restore {words}"))
-            .replace(" deploy FILE", &format!(" deploy {words}"))
-            .replace(" rollback FILE", &format!(" rollback {}", self.args.input.words()));
+            .replace(" deploy FILE", &format!(" deploy {words}"));
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));

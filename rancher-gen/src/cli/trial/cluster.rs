@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::path::PathBuf;
 
 use rancher_gen::deploy::{Options, Secrets, Source};
 use rancher_gen::exit::Exit;
@@ -11,7 +10,7 @@ use rancher_gen::tree::digest;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Node, NodeId};
 
-use super::containers::{self, Container, PROXY_PORT};
+use super::containers::{self, Container};
 use super::{INTERNET_SCRIPT, NODE_SCRIPT, docker, images, limits, secrets, settings};
 use crate::cli::input::Input;
 use crate::cli::remote::{Access, on_all};
@@ -19,9 +18,7 @@ use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
 use crate::cli::{Failure, tell};
 
-/// One command can enter its trial several times.
-static IS_ANNOUNCED: AtomicBool = AtomicBool::new(false);
-
+#[derive(Debug)]
 pub(in crate::cli) struct Trial {
     /// The name of its volume, and the start of the names of its containers.
     pub(super) name: String,
@@ -52,7 +49,7 @@ impl Trial {
         Ok(Self { name, folder, file: input.words() })
     }
 
-    /// Returns the running trial of a file, and tells the user once that the command is about it.
+    /// Returns the running trial of a file, and tells the user that the command is about it.
     pub(in crate::cli) fn enter(input: &Input, topology: &Topology) -> Result<Self, Failure> {
         limits::check(topology)?;
         let trial = Self::of(input)?;
@@ -63,23 +60,20 @@ impl Trial {
             return Err(Failure::said(Exit::No, "this file has no running trial")
                 .and(format!("to start it: rancher-gen trial up {}", trial.file)));
         }
-        if !IS_ANNOUNCED.swap(true, Ordering::Relaxed) {
-            let is_off = |address| {
-                containers.iter().any(|container| container.address == Some(address) && !container.is_running)
-            };
-            let off: Vec<&str> = topology
-                .nodes
-                .iter()
-                .filter(|node| is_off(node.address))
-                .map(|node| node.name.as_str())
-                .collect();
-            let off =
-                if off.is_empty() { String::new() } else { format!("; switched off: {}", listed(&off)) };
-            tell(&format!(
-                "trial: this is the trial of {} on this machine, and not the real cluster{off}\n",
-                topology.name
-            ));
-        }
+        let is_off = |address| {
+            containers.iter().any(|container| container.address == Some(address) && !container.is_running)
+        };
+        let off: Vec<&str> = topology
+            .nodes
+            .iter()
+            .filter(|node| is_off(node.address))
+            .map(|node| node.name.as_str())
+            .collect();
+        let off = if off.is_empty() { String::new() } else { format!("; switched off: {}", listed(&off)) };
+        tell(&format!(
+            "trial: this is the trial of {} on this machine, and not the real cluster{off}\n",
+            topology.name
+        ));
         Ok(trial)
     }
 
@@ -290,37 +284,6 @@ impl Trial {
         let archive = archive_of(files).map_err(|error| Failure::io("the trial's settings", &error))?;
         self.ask_internet_with(&["configure"], &archive).map(drop)
     }
-
-    /// Returns the address of the proxy through which this machine reaches the sites.
-    pub(super) fn proxy(&self) -> Result<String, Failure> {
-        Ok(docker::run(&["port", &self.internet(), PROXY_PORT])?.trim().to_owned())
-    }
-
-    fn write_client_settings(&self) -> Result<(), Failure> {
-        let in_quotes =
-            |name: &str| serde_json::Value::from(self.folder.join(name).to_string_lossy()).to_string();
-        // Each host passes the trial's internet, so neither the user's settings nor DNS can lead to a real server.
-        let ssh = format!(
-            "User root\nIdentityFile {}\nIdentitiesOnly yes\nIdentityAgent none\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n\
-             GlobalKnownHostsFile /dev/null\nLogLevel error\nProxyCommand docker exec --interactive {} {INTERNET_SCRIPT} connect '%h'\n",
-            in_quotes("key").replace('%', "%%"),
-            self.internet()
-        );
-        // An exception in NO_PROXY would lead to the real site.
-        let curl =
-            format!("proxy = {}\nnoproxy = \"\"\ncacert = {}\n", self.proxy()?, in_quotes("authorities.pem"));
-        // `ssh` is the last one, because `enter` takes it for the sign of a finished start.
-        for (name, text) in [
-            ("key", self.read("key")?),
-            ("authorities.pem", self.read("authorities.pem")?),
-            ("curl", curl),
-            ("ssh", ssh),
-        ] {
-            write_private(&self.folder, name, &text)
-                .map_err(|error| Failure::io(self.folder.join(name).display(), &error))?;
-        }
-        Ok(())
-    }
 }
 
 fn state_folder() -> Result<PathBuf, Failure> {
@@ -332,15 +295,6 @@ fn state_folder() -> Result<PathBuf, Failure> {
                 .and("set HOME or XDG_STATE_HOME"))
         }
     }
-}
-
-/// Only the user can read a temporary file, and the rename keeps that.
-fn write_private(folder: &Path, name: &str, text: &str) -> std::io::Result<()> {
-    fs::create_dir_all(folder)?;
-    let file = tempfile::NamedTempFile::new_in(folder)?;
-    fs::write(file.path(), text)?;
-    file.persist(folder.join(name))?;
-    Ok(())
 }
 
 fn archive_of(files: &BTreeMap<String, String>) -> std::io::Result<Vec<u8>> {

@@ -14,7 +14,7 @@ use crate::cli::simulate::words::listed;
 const MOST_NODES: usize = 100;
 
 /// Fails with all reasons why a topology has no trial.
-pub(super) fn check(topology: &Topology) -> Result<(), Failure> {
+pub(in crate::cli) fn check(topology: &Topology) -> Result<(), Failure> {
     let mut reasons = Vec::new();
     if *topology.network.provider == Provider::Aws {
         reasons.push("it is on AWS, and containers cannot stand for its networks, load balancers and databases. `plan` and `simulate` need no machines".to_owned());

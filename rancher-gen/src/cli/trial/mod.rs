@@ -3,20 +3,19 @@
 //! The real planner and installer deploy it. A trial replaces only the machines and the world around them, and nothing
 //! in it can reach a real server.
 
-pub(super) mod advice;
+mod client_settings;
 mod clients;
 mod cluster;
 mod containers;
 mod docker;
 pub(super) mod drill;
 mod images;
-mod limits;
+pub(super) mod limits;
 mod secrets;
 mod servers;
 mod settings;
 mod sites;
 
-use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use rancher_gen::exit::Exit;
@@ -26,9 +25,7 @@ use rancher_topology::Topology;
 use super::deploy::{self, CommonArgs};
 use super::input::Input;
 use super::project::SourceArgs;
-use super::remote::quoted;
 use super::{Failure, print, tell};
-use clients::Clients;
 pub(super) use cluster::Trial;
 use containers::Container;
 
@@ -135,40 +132,12 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
 
     let exit = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, |_| {})?;
     if exit == Exit::Done {
-        print(&directions(&trial, &topology)?)?;
+        print(&client_settings::directions(&trial, &topology)?)?;
     } else {
         let file = &trial.file;
         tell(&format!("\nThe trial keeps running. For further options, use: rancher-gen deploy {file}\n"));
     }
     Ok(exit)
-}
-
-/// Returns the commands that lead from this machine to the sites and the nodes.
-fn directions(trial: &Trial, topology: &Topology) -> Result<String, Failure> {
-    let path = |name: &str| quoted(&trial.folder.join(name).to_string_lossy());
-    let sites = sites::all(topology, &Clients::of(topology));
-    let urls: Vec<String> =
-        sites.iter().filter(|site| site.url.starts_with("http")).map(|site| quoted(&site.url)).collect();
-    let mut text = String::new();
-    if !urls.is_empty() {
-        text += "\nThe sites answer through the trial's proxy, which leads nowhere else:\n";
-        for url in &urls {
-            let _ = writeln!(text, "  curl --config {} {url}", path("curl"));
-        }
-        let (proxy, profile) = (trial.proxy()?, path("browser"));
-        let _ = writeln!(
-            text,
-            "  chromium --proxy-server={proxy} --ignore-certificate-errors \\\n    --user-data-dir={profile} {}",
-            urls.join(" ")
-        );
-    }
-    let (file, ssh) = (&trial.file, path("ssh"));
-    let address = topology.nodes.first().map(|node| node.address.to_string()).unwrap_or_default();
-    let _ = write!(
-        text,
-        "\nNext:\n  rancher-gen status {file}\n  ssh -F {ssh} {address}\n  rancher-gen trial drill {file}\n  rancher-gen trial down {file}\n"
-    );
-    Ok(text)
 }
 
 struct FoundNode {

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use rancher_gen::deploy::Secrets;
-use rancher_gen::output::compose;
 use rancher_topology::Topology;
 use rancher_topology::topology::Backups;
 
@@ -69,18 +68,11 @@ pub(super) fn complete(
 }
 
 fn forms(topology: &Topology) -> BTreeMap<String, Form> {
-    let mut names: Vec<String> = Vec::new();
-    for node in topology.node_ids() {
-        names.extend(compose::secrets(topology, node).iter().map(ToString::to_string));
-    }
-    for build in topology.services.iter().filter_map(|service| service.build.as_ref()) {
-        names.extend(build.secrets.values().map(ToString::to_string));
-    }
     let mut known = known_forms(topology);
     let mut forms = BTreeMap::new();
-    for name in names {
+    for name in Secrets::used_names(topology) {
         let form = known.remove(&name).unwrap_or(Form::Token);
-        forms.entry(name).or_insert(form);
+        forms.insert(name, form);
     }
     forms
 }

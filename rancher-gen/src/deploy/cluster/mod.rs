@@ -8,7 +8,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::Sources;
 
 use super::balancers::Balancers;
-use super::execute::{Confirm, Outcome, Session, aws, open_firewalls};
+use super::execute::{Confirm, NodesKind, Outcome, Session, aws, open_firewalls};
 use super::history::{Deployment, Version};
 use super::locks::holder;
 use super::progress::Progress;
@@ -290,8 +290,7 @@ impl<'t> Cluster<'t> {
                     request,
                     options,
                     progress,
-                    builds_images: false,
-                    is_trial: false,
+                    kind: NodesKind::Simulated,
                 };
                 let outcome = session.run(confirm)?;
                 return Ok((session.report(&outcome), outcome));
@@ -314,8 +313,7 @@ impl<'t> Cluster<'t> {
             request,
             options,
             progress,
-            builds_images: true,
-            is_trial: access.is_trial,
+            kind: if access.is_trial { NodesKind::Trial } else { NodesKind::Real },
         };
         if let Some(bucket) = &bucket {
             return run_with_bucket(&Session { nodes: bucket, ..session }, bucket, confirm);

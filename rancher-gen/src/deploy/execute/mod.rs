@@ -47,10 +47,16 @@ pub(super) struct Session<'a> {
     pub(super) request: &'a Request,
     pub(super) options: &'a Options,
     pub(super) progress: &'a Progress,
-    /// False for simulated nodes, so that a test never pushes an image.
-    pub(super) builds_images: bool,
-    /// True in a trial, whose nodes get each build directly.
-    pub(super) is_trial: bool,
+    pub(super) kind: NodesKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NodesKind {
+    Real,
+    /// They get each build directly.
+    Trial,
+    /// They get no build, so that a test never pushes an image.
+    Simulated,
 }
 
 /// Decides whether a plan without obstacles runs.
@@ -121,14 +127,16 @@ impl Session<'_> {
     }
 
     fn build_images(&self, survey: &mut Survey) -> Vec<Image> {
-        let Self { version, secrets, request, options, progress, is_trial, .. } = *self;
+        let Self { version, secrets, request, options, progress, kind, .. } = *self;
         // A rollback has its recorded builds.
-        let uses_sources = self.builds_images && request.installs_version() && !request.is_rollback();
+        let uses_sources =
+            kind != NodesKind::Simulated && request.installs_version() && !request.is_rollback();
         let will_be_refused = survey.members().any(|(_, machine)| machine.problem.is_some())
             || !identity::obstacles(&survey.machines, options).is_empty();
         if !uses_sources || will_be_refused {
             return Vec::new();
         }
+        let is_trial = kind == NodesKind::Trial;
         Builder { topology: &version.topology, secrets, request, options, progress, is_trial }
             .complete(survey)
     }

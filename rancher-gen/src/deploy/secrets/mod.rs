@@ -145,11 +145,19 @@ impl Secrets {
         self.values.get(name).map(String::as_str)
     }
 
+    /// Returns the names that a node or a build needs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn used_names(topology: &Topology) -> BTreeSet<String> {
+        let mut used = used_by_nodes(topology);
+        used.append(&mut used_by_builds(topology));
+        used
+    }
+
     /// Returns the names that no node and no build needs. A typing error would otherwise look like a changed secret.
     #[must_use]
     pub fn unused(&self, topology: &Topology) -> Vec<&str> {
-        let mut used = used_by_nodes(topology);
-        used.append(&mut used_by_builds(topology));
+        let used = Self::used_names(topology);
         // The last line of wrapped Base64 looks like a name without a value.
         let unused = self.values.iter().filter(|(name, _)| !used.contains(*name));
         unused.map(|(name, value)| if value.is_empty() { "a line that ends in `=`" } else { name }).collect()

@@ -30,21 +30,23 @@ pub(in crate::deploy) struct RestoreWork {
 
 impl Step for RestoreStep {
     fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
-        let task = |work: &RestoreWork| {
-            Task::new(&topology[work.node].name, ACTION, self.describe(topology, &work.action))
+        let task = |work: &[RestoreWork]| {
+            Task::new(&topology[work[0].node].name, ACTION, self.describe(topology, work))
         };
-        self.work.iter().map(task).collect()
+        self.work_of_each_node().into_iter().map(task).collect()
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         // An earlier step can have started the empty server that gets the dump.
         context.await_quorums(|_| true)?;
         let has_replaced_data = AtomicBool::new(false);
-        at_once(&self.work, |RestoreWork { node, action }| {
-            let host = context.host(*node);
+        at_once(&self.work_of_each_node(), |work| {
+            let host = context.host(work[0].node);
             context.task(number, ACTION, &host.name, || {
-                let progress = context.ask(host, action)?;
-                has_replaced_data.fetch_or(progress.has_replaced_data, Ordering::Relaxed);
+                for RestoreWork { action, .. } in *work {
+                    let progress = context.ask(host, action)?;
+                    has_replaced_data.fetch_or(progress.has_replaced_data, Ordering::Relaxed);
+                }
                 Ok(())
             })
         })?;
@@ -62,9 +64,14 @@ impl Step for RestoreStep {
 }
 
 impl RestoreStep {
-    fn describe(&self, topology: &Topology, action: &RestoreAction) -> String {
+    /// A step has one task for a node. Only the marks at the start give a node several actions.
+    fn work_of_each_node(&self) -> Vec<&[RestoreWork]> {
+        self.work.chunk_by(|one, next| one.node == next.node).collect()
+    }
+
+    fn describe(&self, topology: &Topology, work: &[RestoreWork]) -> String {
         let backup = &self.backup;
-        match action {
+        match &work[0].action {
             RestoreAction::Receive { .. } => format!("receives {backup}"),
             RestoreAction::Freeze { service } => {
                 format!("stops {service}, and dumps its data with the old image and without a network")
@@ -95,7 +102,13 @@ impl RestoreStep {
             RestoreAction::Load { service, .. } => {
                 format!("if {service} is active here, loads the backup, and sets its present data aside")
             }
-            RestoreAction::Begin { service } => format!("marks the data of {service} as incomplete"),
+            RestoreAction::Begin { .. } => {
+                let services = work.iter().filter_map(|work| match &work.action {
+                    RestoreAction::Begin { service } => Some(service.as_str()),
+                    _ => None,
+                });
+                format!("marks the data of {} as incomplete", services.collect::<Vec<_>>().join(", "))
+            }
             RestoreAction::End { service } => format!("marks the data of {service} as complete"),
         }
     }

@@ -26,7 +26,7 @@ use crate::template::Templates;
 use fastrand::Rng;
 
 use super::balancers::Balancers;
-use super::execute::{Outcome, Session};
+use super::execute::{NodesKind, Outcome, Session};
 use super::progress::Progress;
 use super::request::{Request, Rollback};
 use super::rollback::Earlier;
@@ -173,17 +173,8 @@ fn run_session(
 ) -> (Outcome, Report) {
     let (balancers, secrets, progress) =
         (&Balancers::default(), &Secrets::default(), &Progress::new(Arc::new(|_| {})));
-    let session = Session {
-        nodes,
-        balancers,
-        version,
-        secrets,
-        request,
-        options,
-        progress,
-        builds_images: true,
-        is_trial: false,
-    };
+    let session =
+        Session { nodes, balancers, version, secrets, request, options, progress, kind: NodesKind::Real };
     let outcome = session.run(&|_| Ok(true)).unwrap();
     let report = session.report(&outcome);
     (outcome, report)

@@ -130,8 +130,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let (source, report) = args.input.report(Some(&project))?;
     let topology = deploy::without_errors(&source, report)?;
     project.check_builds(&topology)?;
-    let templates =
-        args.templates.as_deref().map_or_else(|| Ok(Templates::embedded()), render::own_templates)?;
+    let templates = render::templates(args.templates.as_deref())?;
     let version = Version::new(topology, source.text.clone(), &Arc::new(templates))?;
     let trial = Trial::enter(&args.input, version.topology())?;
     let mut context = Context::new(&trial, &version, &args.input)?;

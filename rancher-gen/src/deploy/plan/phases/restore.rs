@@ -65,7 +65,8 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
     }
     // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
     if chosen.len() + empty_starts.len() > 1 {
-        let work = marks(&restoration, |service| RestoreAction::Begin { service });
+        let mut work = marks(&restoration, |service| RestoreAction::Begin { service });
+        work.sort_by_key(|mark| mark.node);
         schedule.append(topology, RestoreStep { work, ..RestoreStep::default() });
     }
 

@@ -1,0 +1,160 @@
+//! Completes the commands that messages advise, so that the user can paste them.
+//!
+//! The planner and the nodes write such advice too, and neither knows the command line. So all output passes here.
+//! `FILE` becomes the user's file. In a trial, each command gets `--trial`, without which it would act on production.
+
+use std::borrow::Cow;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use super::input::Input;
+use super::{Format, environment};
+
+/// The commands that take `--trial`.
+const COMMANDS: [&str; 12] = [
+    "deploy",
+    "exec",
+    "history",
+    "logs",
+    "reboot",
+    "restart",
+    "restore",
+    "rollback",
+    "run",
+    "status",
+    "test-alert",
+    "uninstall",
+];
+
+const PROGRAM: &str = "rancher-gen";
+
+const PLACEHOLDER: &str = "FILE";
+
+static COMMAND_LINE: OnceLock<CommandLine> = OnceLock::new();
+
+/// The parts of the present command that its advice repeats.
+struct CommandLine {
+    is_in_trial: bool,
+    prints_json: bool,
+    input: Option<Input>,
+}
+
+/// Makes all later advice follow this command line, if it is about nodes.
+pub(super) fn follow(matches: &clap::ArgMatches) {
+    let Some((name, arguments)) = matches.subcommand() else { return };
+    let arguments = arguments.subcommand().map_or(arguments, |(_, inner)| inner);
+    let option = arguments.try_get_one::<bool>("trial").ok().flatten();
+    if name != "trial" && option.is_none() {
+        return;
+    }
+    let path = arguments.try_get_one::<PathBuf>("path").ok().flatten();
+    let environment = arguments.try_get_one::<String>("environment").ok().flatten();
+    COMMAND_LINE.get_or_init(|| CommandLine {
+        is_in_trial: name == "trial" || option == Some(&true),
+        prints_json: matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
+        input: path.map(|path| Input::new(path, environment.map(String::as_str))),
+    });
+}
+
+pub(super) fn is_in_trial() -> bool {
+    COMMAND_LINE.get().is_some_and(|line| line.is_in_trial)
+}
+
+/// Completes a message for people.
+pub(super) fn in_message(text: &str) -> Cow<'_, str> {
+    let Some(line) = COMMAND_LINE.get() else { return text.into() };
+    complete(text, line.is_in_trial, line.input.as_ref()).into()
+}
+
+/// Completes the standard output. JSON keeps `FILE`, because a path could break its strings.
+pub(super) fn in_output(text: &str) -> Cow<'_, str> {
+    let Some(line) = COMMAND_LINE.get() else { return text.into() };
+    complete(text, line.is_in_trial, line.input.as_ref().filter(|_| !line.prints_json)).into()
+}
+
+fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
+    let mut result = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once(PROGRAM) {
+        // A paragraph can wrap between any two words.
+        let words = after.trim_start();
+        let end = words.find(|sign: char| !sign.is_ascii_lowercase() && sign != '-').unwrap_or(words.len());
+        let (command, arguments) = words.split_at(end);
+        result.extend([before, PROGRAM, &after[..after.len() - arguments.len()]]);
+        rest = arguments;
+        if !COMMANDS.contains(&command) {
+            continue;
+        }
+        if is_in_trial && !arguments.starts_with(" --trial") {
+            result.push_str(" --trial");
+        }
+        let first = arguments.trim_start();
+        if let Some(input) = input
+            && let Some(further) = first.strip_prefix(PLACEHOLDER)
+        {
+            result.extend([&arguments[..arguments.len() - first.len()], &input.file_word()]);
+            // A node names the environment that it has recorded.
+            if !further.trim_start().starts_with("--environment") {
+                result.push_str(&environment::option(input.environment()));
+            }
+            rest = further;
+        }
+    }
+    result + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::{COMMANDS, Input, complete};
+
+    #[test]
+    fn advice_gets_the_option_once() {
+        for (text, expected) in [
+            ("run: rancher-gen rollback a.yaml --to 3", "run: rancher-gen rollback --trial a.yaml --to 3"),
+            (
+                "`rancher-gen\n  deploy`, or rancher-gen status",
+                "`rancher-gen\n  deploy --trial`, or rancher-gen status --trial",
+            ),
+            ("rancher-gen deploy --trial a.yaml", "rancher-gen deploy --trial a.yaml"),
+            (
+                "rancher-gen runs rancher-gen-run; rancher-gen trial up",
+                "rancher-gen runs rancher-gen-run; rancher-gen trial up",
+            ),
+        ] {
+            assert_eq!(complete(text, true, None), expected);
+        }
+    }
+
+    #[test]
+    fn advice_gets_the_file_and_its_environment_once() {
+        let input = Input::new(Path::new("my shop.yaml"), Some("live"));
+        for (text, expected) in [
+            ("rancher-gen run FILE db", "rancher-gen run 'my shop.yaml' --environment live db"),
+            ("rancher-gen deploy\n  FILE", "rancher-gen deploy\n  'my shop.yaml' --environment live"),
+            (
+                "rancher-gen restore FILE --environment live db",
+                "rancher-gen restore 'my shop.yaml' --environment live db",
+            ),
+            ("rancher-gen deploy --secrets FILE", "rancher-gen deploy --secrets FILE"),
+            ("sops edit FILE", "sops edit FILE"),
+        ] {
+            assert_eq!(complete(text, false, Some(&input)), expected);
+        }
+    }
+
+    #[test]
+    fn each_command_with_a_connection_is_listed() {
+        let program = <crate::cli::Cli as clap::CommandFactory>::command();
+        let mut names: Vec<&str> = program
+            .get_subcommands()
+            .filter(|command| command.get_arguments().any(|argument| argument.get_id() == "trial"))
+            .map(clap::Command::get_name)
+            // It contacts the nodes only with --live, and changes nothing.
+            .filter(|name| *name != "serve")
+            .collect();
+        names.sort_unstable();
+        assert_eq!(names, COMMANDS);
+    }
+}
