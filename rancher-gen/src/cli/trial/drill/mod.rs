@@ -35,7 +35,7 @@ Exit codes:
 pub(in crate::cli) struct Args {
     #[command(flatten)]
     input: Input,
-    /// The folder of templates with which the trial was deployed
+    /// The folder of templates that `trial up` has used
     #[arg(long, value_name = "DIR")]
     templates: Option<PathBuf>,
     /// Output format

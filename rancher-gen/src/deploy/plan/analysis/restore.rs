@@ -184,13 +184,12 @@ impl<'a> Restoration<'a> {
                 ));
             }
         }
-        for client in self.clients.iter().map(|id| &topology[*id]).filter(|client| !client.is_job()) {
-            let step = self.stop_number.map(|number| number.to_string());
-            schedule.plan.interrupt(
-                &client.name,
-                step,
-                "it is stopped, because it uses that data".to_owned(),
-            );
+        // Empty machines have no client to stop.
+        if let Some(step) = self.stop_number {
+            for client in self.clients.iter().map(|id| &topology[*id]).filter(|client| !client.is_job()) {
+                let reason = "it is stopped, because it uses that data".to_owned();
+                schedule.plan.interrupt(&client.name, Some(step.to_string()), reason);
+            }
         }
         for machine in self.nodes().into_iter().map(|node| self.input.survey.of(node)) {
             for job in machine.state.jobs.iter().filter(|job| job.running) {
