@@ -1,4 +1,4 @@
-//! The links in all pages and messages resolve.
+//! The links in all pages and messages resolve, and no output of a trial is left without its test.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -46,6 +46,17 @@ fn messages_link_to_sections_of_the_manual() {
             let (page, anchor) = link.split_once('#').expect(link);
             assert!(anchors(&fs::read_to_string(top().join(page)).expect(link)).contains(anchor), "{link}");
         }
+    }
+}
+
+#[test]
+fn each_page_with_commands_for_nodes_has_a_trial() {
+    let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
+    let tests = include_str!("../machines/trial/manual.rs");
+    for page in pages(&[], "docs") {
+        let name = page.strip_prefix(top().join("docs")).unwrap().display();
+        let has_commands = fs::read_to_string(&page).unwrap().contains("\n```console trial\n");
+        assert_eq!(has_commands, tests.contains(&format!("Page::open(\"{name}\")")), "{name}");
     }
 }
 

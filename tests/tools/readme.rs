@@ -3,7 +3,8 @@
 //! Each page runs in its own empty folder, with the path of the repository in `$REPO`:
 //!
 //! - A code block with `file=NAME` after its language is saved under that name.
-//! - In a `console` block, each line that starts with `$ ` runs in a new shell. Other blocks do not run.
+//! - In a `console` block, each line that starts with `$ ` runs in a new shell. Other blocks do not run here.
+//!   A `console trial` block needs nodes, so `tests/machines/trial/manual.rs` runs it.
 //! - A command must exit with 0, unless it has a comment that ends with `exits N`.
 //! - The lines below a command are its stdout and stderr. Without such lines, the output is not compared.
 //!
@@ -18,7 +19,7 @@ use std::sync::PoisonError;
 use similar::TextDiff;
 
 use crate::support::examples::top;
-use crate::support::fixtures::readme::{PAGES, pages};
+use crate::support::fixtures::readme::{PAGES, pages, stated_exit_code};
 
 #[test]
 fn commands_print_what_the_pages_show() {
@@ -99,8 +100,7 @@ fn run(command: &str, folder: &Path) -> Result<String, String> {
         .output()
         .unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();
-    let stated = command.rsplit_once(" # ").and_then(|(_, comment)| comment.rsplit_once("exits "));
-    let expected: i32 = stated.map_or(0, |(_, code)| code.parse().unwrap());
+    let expected = stated_exit_code(command);
     if output.status.code() == Some(expected) {
         Ok(printed)
     } else {

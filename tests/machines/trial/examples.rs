@@ -8,7 +8,7 @@ use crate::support::tools::{installed, program, run};
 
 #[test]
 fn rented_servers() {
-    let laptop = Laptop::new();
+    let laptop = Laptop::with_installed_packages();
     laptop.copy_example("rented-servers");
     laptop.build_database("postgres:17.6");
     for version in ["1.0.0", "1.0.1"] {
@@ -35,7 +35,7 @@ fn rented_servers() {
 #[test]
 fn shop_with_its_virtual_address_and_its_bucket() {
     const APPLICATION: &str = "registry.example.com/shop/app";
-    let laptop = Laptop::new();
+    let laptop = Laptop::with_installed_packages();
     laptop.copy_example("shop");
     laptop.build_database("postgres:17.6");
     laptop.build_database("redis:8.2.1");
@@ -64,7 +64,7 @@ fn shop_with_its_virtual_address_and_its_bucket() {
 
 #[test]
 fn django() {
-    let laptop = Laptop::new();
+    let laptop = Laptop::with_installed_packages();
     laptop.copy_example("django");
     laptop.import("django/python.tar", "python:3.13-slim");
     laptop.build_database("postgres:17.6");
@@ -80,7 +80,7 @@ fn django() {
 
 #[test]
 fn socket_io() {
-    let laptop = Laptop::new();
+    let laptop = Laptop::with_installed_packages();
     laptop.copy_example("socket-io");
     let context = tempfile::tempdir().unwrap();
     run(program("cp").arg("-a").args(["node/usr", "socket-io/cache"].map(installed)).arg(context.path()));
@@ -98,7 +98,7 @@ fn socket_io() {
 
 #[test]
 fn the_readme_and_a_file_of_init_need_only_a_dockerfile() {
-    let laptop = Laptop::new();
+    let laptop = Laptop::with_installed_packages();
     laptop.copy_example("hello");
     laptop.build("busybox:1.37", "RUN ln -s /bin/busybox /bin/httpd", &laptop.project());
     let directions = laptop.ends_with(0, "trial up");

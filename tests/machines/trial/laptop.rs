@@ -16,10 +16,20 @@ pub(super) struct Laptop {
 }
 
 impl Laptop {
+    /// Returns a machine whose first trial installs the packages of the nodes, as a user's does.
     pub(super) fn new() -> Self {
+        Self::with_base("trial/base.tar")
+    }
+
+    /// Returns a machine whose trials start sooner. Its nodes can install no further package.
+    pub(super) fn with_installed_packages() -> Self {
+        Self::with_base("trial-installed/base.tar")
+    }
+
+    fn with_base(archive: &str) -> Self {
         let laptop = Self { engine: Engine::new(), home: tempfile::tempdir().unwrap() };
         fs::create_dir(laptop.project()).unwrap();
-        laptop.import("trial/base.tar", "debian:13");
+        laptop.import(archive, "debian:13");
         laptop
     }
 
@@ -73,7 +83,9 @@ impl Laptop {
 
     pub(super) fn build_application(&self, repository: &str, version: &str) {
         let script = include_str!("application").replace("VERSION", version);
-        self.build_script(&format!("{repository}:{version}"), &script, "");
+        let migration =
+            "RUN mkdir /migrations && echo 'create table orders (id int)' >/migrations/001_orders.sql";
+        self.build_script(&format!("{repository}:{version}"), &script, migration);
     }
 
     /// Builds the stand-in for PostgreSQL or Redis.

@@ -4,3 +4,5 @@ mod changes;
 mod examples;
 mod isolation;
 mod laptop;
+mod manual;
+mod page;

@@ -1,0 +1,134 @@
+//! Runs the commands of a page of the manual in a trial, and compares their output with the page.
+//!
+//! The rules of `tests/tools/readme.rs` apply, with these differences for a `console trial` block:
+//!
+//! - `page.sh` leads its commands into the trial.
+//! - Each line below a command has to be somewhere in the output, because nodes work at the same time. `…` marks lines that are left out.
+//! - Times, sizes and ids are not compared.
+//!
+//! The test prints all outputs. To renew a page, copy from there.
+
+use std::collections::VecDeque;
+use std::fs;
+
+use regex::Regex;
+
+use super::laptop::Laptop;
+use crate::support::examples::top;
+use crate::support::fixtures::readme::stated_exit_code;
+use crate::support::tools::run;
+
+/// The parts of an output that differ between two runs.
+const VARYING: [&str; 7] = [
+    r"[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?)?",
+    r"[0-9.]+ (s|min|B|kB|MB|KiB|MiB)(?-u:\b)",
+    // The columns CLUSTER/NODE/MACHINE and DATA of a backup.
+    r"[0-9a-f]{8}/[^ ]+/[0-9a-f]{4} [0-9a-f]{4}",
+    // Commits, backups and trials.
+    r"(?-u:\b)([0-9a-f]{12}|[0-9a-f]{8})(?-u:\b)",
+    r"(process |127\.0\.0\.1:|=@|before-restore-)[0-9TZ-]+",
+    r"/[^ =]*/state/",
+    r"Docker [0-9.]+",
+];
+
+pub(super) struct Page {
+    pub(super) laptop: Laptop,
+    /// The commands that have not run yet.
+    commands: VecDeque<ShownCommand>,
+    missing_lines: Vec<String>,
+}
+
+struct ShownCommand {
+    line: String,
+    /// `None` for a command without nodes. It runs only for its effects on the files.
+    output: Option<Vec<String>>,
+}
+
+impl Page {
+    /// Reads a page below `docs`, and saves its files.
+    pub(super) fn open(name: &str) -> Self {
+        let (laptop, mut commands) = (Laptop::with_installed_packages(), VecDeque::new());
+        let text = fs::read_to_string(top().join("docs").join(name)).unwrap();
+        let mut lines = text.lines();
+        while let Some(line) = lines.next() {
+            let Some(info) = line.strip_prefix("```") else { continue };
+            let block: Vec<&str> = lines.by_ref().take_while(|line| *line != "```").collect();
+            if let Some((_, file)) = info.split_once(" file=") {
+                laptop.write(file, &(block.join("\n") + "\n"));
+            } else if info.starts_with("console") {
+                commands.extend(
+                    block.chunk_by(|_, next| !next.starts_with("$ ")).map(|step| ShownCommand {
+                        line: step[0].strip_prefix("$ ").unwrap().to_owned(),
+                        output: (info == "console trial")
+                            .then(|| step[1..].iter().map(ToString::to_string).collect()),
+                    }),
+                );
+            }
+        }
+        Self { laptop, commands, missing_lines: Vec::new() }
+    }
+
+    /// Does something that the page only describes in words.
+    #[track_caller]
+    pub(super) fn prepare(&self, line: &str) -> String {
+        run(&mut self.shell(line))
+    }
+
+    /// Runs the page up to the next command that contains `text`, and stops before it.
+    #[track_caller]
+    pub(super) fn run_until(&mut self, text: &str) {
+        let count = self.commands.iter().position(|command| command.line.contains(text)).expect(text);
+        self.run_commands(count);
+    }
+
+    /// Runs the rest of the page.
+    #[track_caller]
+    pub(super) fn finish(mut self) {
+        self.run_commands(self.commands.len());
+        assert!(self.missing_lines.is_empty(), "the page is not current:\n{}", self.missing_lines.join("\n"));
+    }
+
+    #[track_caller]
+    fn run_commands(&mut self, count: usize) {
+        for ShownCommand { line, output } in self.commands.drain(..count).collect::<Vec<_>>() {
+            let result = self.shell(&line).output().unwrap();
+            let Some(shown) = output else { continue };
+            let mut printed = String::from_utf8_lossy(&result.stdout).into_owned();
+            if !line.contains("trial") {
+                printed = printed.replace(" --trial", "");
+            }
+            println!("$ {line}\n{printed}");
+            assert_eq!(result.status.code(), Some(stated_exit_code(&line)), "{line}");
+            let missing = missing_lines(&shown, &printed);
+            self.missing_lines
+                .extend(missing.iter().map(|missing| format!("`{line}` has not printed: {missing}")));
+        }
+    }
+
+    /// The history names the machine, so its name is the same in each run.
+    fn shell(&self, line: &str) -> std::process::Command {
+        let mut command = self.laptop.shell("exec unshare --uts bash -o pipefail -c \"$SCRIPT\"");
+        let start = "exec 2>&1; echo laptop >/proc/sys/kernel/hostname";
+        command.env("SCRIPT", [start, include_str!("page.sh"), line].join("\n"));
+        command.env_remove("GITHUB_ACTOR").env_remove("GITLAB_USER_LOGIN");
+        command
+    }
+}
+
+fn missing_lines<'a>(shown: &'a [String], printed: &str) -> Vec<&'a String> {
+    let varying = Regex::new(&VARYING.join("|")).unwrap();
+    let constant_part = |text: &str| {
+        varying.replace_all(&text.split_whitespace().collect::<Vec<_>>().join(" "), "_").into_owned()
+    };
+    let printed = constant_part(printed);
+    // `--yes` has replaced the question.
+    let is_compared = |line: &&String| line.trim() != "…" && !line.starts_with("Run these steps? [y/N]");
+    shown.iter().filter(is_compared).filter(|line| !printed.contains(&constant_part(line))).collect()
+}
+
+#[test]
+fn a_changed_word_counts_and_a_changed_time_does_not() {
+    let printed = "web  1.0.0  2027-01-02 03:04:05  healthy\ndone in 9 s\n";
+    let shown = ["web 1.0.0 2026-12-30 21:10:05 healthy", "…", "done in 46 s", "web 1.1.0", "ready in 9 s"];
+    assert_eq!(missing_lines(&shown.map(String::from), printed), ["web 1.1.0", "ready in 9 s"]);
+}
