@@ -298,7 +298,21 @@ load-balancers:
     placement: app
     targets: app
     listeners: {listen: 80/http, forward: 8080/http, rules: [{host: admin.example.com, clients: office, forward: 8080/http}]}";
+    // Each rule leads to one instance of the same service.
+    let divided = written
+        .replace(
+            "{shop-1: 203.0.113.17}}",
+            "{shop-1: 10.0.0.2}}, more: {os: debian-13, engine: docker-29, hosts: {shop-2: 10.0.0.3}}",
+        )
+        .replace("listen: 3000,", "placement: [app, more], listen: 3000,")
+        .replace(
+            "clients: office,",
+            "clients: office, targets: more, forward: 8080/http}, {host: shop.example.com,",
+        );
     let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("divided"), divided).unwrap();
+    std::fs::write(folder.path().join("starred"), written.replace("clients:", "path: '/*', clients:"))
+        .unwrap();
     std::fs::write(folder.path().join("sites"), format!("{SITES}{more_sites}")).unwrap();
     std::fs::write(folder.path().join("written"), written).unwrap();
     for (question, code, words) in [
@@ -311,6 +325,8 @@ load-balancers:
         ("sites internet wiki/ --port 80", 0, "wiki asks for a password"),
         ("written internet admin.example.com --port 80", 1, "only for `office`"),
         ("written office admin.example.com --port 80", 0, "yes: office reaches web@shop-1"),
+        ("starred internet admin.example.com", 1, "only for `office`"),
+        ("divided more shop.example.com --port 80", 0, "yes: shop-2 reaches web@shop-1 on"),
         ("written internet web --port 3000", 0, "yes: "),
     ] {
         let arguments: Vec<&str> = ["reach"].into_iter().chain(question.split(' ')).collect();

@@ -35,7 +35,8 @@ static COMMAND_LINE: OnceLock<CommandLine> = OnceLock::new();
 /// The parts of the present command that its advice repeats.
 struct CommandLine {
     is_in_trial: bool,
-    prints_json: bool,
+    /// True for JSON, whose strings a path could break, and for the output of the user's programs.
+    keeps_placeholder_in_output: bool,
     input: Option<Input>,
 }
 
@@ -51,7 +52,8 @@ pub(super) fn follow(matches: &clap::ArgMatches) {
     let environment = arguments.try_get_one::<String>("environment").ok().flatten();
     COMMAND_LINE.get_or_init(|| CommandLine {
         is_in_trial: name == "trial" || option == Some(&true),
-        prints_json: matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
+        keeps_placeholder_in_output: matches!(name, "logs" | "run")
+            || matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
         input: path.map(|path| Input::new(path, environment.map(String::as_str))),
     });
 }
@@ -66,10 +68,10 @@ pub(super) fn in_message(text: &str) -> Cow<'_, str> {
     complete(text, line.is_in_trial, line.input.as_ref()).into()
 }
 
-/// Completes the standard output. JSON keeps `FILE`, because a path could break its strings.
+/// Completes the standard output.
 pub(super) fn in_output(text: &str) -> Cow<'_, str> {
     let Some(line) = COMMAND_LINE.get() else { return text.into() };
-    complete(text, line.is_in_trial, line.input.as_ref().filter(|_| !line.prints_json)).into()
+    complete(text, line.is_in_trial, line.input.as_ref().filter(|_| !line.keeps_placeholder_in_output)).into()
 }
 
 fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
@@ -91,6 +93,7 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
         let first = arguments.trim_start();
         if let Some(input) = input
             && let Some(further) = first.strip_prefix(PLACEHOLDER)
+            && ends_word(further)
         {
             result.extend([&arguments[..arguments.len() - first.len()], &input.file_word()]);
             // A node names the environment that it has recorded.
@@ -101,6 +104,12 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
         }
     }
     result + rest
+}
+
+/// The user's own path can start with the placeholder too.
+fn ends_word(following: &str) -> bool {
+    let after_punctuation = following.trim_start_matches(['.', ',', '`', ')']);
+    after_punctuation.chars().next().is_none_or(char::is_whitespace)
 }
 
 #[cfg(test)]
@@ -138,6 +147,9 @@ mod tests {
                 "rancher-gen restore 'my shop.yaml' --environment live db",
             ),
             ("rancher-gen deploy --secrets FILE", "rancher-gen deploy --secrets FILE"),
+            ("`rancher-gen status FILE`.", "`rancher-gen status 'my shop.yaml' --environment live`."),
+            ("rancher-gen deploy FILES/a.yaml", "rancher-gen deploy FILES/a.yaml"),
+            ("rancher-gen deploy FILE.yaml", "rancher-gen deploy FILE.yaml"),
             ("sops edit FILE", "sops edit FILE"),
         ] {
             assert_eq!(complete(text, false, Some(&input)), expected);

@@ -80,7 +80,9 @@ impl Reach<'_> {
                     route.port
                 ),
                 change: None,
-                note: Some("check the path and the port, or give a service this address as its `domain`".to_owned()),
+                note: Some(
+                    "check the path and the port, or give a service this address as its `domain`".to_owned(),
+                ),
             });
         }
         self.only_for(path, route.balancer, &route.settings.clients.iter().collect::<Vec<_>>())

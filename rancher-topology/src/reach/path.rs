@@ -3,7 +3,7 @@
 use super::answer::{Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use crate::policy::Endpoints;
 use crate::scalar::{PortRange, Ports};
-use crate::topology::DomainRoute;
+use crate::topology::{DomainRoute, Listener, TargetGroup};
 
 /// A [`Way`] under construction.
 pub(super) struct Path<'q> {
@@ -27,6 +27,15 @@ pub(super) struct Asked<'q> {
     /// `None` for every port that the server listens on.
     pub(super) ports: Option<Ports>,
     pub(super) route: Option<&'q DomainRoute>,
+}
+
+impl Question<'_> {
+    /// Returns false if the query is about a domain whose requests go to another target group of the listener.
+    pub(super) fn can_use(&self, listener: &Listener, group: &TargetGroup) -> bool {
+        let Some(route) = self.route else { return true };
+        let own = route.group.and_then(|position| listener.target_groups.get(position));
+        own.is_some_and(|own| std::ptr::eq(own, group))
+    }
 }
 
 impl<'q> Path<'q> {

@@ -509,8 +509,11 @@ impl Reach<'_> {
         }
         for id in topology.load_balancer_ids() {
             for listener in &topology[id].listeners {
-                let leads_here =
-                    |group: &TargetGroup| group.has(node) && group.forward.sockets().any(|own| own == ports);
+                let leads_here = |group: &TargetGroup| {
+                    group.has(node)
+                        && group.forward.sockets().any(|own| own == ports)
+                        && question.can_use(listener, group)
+                };
                 if !listener.target_groups.iter().any(leads_here) {
                     continue;
                 }
@@ -553,7 +556,12 @@ impl Reach<'_> {
             let mut path = path.taken_by(topology[balancer].name.to_string());
             if let Some(listener) = topology[balancer].listeners.iter().find(|own| own.listen.port == listen)
             {
-                let leads_here = |group: &TargetGroup| group.forward.port == forward && group.has(node);
+                let leads_here = |group: &TargetGroup| {
+                    group.forward.port == forward && group.has(node) && question.can_use(listener, group)
+                };
+                if !listener.target_groups.iter().any(leads_here) {
+                    continue;
+                }
                 path = self.among_clients(path, balancer, listener, leads_here);
             }
             let path = self.cross(

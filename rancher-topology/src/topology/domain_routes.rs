@@ -26,6 +26,8 @@ pub struct DomainRoute {
     pub settings: RuleSettings,
     /// The services that get the requests, each with the port that it listens on. Empty if no service gets them.
     pub servers: Vec<(ServiceId, u16)>,
+    /// The position in [`Listener::target_groups`], if the requests are forwarded.
+    pub(crate) group: Option<usize>,
 }
 
 /// The decision of a listener about a request.
@@ -139,14 +141,17 @@ impl Topology {
 
     /// Returns the routes of a domain in the order in which the listener tries them. The last one takes every path.
     fn routes_at(&self, balancer: LoadBalancerId, listener: &Listener, domain: &str) -> Vec<DomainRoute> {
-        let route = |action, rule: Option<&ListenerRule>, group: Option<&TargetGroup>| DomainRoute {
+        let route = |action, rule: Option<&ListenerRule>, group: Option<usize>| DomainRoute {
             domain: domain.to_owned(),
             paths: rule.map(|rule| rule.paths.clone()).unwrap_or_default(),
             balancer,
             port: listener.listen.port,
             action,
             settings: rule.map(|rule| rule.settings.clone()).unwrap_or_default(),
-            servers: group.map(|group| self.servers_of_group(group)).unwrap_or_default(),
+            servers: group
+                .map(|group| self.servers_of_group(&listener.target_groups[group]))
+                .unwrap_or_default(),
+            group,
         };
         let mut redirects = listener.host_redirects.iter();
         if let Some(redirect) = redirects.find(|redirect| is_match(&redirect.from.to_string(), domain)) {
@@ -154,8 +159,8 @@ impl Topology {
         }
         let mut routes = Vec::new();
         for rule in listener.rules.iter().filter(|rule| accepts(&rule.hosts, domain)) {
-            routes.push(route(RouteAction::Forward, Some(rule), Some(listener.group_of(rule))));
-            if rule.paths.is_empty() {
+            routes.push(route(RouteAction::Forward, Some(rule), Some(rule.group)));
+            if rule.paths.is_empty() || rule.paths.iter().any(|path| path == "/*" || path == "*") {
                 return routes;
             }
         }
@@ -165,7 +170,7 @@ impl Topology {
             (None, Some(target)) => RouteAction::RedirectToPort(target.port),
             (None, None) => RouteAction::NotFound,
         };
-        routes.push(route(action, None, listener.default_group()));
+        routes.push(route(action, None, listener.default_group().map(|_| 0)));
         routes
     }
 

@@ -172,7 +172,9 @@ fn promises() {
          && echo /disk /srv/data none bind,nofail 0 0 >>/etc/fstab && mount /srv/data",
     ));
     page.prepare("mv whole.yaml topology.yaml && rancher-gen deploy");
-    page.prepare(&on_node("for table in filter nat mangle; do iptables -t $table -F; iptables -t $table -X; done"));
+    page.prepare(&on_node(
+        "for table in filter nat mangle; do iptables -t $table -F; iptables -t $table -X; done",
+    ));
     eventually("the guard", || page.prepare("rancher-gen status || true").contains("was loaded again"));
     page.finish();
 }

@@ -40,7 +40,7 @@ pub(super) struct Page {
 
 struct ShownCommand {
     line: String,
-    /// `None` for a command without nodes. It runs only for its effects on the files.
+    /// `None` for a command without nodes. It runs only for its effects on the files, and `readme::` checks its result.
     output: Option<Vec<String>>,
 }
 
@@ -89,6 +89,7 @@ impl Page {
     }
 
     #[track_caller]
+    #[expect(clippy::print_stdout, reason = "the outputs are there to be copied into the page")]
     fn run_commands(&mut self, count: usize) {
         for ShownCommand { line, output } in self.commands.drain(..count).collect::<Vec<_>>() {
             let result = self.shell(&line).output().unwrap();

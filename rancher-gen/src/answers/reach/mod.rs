@@ -308,10 +308,12 @@ fn help_for_unknown_name(topology: &Topology, word: &str) -> String {
     let domains: Vec<String> = topology.domain_routes().iter().map(DomainRoute::address).collect();
     // A user can paste a URL.
     let address = word.split_once("://").map_or(word, |(_, address)| address);
-    if let Some((host, port)) = address.split('/').next().and_then(|server| server.split_once(':'))
+    let (server, path) = address.split_at(address.find('/').unwrap_or(address.len()));
+    if let Some((host, port)) = server.split_once(':')
+        && port.parse::<u16>().is_ok()
         && !topology.routes_of_domain(host).is_empty()
     {
-        return format!("did you mean `{host} --port {port}`?");
+        return format!("did you mean `{host}{path} --port {port}`?");
     }
     if !topology.routes_of_domain(address).is_empty() {
         return format!("did you mean `{address}`?");

@@ -52,6 +52,10 @@ pub(super) fn follow(
             live
         });
         let mut live = live.unwrap_or_else(|failure| unknown(failure.message()));
+        let states = live.instances.values_mut().map(|health| &mut health.state);
+        for text in live.problems.iter_mut().chain(states) {
+            *text = advice::in_message(text).into_owned();
+        }
         if advice::is_in_trial() {
             live.problems.insert(0, "this is the trial on this machine, and not the real cluster".to_owned());
         }
