@@ -38,7 +38,7 @@ const checks = {
   // For the fixture SITES.
   /** @param {import("playwright-core").Page} page @param {string} file */
   async domains(page, file) {
-    for (const [text, names] of [["shop.example.com", ["api", "web"]], ["www.example", ["api", "web"]], ["/api", ["api"]]]) {
+    for (const [text, names] of [["shop.example.com", ["api", "web"]], ["www.example", ["web"]], ["/api", ["api"]]]) {
       await page.fill("[name=text]", text);
       assert.deepEqual((await page.locator(".row:not(.dim) .name").allTextContents()).sort(), names, text);
     }
