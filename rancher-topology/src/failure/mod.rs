@@ -298,7 +298,7 @@ fn entries(topology: &Topology, graph: &FlowGraph, balancer: LoadBalancerId) -> 
             let flows =
                 graph.from(FlowEndpoint::LoadBalancer(balancer)).filter(|flow| flow.span == group.span);
             let servers: BTreeSet<ServiceId> = flows.filter_map(|flow| behind(flow, forward)).collect_btree();
-            let is_default = position == 0 && listener.default_group().is_some();
+            let is_default = listener.default_group_position() == Some(position);
             let rule = listener.rules.iter().find(|rule| !is_default && rule.group == position);
             all.push(Entry {
                 balancer,

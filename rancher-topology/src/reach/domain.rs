@@ -2,8 +2,6 @@
 //!
 //! Such a request always passes a listener of the domain's load balancer, so other paths to the service do not count.
 
-use std::collections::BTreeSet;
-
 use super::Reach;
 use super::answer::{Alike, Cause, Reachability, Refusal, Via};
 use super::path::{Asked, Path};
@@ -22,14 +20,13 @@ impl Reach<'_> {
         address: &str,
         ports: Option<Ports>,
     ) -> Option<(Reachability, Vec<DomainRoute>)> {
-        let mut routes = self.topology.routes_of_domain(address);
-        let balancers: BTreeSet<_> = routes.iter().map(|route| route.balancer).collect();
+        let balancers = self.topology.balancers_of_domain(address);
         if balancers.is_empty() {
             return None;
         }
+        let mut routes = Vec::new();
         let mut without_listener = Vec::new();
         if let Some(ports) = ports {
-            routes.clear();
             for balancer in balancers {
                 let own_routes = self.topology.routes_on_ports(address, balancer, ports);
                 let mut all = self.ask(from, &[Endpoint::LoadBalancer(balancer)], Some(ports)).alike;
@@ -37,9 +34,13 @@ impl Reach<'_> {
                 without_listener.extend(all);
                 routes.extend(own_routes);
             }
-        } else if routes.iter().any(|route| !matches!(route.action, RouteAction::RedirectToPort(_))) {
+        } else {
+            routes = self.topology.routes_of_domain(address);
             // One open port is enough for a yes, and the redirect to HTTPS is open for everyone.
-            routes.retain(|route| !matches!(route.action, RouteAction::RedirectToPort(_)));
+            let changes_port = |route: &DomainRoute| matches!(route.action, RouteAction::RedirectToPort(_));
+            if !routes.iter().all(changes_port) {
+                routes.retain(|route| !changes_port(route));
+            }
         }
         let mut alike = Vec::new();
         for one in routes.iter().flat_map(|route| self.follow(from, route)) {

@@ -8,6 +8,7 @@
 
 mod answer;
 mod assertion;
+mod balancers;
 mod classes;
 mod clients;
 mod crossing;

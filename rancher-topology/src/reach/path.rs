@@ -30,11 +30,11 @@ pub(super) struct Asked<'q> {
 }
 
 impl Question<'_> {
-    /// Returns false if the query is about a domain whose requests go to another target group of the listener.
-    pub(super) fn can_use(&self, listener: &Listener, group: &TargetGroup) -> bool {
-        let Some(route) = self.route else { return true };
-        let own = route.group.and_then(|position| listener.target_groups.get(position));
-        own.is_some_and(|own| std::ptr::eq(own, group))
+    /// Returns the target groups that can get the traffic. The requests for a domain go to one group at most.
+    pub(super) fn usable_groups<'l>(&self, listener: &'l Listener) -> &'l [TargetGroup] {
+        let Some(route) = self.route else { return &listener.target_groups };
+        let Some(position) = route.group else { return &[] };
+        listener.target_groups.get(position..=position).unwrap_or_default()
     }
 }
 

@@ -6,13 +6,10 @@ use super::Reach;
 use super::answer::{Cause, Change, Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use super::path::{Path, Question, hop};
 use crate::collections::OrderByKey as _;
-use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner, Route};
-use crate::policy::private;
+use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner};
 use crate::policy::{DirectRouting, Endpoints, Member};
-use crate::scalar::{ListenerProtocol, PortNumber, PortRange, Ports, Protocol, Publish};
-use crate::topology::{
-    DomainRoute, InstanceId, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceNetwork, TargetGroup,
-};
+use crate::scalar::{PortNumber, PortRange, Ports, Protocol, Publish};
+use crate::topology::{DomainRoute, InstanceId, MeshId, NodeId, ServiceId, ServiceNetwork};
 
 const LOCALHOST: Ipv4Addr = Ipv4Addr::LOCALHOST;
 
@@ -495,7 +492,6 @@ impl Reach<'_> {
     /// Returns the paths to host ports: directly, and through each load balancer that forwards to them.
     fn to_port_of(&self, question: &Question<'_>, node: NodeId, ports: Ports, behind: &Behind) -> Vec<Way> {
         let client = question.client;
-        let topology = self.topology;
         let there = ReachEndpoint::End(ConnectionEndpoint::Node(node));
         let via = match behind {
             Behind::Container(..) => Via::Published(ports.range),
@@ -504,144 +500,10 @@ impl Reach<'_> {
         };
         let path = self.cross(Path::new(question), client, &there, ports);
         let mut ways = vec![self.behind(path, node, behind).done(via)];
-        if matches!(client, ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(_))) {
-            return ways;
-        }
-        for id in topology.load_balancer_ids() {
-            for listener in &topology[id].listeners {
-                let leads_here = |group: &TargetGroup| {
-                    group.has(node)
-                        && group.forward.sockets().any(|own| own == ports)
-                        && question.can_use(listener, group)
-                };
-                if !listener.target_groups.iter().any(leads_here) {
-                    continue;
-                }
-                let balancer = ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id));
-                let listen = Ports { range: single(listener.listen.port), ..ports };
-                let path = self.cross(Path::new(question), client, &balancer, listen);
-                let path = path.taken_by(topology[id].name.to_string());
-                let path = self.among_clients(path, id, listener, leads_here);
-                let mut path = self.cross(path, &balancer, &there, ports);
-                if *listener.preserve_client_address {
-                    path = self.with_client_address(path, id, node);
-                }
-                let way = self.behind(path, node, behind);
-                ways.push(way.done(Via::Balanced(id, listener.listen.port)));
-            }
+        for (path, via) in self.through_balancers(question, node, ports) {
+            ways.push(self.behind(path, node, behind).done(via));
         }
         ways
-    }
-
-    /// Returns the declared paths through a load balancer. Another service on the target may proxy the traffic.
-    fn declared_through_balancers(
-        &self,
-        question: &Question<'_>,
-        from: FlowEndpoint,
-        server: InstanceId,
-    ) -> Vec<Way> {
-        let Question { client, ports, .. } = *question;
-        let topology = self.topology;
-        let node = topology[server].node;
-        let service = topology[server].service;
-        let mut ways = Vec::new();
-        for flow in self.flows.from(from).filter(|flow| flow.server == FlowEndpoint::Service(service)) {
-            let Route::Balanced { balancer, listen, forward } = flow.route else { continue };
-            if !covers(flow.ports, ports) || !self.is_target(balancer, (listen, forward), node) {
-                continue;
-            }
-            let socket = |port| Ports { range: single(port), ..ports };
-            let balanced = ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(balancer));
-            let path = self.cross(Path::new(question), client, &balanced, socket(listen));
-            let mut path = path.taken_by(topology[balancer].name.to_string());
-            if let Some(listener) = topology[balancer].listeners.iter().find(|own| own.listen.port == listen)
-            {
-                let leads_here = |group: &TargetGroup| {
-                    group.forward.port == forward && group.has(node) && question.can_use(listener, group)
-                };
-                if !listener.target_groups.iter().any(leads_here) {
-                    continue;
-                }
-                path = self.among_clients(path, balancer, listener, leads_here);
-            }
-            let path = self.cross(
-                path,
-                &balanced,
-                &ReachEndpoint::End(ConnectionEndpoint::Node(node)),
-                socket(forward),
-            );
-            let name = ConnectionEndpoint::Instance(server).name(topology);
-            let middle = self.answers(node, socket(forward)).into_iter().find_map(|answer| match answer.by {
-                PortOwner::Host(service) | PortOwner::Published { service, .. } => {
-                    topology.instance_on(service, node)
-                }
-                PortOwner::Tunnel(_) | PortOwner::Node => None,
-            });
-            let middle = middle.map(|id| ConnectionEndpoint::Instance(id).name(topology));
-            let by = middle.unwrap_or_else(|| topology[node].name.to_string());
-            let path = path.taken_by(by.clone());
-            let path = path.from(HopKind::HandedOn, by, name.clone(), ports.range).taken_by(name);
-            ways.push(path.done(Via::Balanced(balancer, listen)));
-        }
-        ways
-    }
-
-    fn is_target(&self, balancer: LoadBalancerId, ports: (u16, u16), node: NodeId) -> bool {
-        self.topology[balancer]
-            .target_groups()
-            .any(|own| (own.listen.port, own.forward.port) == ports && own.has(node))
-    }
-
-    fn at_balancer<'q>(&self, path: Path<'q>, id: LoadBalancerId, ports: Ports) -> Path<'q> {
-        let balancer = &self.topology[id];
-        let listens =
-            balancer.listeners.iter().any(|listener| listener.listen.sockets().any(|own| own == ports));
-        if listens {
-            return self.served_by_route(path.taken_by(balancer.name.to_string()));
-        }
-        // A listener has one port.
-        let is_one = ports.range.first() == ports.range.last() && ports.protocol == Protocol::Tcp;
-        let change = is_one.then(|| self.new_listener(id, ports)).flatten().map(|line| Change {
-            to: format!("`listeners` of load balancer `{}`", balancer.name),
-            line,
-            with: Vec::new(),
-            place: Some(balancer.span),
-        });
-        path.refused(nothing_listens(&balancer.name, ports, change))
-    }
-
-    /// Suggests a listener that forwards to a served port: the same port, or else the target port of another listener.
-    fn new_listener(&self, id: LoadBalancerId, ports: Ports) -> Option<String> {
-        let balancer = &self.topology[id];
-        let is_served =
-            |ports: Ports| balancer.targets.iter().any(|node| !self.answers(*node, ports).is_empty());
-        // The new listener would need decisions about its targets and health check.
-        if balancer.kind.is_v2() || balancer.listeners.iter().any(|own| own.default_group().is_none()) {
-            return None;
-        }
-        if is_served(ports) {
-            return Some(format!("- {{listen: {ports}, forward: {ports}}}"));
-        }
-        let tcp = |port: u16| Ports { range: single(port), ..ports };
-        // The new port may be open to more clients, so it must not lead to a private server.
-        let other = balancer.listeners.iter().find(|own| {
-            is_served(tcp(own.forward.port))
-                && private::reached_on(self.topology, Member::LoadBalancer(id), tcp(own.listen.port))
-                    .is_none()
-        })?;
-        let (protocol, certificate) = match other.forward.protocol {
-            ListenerProtocol::Tcp | ListenerProtocol::Ssl => ("tcp", ""),
-            _ if ports.range == single(443) => ("https", ", certificate: certificate_arn"),
-            _ => ("http", ""),
-        };
-        let proxy = other
-            .proxy_protocol
-            .as_ref()
-            .map_or_else(String::new, |name| format!(", proxy-protocol: {name}"));
-        Some(format!(
-            "- {{listen: {}/{protocol}, forward: {}{certificate}{proxy}}}",
-            ports.range, other.forward
-        ))
     }
 
     /// Appends the hops from a host port to its listener.
@@ -697,11 +559,11 @@ pub(super) fn covers(own: Ports, ports: Ports) -> bool {
         && ports.range.last() <= own.range.last()
 }
 
-fn single(port: u16) -> PortRange {
+pub(super) fn single(port: u16) -> PortRange {
     PortNumber::saturating(port).range()
 }
 
-fn nothing_listens(name: &str, ports: Ports, change: Option<Change>) -> Refusal {
+pub(super) fn nothing_listens(name: &str, ports: Ports, change: Option<Change>) -> Refusal {
     Refusal {
         cause: Cause::NothingListens,
         words: format!("nothing listens on {ports} of `{name}`"),

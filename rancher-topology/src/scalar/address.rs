@@ -104,6 +104,10 @@ impl DnsName {
         self.0.starts_with('*')
     }
 
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
+    }
+
     /// Returns the name without its path. Only the `domain` of a service in a document can have one.
     pub(crate) fn host(&self) -> Self {
         Self(self.0[..self.0.len() - self.path().len()].to_owned())

@@ -1,5 +1,8 @@
 //! The services that get the requests for each domain.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
 use indexmap::IndexSet;
 
 use super::{Listener, ListenerRule, LoadBalancerId, RuleSettings, ServiceId, TargetGroup, Topology};
@@ -63,7 +66,8 @@ impl Topology {
     pub fn domain_routes(&self) -> Vec<DomainRoute> {
         let mut routes = Vec::new();
         for (balancer, listener) in self.listeners_with_balancers() {
-            for domain in self.names_of_listener(balancer, listener) {
+            let domains: IndexSet<_> = self.names_of_listener(balancer, listener).collect();
+            for domain in domains {
                 routes.extend(self.routes_of_path(balancer, listener, &domain, ""));
             }
         }
@@ -77,15 +81,25 @@ impl Topology {
     pub fn routes_of_domain(&self, address: &str) -> Vec<DomainRoute> {
         let Some((domain, path)) = split(address) else { return Vec::new() };
         let mut routes = Vec::new();
-        for (balancer, listener) in self.listeners_with_balancers() {
-            if self.names_of_listener(balancer, listener).iter().any(|name| is_match(name, &domain)) {
-                routes.extend(self.routes_of_path(balancer, listener, &domain, path));
-            }
+        for (balancer, listener) in self.listeners_of_domain(&domain) {
+            routes.extend(self.routes_of_path(balancer, listener, &domain, path));
         }
         routes
     }
 
-    /// Returns the routes of such an address on some ports of a load balancer, whether their listeners name the domain or not.
+    /// Returns true if a listener names the domain of `DOMAIN` or of `DOMAIN/PATH`.
+    #[must_use]
+    pub fn has_domain(&self, address: &str) -> bool {
+        !self.balancers_of_domain(address).is_empty()
+    }
+
+    /// Returns the load balancers with a listener that names the domain of `DOMAIN` or `DOMAIN/PATH`.
+    pub(crate) fn balancers_of_domain(&self, address: &str) -> BTreeSet<LoadBalancerId> {
+        let Some((domain, _)) = split(address) else { return BTreeSet::new() };
+        self.listeners_of_domain(&domain).map(|(balancer, _)| balancer).collect()
+    }
+
+    /// Returns the routes of `DOMAIN` or `DOMAIN/PATH` on some ports of a load balancer, whether their listeners name the domain or not.
     pub(crate) fn routes_on_ports(
         &self,
         address: &str,
@@ -102,7 +116,7 @@ impl Topology {
         routes
     }
 
-    /// An empty `path` stands for all paths that the listener serves.
+    /// Returns the route of `path`. If it is empty, returns the routes of all paths that the listener serves.
     fn routes_of_path(
         &self,
         balancer: LoadBalancerId,
@@ -124,19 +138,32 @@ impl Topology {
         self.load_balancer_ids().flat_map(|id| self[id].listeners.iter().map(move |listener| (id, listener)))
     }
 
-    fn names_of_listener(&self, balancer: LoadBalancerId, listener: &Listener) -> IndexSet<String> {
-        let mut names: IndexSet<String> =
-            listener.domains.iter().map(|domain| domain.name.to_string()).collect();
-        names.extend(listener.rules.iter().flat_map(|rule| &rule.hosts).cloned());
-        names.extend(listener.host_redirects.iter().map(|redirect| redirect.from.to_string()));
-        if let Some(kubernetes) = &self.kubernetes
-            && let Some(rancher) = &kubernetes.rancher
-            && kubernetes.ingress.unwrap_or(kubernetes.address) == balancer
-            && RANCHER_PORTS.contains(&listener.listen.port)
-        {
-            names.insert(rancher.hostname.to_ascii_lowercase());
+    fn listeners_of_domain(&self, domain: &str) -> impl Iterator<Item = (LoadBalancerId, &Listener)> {
+        self.listeners_with_balancers().filter(|(balancer, listener)| {
+            self.names_of_listener(*balancer, listener).any(|name| is_match(&name, domain))
+        })
+    }
+
+    /// Returns the host names and patterns of a listener in lowercase. A name can repeat.
+    fn names_of_listener<'l>(
+        &self,
+        balancer: LoadBalancerId,
+        listener: &'l Listener,
+    ) -> impl Iterator<Item = Cow<'l, str>> {
+        let domains = listener.domains.iter().map(|domain| domain.name.as_str());
+        let hosts = listener.rules.iter().flat_map(|rule| &rule.hosts).map(String::as_str);
+        let redirects = listener.host_redirects.iter().map(|redirect| redirect.from.as_str());
+        let rancher = self.name_of_rancher(balancer, listener).map(Cow::Owned);
+        domains.chain(hosts).chain(redirects).map(Cow::Borrowed).chain(rancher)
+    }
+
+    fn name_of_rancher(&self, balancer: LoadBalancerId, listener: &Listener) -> Option<String> {
+        let kubernetes = self.kubernetes.as_ref()?;
+        let ingress = kubernetes.ingress.unwrap_or(kubernetes.address);
+        if ingress != balancer || !RANCHER_PORTS.contains(&listener.listen.port) {
+            return None;
         }
-        names
+        Some(kubernetes.rancher.as_ref()?.hostname.to_ascii_lowercase())
     }
 
     /// Returns the routes of a domain in the order in which the listener tries them. The last one takes every path.
@@ -154,7 +181,7 @@ impl Topology {
             group,
         };
         let mut redirects = listener.host_redirects.iter();
-        if let Some(redirect) = redirects.find(|redirect| is_match(&redirect.from.to_string(), domain)) {
+        if let Some(redirect) = redirects.find(|redirect| is_match(redirect.from.as_str(), domain)) {
             return vec![route(RouteAction::RedirectToHost(redirect.to.to_string()), None, None)];
         }
         let mut routes = Vec::new();
@@ -170,7 +197,7 @@ impl Topology {
             (None, Some(target)) => RouteAction::RedirectToPort(target.port),
             (None, None) => RouteAction::NotFound,
         };
-        routes.push(route(action, None, listener.default_group().map(|_| 0)));
+        routes.push(route(action, None, listener.default_group_position()));
         routes
     }
 
@@ -187,8 +214,8 @@ impl Topology {
 
 /// Returns the host name in lowercase and the path, without a query. Returns `None` for an address with a user or a port.
 fn split(address: &str) -> Option<(String, &str)> {
-    let (host, rest) = address.split_at(address.find('/').unwrap_or(address.len()));
-    let path = rest.split(['?', '#']).next().unwrap_or_default();
+    let address = address.split(['?', '#']).next().unwrap_or_default();
+    let (host, path) = address.split_at(address.find('/').unwrap_or(address.len()));
     (!host.contains(['@', ':'])).then(|| (host.trim_end_matches('.').to_ascii_lowercase(), path))
 }
 
@@ -225,7 +252,16 @@ fn is_match(pattern: &str, text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_match;
+    use super::{is_match, split};
+
+    #[test]
+    fn a_query_is_part_of_neither_the_host_nor_the_path() {
+        for (address, path) in
+            [("Example.org?next=/a", ""), ("example.org/a?b=c", "/a"), ("example.org#a", "")]
+        {
+            assert_eq!(split(address), Some(("example.org".to_owned(), path)), "{address}");
+        }
+    }
 
     #[test]
     fn a_star_stands_for_any_characters_and_a_question_mark_for_one() {

@@ -105,7 +105,12 @@ impl Listener {
     /// Returns the target group for traffic that matches no rule. A listener without `forward` has none.
     #[must_use]
     pub fn default_group(&self) -> Option<&TargetGroup> {
-        self.target_groups.first().filter(|_| self.has_default_group)
+        self.target_groups.get(self.default_group_position()?)
+    }
+
+    /// Returns the position of the default group in [`Self::target_groups`].
+    pub(crate) fn default_group_position(&self) -> Option<usize> {
+        if self.has_default_group && !self.target_groups.is_empty() { Some(0) } else { None }
     }
 
     /// Returns the target group of one of the listener's rules.

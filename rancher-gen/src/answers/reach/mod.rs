@@ -38,7 +38,7 @@ pub struct Reached {
     /// For a domain: the responses that come from the load balancer itself, such as a redirect. Absent without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
-    /// A remark on the whole answer.
+    /// A caveat about the rendered firewalls. Unlike `remarks`, it is not part of the JSON.
     #[serde(skip)]
     pub note: Option<&'static str>,
 }
@@ -244,10 +244,11 @@ pub fn ask(
     let clients = named(topology, from)?;
     let (answer, remarks) = match named(topology, to) {
         Ok(servers) => {
-            let is_domain_too = !topology.routes_of_domain(to).is_empty();
-            let remark = is_domain_too
-                .then(|| format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
-            (analysis.reach().ask(&clients, &servers, port), Vec::from_iter(remark))
+            let mut remarks = Vec::new();
+            if topology.has_domain(to) {
+                remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
+            }
+            (analysis.reach().ask(&clients, &servers, port), remarks)
         }
         Err(unknown) => {
             let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
@@ -278,7 +279,7 @@ pub fn ask(
 
 fn named(topology: &Topology, word: &str) -> Result<Vec<Endpoint>, InvalidQuestion> {
     topology.endpoints_named(word).map_err(|wrong| {
-        if !topology.routes_of_domain(word).is_empty() {
+        if topology.has_domain(word) {
             return InvalidQuestion::new(
                 format!("the domain `{word}` cannot open a connection"),
                 "write the domain as TO, or the name of its service as FROM",
@@ -305,19 +306,19 @@ fn named(topology: &Topology, word: &str) -> Result<Vec<Endpoint>, InvalidQuesti
 }
 
 fn help_for_unknown_name(topology: &Topology, word: &str) -> String {
-    let domains: Vec<String> = topology.domain_routes().iter().map(DomainRoute::address).collect();
     // A user can paste a URL.
     let address = word.split_once("://").map_or(word, |(_, address)| address);
     let (server, path) = address.split_at(address.find('/').unwrap_or(address.len()));
     if let Some((host, port)) = server.split_once(':')
         && port.parse::<u16>().is_ok()
-        && !topology.routes_of_domain(host).is_empty()
+        && topology.has_domain(host)
     {
         return format!("did you mean `{host}{path} --port {port}`?");
     }
-    if !topology.routes_of_domain(address).is_empty() {
+    if topology.has_domain(address) {
         return format!("did you mean `{address}`?");
     }
+    let domains: Vec<String> = topology.domain_routes().iter().map(DomainRoute::address).collect();
     match nearest(address, domains.iter().map(String::as_str)) {
         Some(near) => format!("did you mean `{near}`?"),
         None => "`rancher-gen show FILE` lists all names".to_owned(),
