@@ -120,7 +120,8 @@ pub mod scalar;
 pub mod tighten;
 pub mod topology;
 pub mod validate;
-mod wording;
+#[doc(hidden)]
+pub mod wording;
 
 pub use diagnostic::{Applicability, Diagnostic, Edit, Fix, Label, Severity, Span};
 pub use document::Document;

@@ -1,6 +1,5 @@
 //! Formatting of endpoints.
 
-use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 use rancher_topology::Topology;
@@ -8,29 +7,14 @@ use rancher_topology::flow::ConnectionEndpoint;
 use rancher_topology::policy::Services;
 use rancher_topology::reach::ReachEndpoint;
 use rancher_topology::topology::{PoolId, ServiceId};
+use rancher_topology::wording::with_and_at_most;
 
 /// The maximum number of names per list in text output. JSON is complete.
 const MOST: usize = 4;
 
 /// Joins the result of [`all_names`]. A long list ends in "and N more".
 pub fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
-    let mut words = all_names(topology, ends);
-    if words.len() > MOST {
-        let more = words.len() - (MOST - 1);
-        words.truncate(MOST - 1);
-        words.push(format!("{more} more"));
-    }
-    with_and(&words)
-}
-
-/// Joins words as `a, b and c`.
-#[doc(hidden)]
-#[must_use]
-pub fn with_and<T: Borrow<str>>(words: &[T]) -> String {
-    match words.split_last() {
-        Some((last, before)) if !before.is_empty() => format!("{} and {}", before.join(", "), last.borrow()),
-        _ => words.concat(),
-    }
+    with_and_at_most(&all_names(topology, ends), MOST)
 }
 
 /// Returns the names of endpoints. A complete pool or service is named once, with its size.

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rancher_gen::answers::names::with_and;
 use rancher_gen::deploy::{Deployment, build_name, split_image};
 use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
+use rancher_topology::wording::with_and;
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
 

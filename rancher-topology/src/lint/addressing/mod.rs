@@ -50,11 +50,6 @@ fn named<'n>(names: impl Iterator<Item = &'n str>) -> String {
 
 /// Joins words as "a, b and c". Long lists are truncated.
 fn listed(words: &[String]) -> String {
-    const MOST: usize = 6;
-    match words {
-        [] => String::new(),
-        [only] => only.clone(),
-        [first @ .., last] if words.len() <= MOST => format!("{} and {last}", first.join(", ")),
-        _ => format!("{} and {} more", words[..MOST].join(", "), words.len() - MOST),
-    }
+    const MOST: usize = 7;
+    crate::wording::with_and_at_most(words, MOST)
 }

@@ -202,12 +202,7 @@ pub(super) fn listing(ports: &[Ports]) -> String {
 
 /// Formats a list of limited length: `a, b and c`, or `a, b, c and 9 more`. Returns `None` for an empty list.
 pub(super) fn in_words(words: &[String]) -> Option<String> {
-    let (last, first) = words.split_last()?;
-    Some(match first {
-        [] => last.clone(),
-        _ if words.len() <= MOST_PLACES => format!("{} and {last}", first.join(", ")),
-        _ => format!("{} and {} more", words[..MOST_PLACES - 1].join(", "), words.len() - MOST_PLACES + 1),
-    })
+    if words.is_empty() { None } else { Some(crate::wording::with_and_at_most(words, MOST_PLACES)) }
 }
 
 /// Formats a list of names, each in backticks.

@@ -6,12 +6,14 @@ use indexmap::IndexSet;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Entry, Failure, Outcome, Simulation, Thing};
 use rancher_topology::topology::{NodeId, ServiceId, ServiceKind, Topology};
+use rancher_topology::wording::with_and_at_most;
 use serde::Serialize;
-
-use crate::answers::failure::words::listed;
 
 /// The number of weakened services that the sentences about a node describe.
 const MOST_SERVICES: usize = 3;
+
+/// The maximum length of a list of names in a sentence.
+const MOST_NAMES: usize = 8;
 
 #[derive(Serialize)]
 pub(super) struct OfNode {
@@ -113,10 +115,7 @@ fn sites_of(topology: &Topology, entry: &Entry) -> Vec<String> {
 }
 
 fn joined(names: &[String]) -> String {
-    match names {
-        [first @ .., last] if (1..8).contains(&first.len()) => format!("{} and {last}", first.join(", ")),
-        _ => listed(names),
-    }
+    with_and_at_most(names, MOST_NAMES)
 }
 
 impl Meanings<'_> {
