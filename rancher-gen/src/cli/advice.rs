@@ -1,16 +1,18 @@
 //! Completes the commands that messages advise, so that the user can paste them.
 //!
 //! The planner and the nodes write such advice too, and neither knows the command line. So all output passes here.
-//! `FILE` becomes the user's file. In a trial, each command gets `--trial`, without which it would act on production.
+//! `FILE` becomes the user's file, with its environment and its files of secrets.
+//! In a trial, each command gets `--trial`, without which it would act on production.
 
 use std::borrow::Cow;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use super::input::Input;
+use super::remote::quoted;
 use super::{Format, environment};
 
-/// The commands that take `--trial`.
+/// The commands of one word that take `--trial`.
 const COMMANDS: [&str; 12] = [
     "deploy",
     "exec",
@@ -26,6 +28,12 @@ const COMMANDS: [&str; 12] = [
     "uninstall",
 ];
 
+/// The advised commands that repeat `--secrets`, because a refused deployment leaves no secret on an empty machine.
+const COMMANDS_WITH_SECRETS: [&str; 3] = ["deploy", "restore", KUBERNETES_RESTORE];
+
+/// The only advised command of two words.
+const KUBERNETES_RESTORE: &str = "kubernetes restore";
+
 const PROGRAM: &str = "rancher-gen";
 
 const PLACEHOLDER: &str = "FILE";
@@ -38,6 +46,7 @@ struct CommandLine {
     /// True for JSON, whose strings a path could break, and for the output of the user's programs.
     keeps_placeholder_in_output: bool,
     input: Option<Input>,
+    secrets: Vec<PathBuf>,
 }
 
 /// Makes all later advice follow this command line, if it is about nodes.
@@ -50,11 +59,13 @@ pub(super) fn follow(matches: &clap::ArgMatches) {
     }
     let path = arguments.try_get_one::<PathBuf>("path").ok().flatten();
     let environment = arguments.try_get_one::<String>("environment").ok().flatten();
+    let secrets = arguments.try_get_many::<PathBuf>("secrets").ok().flatten();
     COMMAND_LINE.get_or_init(|| CommandLine {
         is_in_trial: name == "trial" || option == Some(&true),
         keeps_placeholder_in_output: matches!(name, "logs" | "run")
             || matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
         input: path.map(|path| Input::new(path, environment.map(String::as_str))),
+        secrets: secrets.into_iter().flatten().cloned().collect(),
     });
 }
 
@@ -65,26 +76,25 @@ pub(super) fn is_in_trial() -> bool {
 /// Completes a message for people.
 pub(super) fn in_message(text: &str) -> Cow<'_, str> {
     let Some(line) = COMMAND_LINE.get() else { return text.into() };
-    complete(text, line.is_in_trial, line.input.as_ref()).into()
+    complete(text, line.is_in_trial, line.input.as_ref(), &line.secrets).into()
 }
 
 /// Completes the standard output.
 pub(super) fn in_output(text: &str) -> Cow<'_, str> {
     let Some(line) = COMMAND_LINE.get() else { return text.into() };
-    complete(text, line.is_in_trial, line.input.as_ref().filter(|_| !line.keeps_placeholder_in_output)).into()
+    let input = if line.keeps_placeholder_in_output { None } else { line.input.as_ref() };
+    complete(text, line.is_in_trial, input, &line.secrets).into()
 }
 
-fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
+fn complete(text: &str, is_in_trial: bool, input: Option<&Input>, secrets: &[PathBuf]) -> String {
     let mut result = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, after)) = rest.split_once(PROGRAM) {
         // A paragraph can wrap between any two words.
-        let words = after.trim_start();
-        let end = words.find(|sign: char| !sign.is_ascii_lowercase() && sign != '-').unwrap_or(words.len());
-        let (command, arguments) = words.split_at(end);
+        let (command, arguments) = split_command(after.trim_start());
         result.extend([before, PROGRAM, &after[..after.len() - arguments.len()]]);
         rest = arguments;
-        if !COMMANDS.contains(&command) {
+        if !COMMANDS.contains(&command) && command != KUBERNETES_RESTORE {
             continue;
         }
         if is_in_trial && !arguments.starts_with(" --trial") {
@@ -100,10 +110,23 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>) -> String {
             if !further.trim_start().starts_with("--environment") {
                 result.push_str(&environment::option(input.environment()));
             }
+            if COMMANDS_WITH_SECRETS.contains(&command) {
+                for path in secrets {
+                    result.extend([" --secrets ", &quoted(&path.to_string_lossy())]);
+                }
+            }
             rest = further;
         }
     }
     result + rest
+}
+
+/// Returns the name of the command at the start of `words`, and the text after it.
+fn split_command(words: &str) -> (&str, &str) {
+    if let Some(arguments) = words.strip_prefix(KUBERNETES_RESTORE) {
+        return (KUBERNETES_RESTORE, arguments);
+    }
+    words.split_at(words.find(|sign: char| !sign.is_ascii_lowercase() && sign != '-').unwrap_or(words.len()))
 }
 
 /// The user's own path can start with the placeholder too.
@@ -132,7 +155,7 @@ mod tests {
                 "rancher-gen runs rancher-gen-run; rancher-gen trial up",
             ),
         ] {
-            assert_eq!(complete(text, true, None), expected);
+            assert_eq!(complete(text, true, None, &[]), expected);
         }
     }
 
@@ -152,7 +175,23 @@ mod tests {
             ("rancher-gen deploy FILE.yaml", "rancher-gen deploy FILE.yaml"),
             ("sops edit FILE", "sops edit FILE"),
         ] {
-            assert_eq!(complete(text, false, Some(&input)), expected);
+            assert_eq!(complete(text, false, Some(&input), &[]), expected);
+        }
+    }
+
+    #[test]
+    fn only_commands_that_take_secrets_get_their_files() {
+        let input = Input::new(Path::new("a.yaml"), None);
+        let options = "--secrets a.env --secrets 'b c.env'";
+        for (command, expected) in [
+            ("restore FILE db", format!("restore a.yaml {options} db")),
+            ("deploy FILE --upgrade db", format!("deploy a.yaml {options} --upgrade db")),
+            ("kubernetes restore FILE SNAPSHOT", format!("kubernetes restore a.yaml {options} SNAPSHOT")),
+            ("run FILE backup-db", "run a.yaml backup-db".to_owned()),
+        ] {
+            let text = format!("rancher-gen {command}");
+            let advice = complete(&text, false, Some(&input), &["a.env".into(), "b c.env".into()]);
+            assert_eq!(advice, format!("rancher-gen {expected}"));
         }
     }
 

@@ -121,7 +121,6 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
         None => Ok(()),
     };
     let mut run = Run::new(common, version.topology())?;
-    run.secrets = &args.secrets;
     name_restore(&mut run, options, version.topology().environment.as_deref());
     if args.open_firewalls {
         return open_firewalls(&run, &version, options);

@@ -1,7 +1,6 @@
 //! The text of a deployment: its plan, a line for each finished task, on a terminal one for the running tasks, and its end.
 
 use std::io::{IsTerminal as _, Write as _};
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -11,7 +10,7 @@ use rancher_topology::Topology;
 
 use super::options::CommonArgs;
 use super::terminal;
-use crate::cli::remote::{locked, quoted};
+use crate::cli::remote::locked;
 use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
 use crate::cli::{Failure, Format, json, print, tell};
@@ -22,8 +21,6 @@ const WIDTH: usize = 79;
 /// A cluster whose events go to the terminal.
 pub(in crate::cli) struct Run<'a> {
     pub(in crate::cli) cluster: Cluster<'a>,
-    /// The advice to restore repeats these files, because a refused deployment leaves no secret on an empty machine.
-    pub(super) secrets: &'a [PathBuf],
     pub(in crate::cli) kind: Kind,
     /// The question before the steps.
     pub(super) question: String,
@@ -79,7 +76,7 @@ impl<'a> Run<'a> {
         let cluster = Cluster::open(topology, access, move |event| locked(&shared).show(event))?;
         terminal::on_interruption("no service was changed".to_owned());
         let question = "Run these steps?".to_owned();
-        Ok(Self { cluster, secrets: &[], kind: Kind::Deployment, question, args, printer })
+        Ok(Self { cluster, kind: Kind::Deployment, question, args, printer })
     }
 
     pub(in crate::cli) fn confirm(&self, plan: &Plan, moves_data: bool) -> Result<bool, Failure> {
@@ -109,12 +106,6 @@ impl<'a> Run<'a> {
     ) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
         let summary = summary(report, &self.args.input.words(), printer.start.elapsed().as_secs());
-        // Only these two commands take the files of secrets.
-        let add = |words: String, path: &PathBuf| words + " --secrets " + &quoted(&path.to_string_lossy());
-        let words = self.secrets.iter().fold(self.args.input.words(), add);
-        let summary = summary
-            .replace(" restore FILE", &format!(" restore {words}"))
-            .replace(" deploy FILE", &format!(" deploy {words}"));
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));
