@@ -1,5 +1,6 @@
 //! Runs one part of a restore on some nodes at the same time. `plan/phases/restore.rs` has the order of the parts.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rancher_topology::Topology;
@@ -14,36 +15,37 @@ pub(super) const ACTION: &str = "restore";
 
 #[derive(Default)]
 pub(in crate::deploy) struct RestoreStep {
-    pub(in crate::deploy) work: Vec<RestoreWork>,
+    pub(in crate::deploy) work: RestoreWork,
+    /// The nodes of `work` without an installation. No service runs there, but `uninstall` can have left data.
+    pub(in crate::deploy) new_nodes: Vec<NodeId>,
     /// The backup in words, such as `the backup of 2026-03-01 03:00:00 UTC`.
     pub(in crate::deploy) backup: String,
     /// The service whose data this step replaces. It is also set if no node has work, so that this cannot pass for success.
     pub(in crate::deploy) replaces: Option<String>,
     /// It runs after `work`, and records on the nodes that the restore has ended.
-    pub(in crate::deploy) marks: Vec<RestoreWork>,
+    pub(in crate::deploy) marks: RestoreWork,
 }
 
-pub(in crate::deploy) struct RestoreWork {
-    pub(in crate::deploy) node: NodeId,
-    pub(in crate::deploy) action: RestoreAction,
-}
+/// The actions of each node. A node has one, or else a `Begin` or an `End` for each of its services.
+pub(in crate::deploy) type RestoreWork = BTreeMap<NodeId, Vec<RestoreAction>>;
 
 impl Step for RestoreStep {
     fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
-        let task = |work: &[RestoreWork]| {
-            Task::new(&topology[work[0].node].name, ACTION, self.describe(topology, work))
-        };
-        self.work_of_each_node().into_iter().map(task).collect()
+        let mut tasks = Vec::new();
+        for (node, actions) in &self.work {
+            tasks.push(Task::new(&topology[*node].name, ACTION, self.describe(topology, *node, actions)));
+        }
+        tasks
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         // An earlier step can have started the empty server that gets the dump.
         context.await_quorums(|_| true)?;
         let has_replaced_data = AtomicBool::new(false);
-        at_once(&self.work_of_each_node(), |work| {
-            let host = context.host(work[0].node);
+        at_once(&Vec::from_iter(&self.work), |&(node, actions)| {
+            let host = context.host(*node);
             context.task(number, ACTION, &host.name, || {
-                for RestoreWork { action, .. } in *work {
+                for action in actions {
                     let progress = context.ask(host, action)?;
                     has_replaced_data.fetch_or(progress.has_replaced_data, Ordering::Relaxed);
                 }
@@ -56,22 +58,19 @@ impl Step for RestoreStep {
         {
             return Err(vec![format!("no member of {service} was active")]);
         }
-        for RestoreWork { node, action } in &self.marks {
-            context.ask(context.host(*node), action)?;
+        for (node, actions) in &self.marks {
+            for action in actions {
+                context.ask(context.host(*node), action)?;
+            }
         }
         Ok(())
     }
 }
 
 impl RestoreStep {
-    /// A step has one task for a node. Only the marks at the start give a node several actions.
-    fn work_of_each_node(&self) -> Vec<&[RestoreWork]> {
-        self.work.chunk_by(|one, next| one.node == next.node).collect()
-    }
-
-    fn describe(&self, topology: &Topology, work: &[RestoreWork]) -> String {
+    fn describe(&self, topology: &Topology, node: NodeId, actions: &[RestoreAction]) -> String {
         let backup = &self.backup;
-        match &work[0].action {
+        match &actions[0] {
             RestoreAction::Receive { .. } => format!("receives {backup}"),
             RestoreAction::Freeze { service } => {
                 format!("stops {service}, and dumps its data with the old image and without a network")
@@ -93,6 +92,9 @@ impl RestoreStep {
             RestoreAction::Replace { service, choice: Choice::Upgrade } => {
                 format!("sets the old files of {service} aside, and gives it the copy")
             }
+            RestoreAction::Replace { service, .. } if self.new_nodes.contains(&node) => {
+                format!("gives {service} the copy, and sets any earlier data aside")
+            }
             RestoreAction::Replace { service, .. } => {
                 format!("stops {service}, sets its present data aside, and gives it the copy")
             }
@@ -103,7 +105,7 @@ impl RestoreStep {
                 format!("if {service} is active here, loads the backup, and sets its present data aside")
             }
             RestoreAction::Begin { .. } => {
-                let services = work.iter().filter_map(|work| match &work.action {
+                let services = actions.iter().filter_map(|action| match action {
                     RestoreAction::Begin { service } => Some(service.as_str()),
                     _ => None,
                 });

@@ -65,8 +65,7 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
     }
     // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
     if chosen.len() + empty_starts.len() > 1 {
-        let mut work = marks(&restoration, |service| RestoreAction::Begin { service });
-        work.sort_by_key(|mark| mark.node);
+        let work = marks(&restoration, |service| RestoreAction::Begin { service });
         schedule.append(topology, RestoreStep { work, ..RestoreStep::default() });
     }
 
@@ -104,15 +103,21 @@ fn step_for(
     let service = &restoration.input.topology[backup.service].name;
     let mut step = RestoreStep { backup: backup.describe(), ..RestoreStep::default() };
     for node in restoration.targets(backup) {
-        step.work.push(RestoreWork { node, action: action(service.to_string(), backup.choice()) });
+        step.work.insert(node, vec![action(service.to_string(), backup.choice())]);
+        if !restoration.input.survey.of(node).state.installed {
+            step.new_nodes.push(node);
+        }
     }
     step
 }
 
-fn marks(restoration: &Restoration<'_>, action: impl Fn(String) -> RestoreAction) -> Vec<RestoreWork> {
-    let mut marks = Vec::new();
+fn marks(restoration: &Restoration<'_>, action: impl Fn(String) -> RestoreAction) -> RestoreWork {
+    let mut marks = RestoreWork::new();
     for backup in &restoration.chosen {
-        marks.extend(step_for(restoration, backup, |service, _| action(service)).work);
+        let service = &restoration.input.topology[backup.service].name;
+        for node in restoration.targets(backup) {
+            marks.entry(node).or_default().push(action(service.to_string()));
+        }
     }
     marks
 }
