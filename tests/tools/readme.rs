@@ -19,7 +19,7 @@ use std::sync::PoisonError;
 use similar::TextDiff;
 
 use crate::support::examples::top;
-use crate::support::fixtures::readme::{PAGES, pages, stated_exit_code};
+use crate::support::fixtures::readme::{CodeBlock, PAGES, code_blocks, pages, stated_exit_code};
 
 #[test]
 fn commands_print_what_the_pages_show() {
@@ -53,33 +53,26 @@ fn stale_output_and_wrong_exit_codes_are_detected() {
 fn with_current_output(page: &str) -> Result<String, String> {
     let folder = tempfile::tempdir().unwrap();
     let mut current = String::new();
-    let mut lines = page.split_inclusive('\n');
-    while let Some(line) = lines.next() {
-        current.push_str(line);
-        let Some(info) = line.trim().strip_prefix("```") else { continue };
-        if line.starts_with(' ') {
-            return Err("indented code blocks are not supported".to_owned());
+    let mut copied_to = 0;
+    for block in code_blocks(page) {
+        if block.info == "console" {
+            current.push_str(&page[copied_to..block.range.start]);
+            current.push_str(&run_block(&block, folder.path())?);
+            copied_to = block.range.end;
+        } else if let Some(name) = block.file_name() {
+            fs::write(folder.path().join(name), block.text).unwrap();
         }
-        let mut block: String = lines.by_ref().take_while(|line| line.trim_end() != "```").collect();
-        if info == "console" {
-            block = run_block(&block, folder.path())?;
-        } else if let Some((_, name)) = info.split_once(" file=") {
-            fs::write(folder.path().join(name), &block).unwrap();
-        }
-        current.extend([block.as_str(), "```\n"]);
     }
-    Ok(current)
+    Ok(current + &page[copied_to..])
 }
 
 /// Runs a `console` block, and returns its current text.
-fn run_block(block: &str, folder: &Path) -> Result<String, String> {
-    let lines: Vec<&str> = block.lines().collect();
+fn run_block(block: &CodeBlock<'_>, folder: &Path) -> Result<String, String> {
     let mut current = String::new();
-    for step in lines.chunk_by(|_, next| !next.starts_with("$ ")) {
-        let command = step[0].strip_prefix("$ ").ok_or("a console block must start with `$ `")?;
+    for (command, shown) in block.commands() {
         let printed = run(command, folder)?;
-        current.extend([step[0], "\n"]);
-        if step.len() > 1 {
+        current.extend(["$ ", command, "\n"]);
+        if !shown.is_empty() {
             current.extend(printed.lines().flat_map(|line| [line.trim_end(), "\n"]));
         }
     }

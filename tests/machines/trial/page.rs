@@ -15,7 +15,7 @@ use regex::Regex;
 
 use super::laptop::Laptop;
 use crate::support::examples::top;
-use crate::support::fixtures::readme::stated_exit_code;
+use crate::support::fixtures::readme::{code_blocks, stated_exit_code};
 use crate::support::tools::run;
 
 /// The parts of an output that differ between two runs.
@@ -26,7 +26,7 @@ const VARYING: [&str; 7] = [
     r"[0-9a-f]{8}/[^ ]+/[0-9a-f]{4} [0-9a-f]{4}",
     // Commits, backups and trials.
     r"(?-u:\b)([0-9a-f]{12}|[0-9a-f]{8})(?-u:\b)",
-    r"(process |127\.0\.0\.1:|=@|before-restore-)[0-9TZ-]+",
+    r"(127\.0\.0\.1:|=@|before-restore-)[0-9TZ-]+",
     r"/[^ =]*/state/",
     r"Docker [0-9.]+",
 ];
@@ -49,20 +49,15 @@ impl Page {
     pub(super) fn open(name: &str) -> Self {
         let (laptop, mut commands) = (Laptop::with_installed_packages(), VecDeque::new());
         let text = fs::read_to_string(top().join("docs").join(name)).unwrap();
-        let mut lines = text.lines();
-        while let Some(line) = lines.next() {
-            let Some(info) = line.strip_prefix("```") else { continue };
-            let block: Vec<&str> = lines.by_ref().take_while(|line| *line != "```").collect();
-            if let Some((_, file)) = info.split_once(" file=") {
-                laptop.write(file, &(block.join("\n") + "\n"));
-            } else if info.starts_with("console") {
-                commands.extend(
-                    block.chunk_by(|_, next| !next.starts_with("$ ")).map(|step| ShownCommand {
-                        line: step[0].strip_prefix("$ ").unwrap().to_owned(),
-                        output: (info == "console trial")
-                            .then(|| step[1..].iter().map(ToString::to_string).collect()),
-                    }),
-                );
+        for block in code_blocks(&text) {
+            if let Some(file) = block.file_name() {
+                laptop.write(file, block.text);
+            } else if block.info.starts_with("console") {
+                for (line, shown) in block.commands() {
+                    let shown = shown.into_iter().map(str::to_owned).collect();
+                    let output = if block.info == "console trial" { Some(shown) } else { None };
+                    commands.push_back(ShownCommand { line: line.to_owned(), output });
+                }
             }
         }
         Self { laptop, commands, missing_lines: Vec::new() }

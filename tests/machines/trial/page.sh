@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Lets the commands of a page, which are written for real servers, act on the trial.
 
-# A trial has its own login and its own secrets, and nobody answers a question.
+# A trial has its own login and its own secrets. The test has no terminal, so it confirms with --yes.
 rancher-gen() {
     local command=$1 words=()
     shift
