@@ -43,7 +43,7 @@ const checks = {
       assert.deepEqual((await page.locator(".row:not(.dim) .name").allTextContents()).sort(), names, text);
     }
     await page.fill("[name=from]", "internet");
-    await page.fill("[name=to]", "shop.example.com/api");
+    await page.fill("[name=to]", "shop.example.com/api?page=2&tab=files");
     await page.press("[name=to]", "Enter");
     const answer = await answerTo(page, "from=internet&to=shop.example.com/api");
     assert.deepEqual([answer.title, run(answer, file).code], ["Yes", 0]);
