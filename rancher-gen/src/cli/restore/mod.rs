@@ -19,7 +19,7 @@ use super::deploy::{CommonArgs, operate_with};
   rancher-gen restore cluster.yaml db --backup 4f1c9a2e
 
   # After the loss of a machine, on its empty replacement:
-  rancher-gen restore cluster.yaml db uploads --secrets secrets.env
+  rancher-gen restore cluster.yaml db web --secrets secrets.env
 
   # Correct a dump that does not load:
   rancher-gen restore cluster.yaml db --fetch db.sql

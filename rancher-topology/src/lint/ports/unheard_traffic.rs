@@ -12,7 +12,7 @@ use crate::flow::{Flow, FlowEndpoint, Reason, Route};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::reach::Reach;
 use crate::scalar::{Name, PortRange, Ports, Protocol, Publish};
-use crate::topology::{LoadBalancerId, NodeId, ServiceId, Topology, Traffic, TrafficTarget};
+use crate::topology::{LoadBalancerId, NodeId, Service, ServiceId, Topology, Traffic, TrafficTarget};
 
 pub(super) const LINT: Lint = Lint {
     id: "unheard-traffic",
@@ -215,7 +215,14 @@ fn to_services(
                     Edit::append(None, ["services", server, "features"], vec![crate::fix::word(feature)]),
                 ]);
             }
-            match (node_side(topology, services, asked), open_ports.as_slice()) {
+            let host_side = node_side(topology, services, asked);
+            // The published port shows which one the user means. Advising another listener would open that one instead.
+            if host_side.is_none()
+                && let Some(help) = add_published_to_listen(&topology[services[0]], traffic, asked)
+            {
+                return finding.help(help);
+            }
+            match (host_side, open_ports.as_slice()) {
                 (Some((name, ports)), _) => rewritten(
                     finding.why(format!(
                         "{} is the host port that maps to container port {} of `{name}`",
@@ -232,6 +239,18 @@ fn to_services(
             }
         }
     }
+}
+
+/// Returns the help for a service that publishes `asked`, as host ports or as container ports, but has no listener for them.
+fn add_published_to_listen(service: &Service, traffic: &Traffic, asked: Ports) -> Option<String> {
+    let add = |ports| format!("add {} to `listen` of `{}`", word(ports), service.name);
+    let mut published = service.publish.iter().filter(|publish| publish.protocol == asked.protocol);
+    if published.clone().any(|publish| publish.container.overlaps(asked.range)) {
+        return Some(add(asked));
+    }
+    let range = published.find(|publish| publish.host == asked.range)?.container;
+    let inside = Ports { range, ..asked };
+    Some(format!("write the container's port, `{}:{}`, and {}", traffic.word, word(inside), add(inside)))
 }
 
 /// Finds a service whose product opens `asked` only with a feature, and returns the names of both.
@@ -474,6 +493,19 @@ mod tests {
         assert_eq!(found[0].labels[0].text, "`api` listens on 80/tcp and 90/tcp");
         let fix = found[0].fix.as_ref().unwrap();
         assert!(matches!(&fix.edits[0], Edit::Replace { text, .. } if text == "api:80"));
+    }
+
+    #[test]
+    fn a_published_port_without_a_listener_is_not_exchanged_for_another_port() {
+        for (traffic, help) in [
+            ("'api:2222'", "write the container's port, `api:22`, and add 22 to `listen` of `api`"),
+            ("'api:22'", "add 22 to `listen` of `api`"),
+        ] {
+            let found = findings(&to("listen: 3000, publish: '2222:22'", traffic));
+            assert_eq!(found[0].help.as_deref(), Some(help));
+            assert!(found[0].fix.is_none());
+        }
+        assert!(findings(&to("listen: [3000, 22], publish: '2222:22'", "'api:22'")).is_empty());
     }
 
     #[test]
