@@ -2,6 +2,7 @@
 
 use crate::support::cli::assert_says;
 use crate::support::examples::{file, without_docs};
+use crate::support::fixtures::processes::with_files;
 
 const SITE: &str = "
 name: shop
@@ -54,5 +55,25 @@ fn nothing_requires_the_firewall_at_boot() {
         !tree.iter().any(
             |(path, file)| path.as_str().contains("/systemd/") && file.contents.contains("firewall@boot")
         )
+    );
+}
+
+#[test]
+fn an_audit_reports_only_the_drop_ins_that_were_not_rendered() {
+    let folder = "/etc/systemd/system/queue@main.service.d";
+    let mut drop_ins = vec![format!("{folder}/override.conf")];
+    for (path, _) in without_docs(SITE).tree.iter() {
+        if let Some((_, name)) = path.to_string().split_once("/queue@main.service.d/") {
+            drop_ins.push(format!("{folder}/{name}"));
+        }
+    }
+    assert_eq!(drop_ins.len(), 3, "{drop_ins:?}");
+    let live = format!("Id=queue@main.service\nLoadState=loaded\nDropInPaths={}\n", drop_ins.join(" "));
+    let printed = with_files(SITE, &live, "audit one two --node a").out;
+    let reported: Vec<&str> = printed.lines().filter(|line| line.contains("more settings")).collect();
+    assert_eq!(
+        reported,
+        [format!("  queue@main.service has more settings in {folder}/override.conf")],
+        "{printed}"
     );
 }

@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use rancher_topology::rollout::{DataNeed, data_need, stored_data};
-use rancher_topology::topology::{InstanceId, Job, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use rancher_topology::topology::{
+    InstanceId, Job, NodeId, Process, ServiceId, ServiceNetwork, StartedBy, Topology,
+};
 use serde::Serialize;
 
 use super::{Context, RenderError, Rendering, compose};
@@ -144,7 +146,7 @@ fn render_data(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<()
     // A line in the process's own unit would count as a new definition, and restart it.
     for (unit, name) in processes {
         let view = UnitView { name, systemd: topology.pool_of(node).systemd };
-        let path = format!("{node_folder}/systemd/{unit}.d/rancher-gen-data.conf");
+        let path = format!("{node_folder}/systemd/{unit}{}", Process::DATA_DROP_IN);
         out.template(cx, &path, "guard/process.service.j2", &view)?;
     }
     Ok(())

@@ -159,8 +159,11 @@ fn compare(service: &Service, unit: &LiveUnit) -> Vec<UnitDifference> {
     } else if !unit.is_rendered() {
         found.push(UnitDifference::Unmanaged);
     }
-    let is_declared =
-        |path: &str| path.ends_with(Process::DROP_IN) || service.files.iter().any(|file| file.path == path);
+    let is_declared = |path: &str| {
+        path.ends_with(Process::DROP_IN)
+            || path.ends_with(Process::DATA_DROP_IN)
+            || service.files.iter().any(|file| file.path == path)
+    };
     let folder = format!("/etc/systemd/system/{}.d/", unit.name);
     let added = unit.drop_ins().filter(|path| path.starts_with(&folder) && !is_declared(path));
     found.extend(added.map(|path| UnitDifference::Overridden(path.to_owned())));

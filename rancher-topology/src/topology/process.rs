@@ -36,6 +36,9 @@ impl Process {
 
     /// The path of the rendered drop-in, behind the name of a package's unit.
     pub const DROP_IN: &'static str = ".d/50-rancher-gen.conf";
+
+    /// The path of the drop-in that checks a process's data before each start, behind the name of its unit.
+    pub const DATA_DROP_IN: &'static str = ".d/rancher-gen-data.conf";
 }
 
 impl Restart {

@@ -208,7 +208,9 @@ impl Resolver<'_> {
 fn is_of_installer(path: &str) -> bool {
     ["/etc/rancher-gen", "/var/lib/rancher-gen"].iter().any(|own| contains(own, path))
         || path.strip_prefix("/etc/systemd/system/").is_some_and(|name| {
-            name.ends_with(Process::DROP_IN) || (name.starts_with("rancher-gen-") && !name.contains('/'))
+            name.ends_with(Process::DROP_IN)
+                || name.ends_with(Process::DATA_DROP_IN)
+                || (name.starts_with("rancher-gen-") && !name.contains('/'))
         })
 }
 
