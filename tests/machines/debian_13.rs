@@ -13,8 +13,9 @@ use crate::support::wait::eventually;
 const NODES: [(&str, &str); 2] = [("web-1", "10.20.1.10/16"), ("web-2", "10.20.1.11/16")];
 
 /// The edits that the comments in the file ask for. The machines reach only Debian's own packages, so they get its Docker.
-const EDITS: [(&str, &str); 8] = [
+const EDITS: [(&str, &str); 9] = [
     ("\n  provider: aws", ""),
+    ("  unique-names:", "  # unique-names:"),
     ("count: 3", "count: 2"),
     (", b: 10.20.2.10, c: 10.20.3.10", ""),
     ("203.0.113.0/24", "10.20.9.0/28"),
