@@ -12,7 +12,7 @@ use crate::flow::{Flow, FlowEndpoint, Reason, Route};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::reach::Reach;
 use crate::scalar::{Name, PortRange, Ports, Protocol, Publish};
-use crate::topology::{LoadBalancerId, NodeId, Service, ServiceId, Topology, Traffic, TrafficTarget};
+use crate::topology::{LoadBalancerId, NodeId, ServiceId, Topology, Traffic, TrafficTarget};
 
 pub(super) const LINT: Lint = Lint {
     id: "unheard-traffic",
@@ -215,42 +215,52 @@ fn to_services(
                     Edit::append(None, ["services", server, "features"], vec![crate::fix::word(feature)]),
                 ]);
             }
-            let host_side = node_side(topology, services, asked);
-            // The published port shows which one the user means. Advising another listener would open that one instead.
-            if host_side.is_none()
-                && let Some(help) = add_published_to_listen(&topology[services[0]], traffic, asked)
-            {
-                return finding.help(help);
-            }
-            match (host_side, open_ports.as_slice()) {
-                (Some((name, ports)), _) => rewritten(
-                    finding.why(format!(
-                        "{} is the host port that maps to container port {} of `{name}`",
-                        asked.range, ports.range
-                    )),
-                    traffic,
-                    ports,
-                ),
-                (None, [only]) => rewritten(finding, traffic, *only),
-                (None, []) => {
-                    finding.help(format!("add the port to `listen` of `{}`", topology[services[0]].name))
-                }
-                _ => finding.help(format!("write one of its ports: {}", listing(&open_ports))),
-            }
+            with_meant_port(topology, finding, traffic, services, asked, &open_ports)
         }
     }
 }
 
-/// Returns the help for a service that publishes `asked`, as host ports or as container ports, but has no listener for them.
-fn add_published_to_listen(service: &Service, traffic: &Traffic, asked: Ports) -> Option<String> {
-    let add = |ports| format!("add {} to `listen` of `{}`", word(ports), service.name);
-    let mut published = service.publish.iter().filter(|publish| publish.protocol == asked.protocol);
-    if published.clone().any(|publish| publish.container.overlaps(asked.range)) {
-        return Some(add(asked));
+/// Adds the help for a connection to `asked`, which is not among the `open_ports` of the services.
+fn with_meant_port(
+    topology: &Topology,
+    finding: Diagnostic,
+    traffic: &Traffic,
+    services: &[ServiceId],
+    asked: Ports,
+    open_ports: &[Ports],
+) -> Diagnostic {
+    let server = &topology[services[0]].name;
+    let mapped = node_side(topology, services, asked);
+    if let Some((publisher, inside)) = &mapped
+        && open_ports.iter().any(|own| own.protocol == inside.protocol && own.range.overlaps(inside.range))
+    {
+        let why = format!(
+            "{} is the host port that maps to container port {} of `{publisher}`",
+            asked.range, inside.range
+        );
+        return rewritten(finding.why(why), traffic, *inside);
     }
-    let range = published.find(|publish| publish.host == asked.range)?.container;
-    let inside = Ports { range, ..asked };
-    Some(format!("write the container's port, `{}:{}`, and {}", traffic.word, word(inside), add(inside)))
+
+    // A published port shows which one the user means. Advising another listener would open that one instead.
+    let add = |ports| format!("add {} to `listen` of `{server}`", word(ports));
+    let published = &topology[topology.namespace_service(services[0])].publish;
+    if published.iter().any(|own| own.protocol == asked.protocol && own.container.overlaps(asked.range)) {
+        return finding.help(add(asked));
+    }
+    if let Some((_, inside)) = mapped {
+        return finding.help(format!(
+            "write the container's port, `{}:{}`, and {}",
+            traffic.word,
+            word(inside),
+            add(inside)
+        ));
+    }
+
+    match open_ports {
+        [only] => rewritten(finding, traffic, *only),
+        [] => finding.help(format!("add the port to `listen` of `{server}`")),
+        _ => finding.help(format!("write one of its ports: {}", listing(open_ports))),
+    }
 }
 
 /// Finds a service whose product opens `asked` only with a feature, and returns the names of both.
@@ -439,11 +449,7 @@ fn node_side(topology: &Topology, services: &[ServiceId], asked: Ports) -> Optio
         })
     });
     let found = behind.next()?;
-    let open_ports = services.iter().any(|id| {
-        let own = listened(topology, *id);
-        own.iter().any(|own| own.protocol == asked.protocol && own.range.overlaps(found.1.range))
-    });
-    (open_ports && behind.next().is_none()).then_some(found)
+    behind.next().is_none().then_some(found)
 }
 
 /// Formats ports as in a topology file, where TCP needs no suffix.
@@ -499,9 +505,10 @@ mod tests {
     fn a_published_port_without_a_listener_is_not_exchanged_for_another_port() {
         for (traffic, help) in [
             ("'api:2222'", "write the container's port, `api:22`, and add 22 to `listen` of `api`"),
+            ("'api:7001'", "write the container's port, `api:6001`, and add 6001 to `listen` of `api`"),
             ("'api:22'", "add 22 to `listen` of `api`"),
         ] {
-            let found = findings(&to("listen: 3000, publish: '2222:22'", traffic));
+            let found = findings(&to("listen: 3000, publish: ['2222:22', '7000-7002:6000-6002']", traffic));
             assert_eq!(found[0].help.as_deref(), Some(help));
             assert!(found[0].fix.is_none());
         }
