@@ -390,8 +390,8 @@ byId("search").onsubmit = (event) => {
 byId("reach").onsubmit = (event) => {
   event.preventDefault();
   const [from, to, port] = ["from", "to", "port"].map((name) => field("reach", name)?.value.trim());
-  // The query of a pasted URL does not affect the route, and its `&` would start another part of the question.
-  go(link(question({ from, to: to?.split("?")[0], port })));
+  // The stored answers are for URLs without a query. An `&` in the path would start another part of the question.
+  go(link(question({ from, to: to?.split("?")[0].replaceAll("&", "%26"), port })));
 };
 
 prepare();

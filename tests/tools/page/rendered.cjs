@@ -49,6 +49,9 @@ const checks = {
     assert.deepEqual([answer.title, run(answer, file).code], ["Yes", 0]);
     assert.deepEqual(await page.locator(".row.selected .name").allTextContents(), ["internet", "api"]);
     await checks.layout(page);
+    await page.fill("[name=to]", "shop.example.com/q&tab=files");
+    await page.press("[name=to]", "Enter");
+    await page.locator("#answer", { hasText: "internet 'shop.example.com/q%26tab=files'" }).waitFor();
   },
 
   /** @param {import("playwright-core").Page} page */
