@@ -41,6 +41,7 @@ const PLACEHOLDER: &str = "FILE";
 static COMMAND_LINE: OnceLock<CommandLine> = OnceLock::new();
 
 /// The parts of the present command that its advice repeats.
+#[derive(Default)]
 struct CommandLine {
     is_in_trial: bool,
     /// True for JSON, whose strings a path could break, and for the output of the user's programs.
@@ -76,17 +77,18 @@ pub(super) fn is_in_trial() -> bool {
 /// Completes a message for people.
 pub(super) fn in_message(text: &str) -> Cow<'_, str> {
     let Some(line) = COMMAND_LINE.get() else { return text.into() };
-    complete(text, line.is_in_trial, line.input.as_ref(), &line.secrets).into()
+    complete(text, line, line.input.as_ref()).into()
 }
 
 /// Completes the standard output.
 pub(super) fn in_output(text: &str) -> Cow<'_, str> {
     let Some(line) = COMMAND_LINE.get() else { return text.into() };
     let input = if line.keeps_placeholder_in_output { None } else { line.input.as_ref() };
-    complete(text, line.is_in_trial, input, &line.secrets).into()
+    complete(text, line, input).into()
 }
 
-fn complete(text: &str, is_in_trial: bool, input: Option<&Input>, secrets: &[PathBuf]) -> String {
+/// Without `input`, the placeholder stays.
+fn complete(text: &str, line: &CommandLine, input: Option<&Input>) -> String {
     let mut result = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, after)) = rest.split_once(PROGRAM) {
@@ -97,7 +99,7 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>, secrets: &[Pat
         if !COMMANDS.contains(&command) && command != KUBERNETES_RESTORE {
             continue;
         }
-        if is_in_trial && !arguments.starts_with(" --trial") {
+        if line.is_in_trial && !arguments.starts_with(" --trial") {
             result.push_str(" --trial");
         }
         let first = arguments.trim_start();
@@ -111,7 +113,7 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>, secrets: &[Pat
                 result.push_str(&environment::option(input.environment()));
             }
             if COMMANDS_WITH_SECRETS.contains(&command) {
-                for path in secrets {
+                for path in &line.secrets {
                     result.extend([" --secrets ", &quoted(&path.to_string_lossy())]);
                 }
             }
@@ -123,7 +125,9 @@ fn complete(text: &str, is_in_trial: bool, input: Option<&Input>, secrets: &[Pat
 
 /// Returns the name of the command at the start of `words`, and the text after it.
 fn split_command(words: &str) -> (&str, &str) {
-    if let Some(arguments) = words.strip_prefix(KUBERNETES_RESTORE) {
+    if let Some(rest) = words.strip_prefix("kubernetes")
+        && let Some(arguments) = rest.trim_start().strip_prefix("restore")
+    {
         return (KUBERNETES_RESTORE, arguments);
     }
     words.split_at(words.find(|sign: char| !sign.is_ascii_lowercase() && sign != '-').unwrap_or(words.len()))
@@ -139,10 +143,11 @@ fn ends_word(following: &str) -> bool {
 mod tests {
     use std::path::Path;
 
-    use super::{COMMANDS, Input, complete};
+    use super::{COMMANDS, CommandLine, Input, complete};
 
     #[test]
     fn advice_gets_the_option_once() {
+        let line = CommandLine { is_in_trial: true, ..CommandLine::default() };
         for (text, expected) in [
             ("run: rancher-gen rollback a.yaml --to 3", "run: rancher-gen rollback --trial a.yaml --to 3"),
             (
@@ -155,7 +160,7 @@ mod tests {
                 "rancher-gen runs rancher-gen-run; rancher-gen trial up",
             ),
         ] {
-            assert_eq!(complete(text, true, None, &[]), expected);
+            assert_eq!(complete(text, &line, None), expected);
         }
     }
 
@@ -175,22 +180,24 @@ mod tests {
             ("rancher-gen deploy FILE.yaml", "rancher-gen deploy FILE.yaml"),
             ("sops edit FILE", "sops edit FILE"),
         ] {
-            assert_eq!(complete(text, false, Some(&input), &[]), expected);
+            assert_eq!(complete(text, &CommandLine::default(), Some(&input)), expected);
         }
     }
 
     #[test]
     fn only_commands_that_take_secrets_get_their_files() {
         let input = Input::new(Path::new("a.yaml"), None);
+        let line = CommandLine { secrets: vec!["a.env".into(), "b c.env".into()], ..CommandLine::default() };
         let options = "--secrets a.env --secrets 'b c.env'";
         for (command, expected) in [
             ("restore FILE db", format!("restore a.yaml {options} db")),
             ("deploy FILE --upgrade db", format!("deploy a.yaml {options} --upgrade db")),
             ("kubernetes restore FILE SNAPSHOT", format!("kubernetes restore a.yaml {options} SNAPSHOT")),
+            ("kubernetes\n  restore FILE", format!("kubernetes\n  restore a.yaml {options}")),
             ("run FILE backup-db", "run a.yaml backup-db".to_owned()),
         ] {
             let text = format!("rancher-gen {command}");
-            let advice = complete(&text, false, Some(&input), &["a.env".into(), "b c.env".into()]);
+            let advice = complete(&text, &line, Some(&input));
             assert_eq!(advice, format!("rancher-gen {expected}"));
         }
     }
