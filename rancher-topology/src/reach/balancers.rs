@@ -2,8 +2,7 @@
 
 use super::Reach;
 use super::answer::{Change, HopKind, ReachEndpoint, Via, Way};
-use super::path::{Path, Question};
-use super::ways::{covers, nothing_listens, single};
+use super::path::{Path, Question, covers, nothing_listens, single};
 use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner, Route};
 use crate::policy::{Member, private};
 use crate::scalar::{ListenerProtocol, Ports, Protocol};

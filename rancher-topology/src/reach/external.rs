@@ -3,8 +3,7 @@
 use ipnet::{IpNet, Ipv4Net};
 
 use super::answer::{ReachEndpoint, Refusal, Via, Way};
-use super::path::{Path, Question};
-use super::ways::covers;
+use super::path::{Path, Question, covers};
 use super::{Reach, ports_of};
 use crate::collections::OrderByKey as _;
 use crate::flow::{ConnectionEndpoint, Flow, ends};

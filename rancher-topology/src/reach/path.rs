@@ -1,8 +1,8 @@
 //! Builds a path hop by hop.
 
-use super::answer::{Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
+use super::answer::{Cause, Change, Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use crate::policy::Endpoints;
-use crate::scalar::{PortRange, Ports};
+use crate::scalar::{PortNumber, PortRange, Ports};
 use crate::topology::{DomainRoute, Listener, TargetGroup};
 
 /// A [`Way`] under construction.
@@ -95,5 +95,25 @@ pub(super) fn hop(kind: HopKind, source: String, destination: String, ports: Por
         admitted: Vec::new(),
         refused: Vec::new(),
         doubts: Vec::new(),
+    }
+}
+
+/// Returns true if `own` contains all of `ports`.
+pub(super) fn covers(own: Ports, ports: Ports) -> bool {
+    own.protocol == ports.protocol
+        && own.range.first() <= ports.range.first()
+        && ports.range.last() <= own.range.last()
+}
+
+pub(super) fn single(port: u16) -> PortRange {
+    PortNumber::saturating(port).range()
+}
+
+pub(super) fn nothing_listens(name: &str, ports: Ports, change: Option<Change>) -> Refusal {
+    Refusal {
+        cause: Cause::NothingListens,
+        words: format!("nothing listens on {ports} of `{name}`"),
+        change,
+        note: None,
     }
 }

@@ -4,11 +4,11 @@ use std::net::Ipv4Addr;
 
 use super::Reach;
 use super::answer::{Cause, Change, Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
-use super::path::{Path, Question, hop};
+use super::path::{Path, Question, covers, hop, nothing_listens, single};
 use crate::collections::OrderByKey as _;
 use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner};
 use crate::policy::{DirectRouting, Endpoints, Member};
-use crate::scalar::{PortNumber, PortRange, Ports, Protocol, Publish};
+use crate::scalar::{PortRange, Ports, Protocol, Publish};
 use crate::topology::{DomainRoute, InstanceId, MeshId, NodeId, ServiceId, ServiceNetwork};
 
 const LOCALHOST: Ipv4Addr = Ipv4Addr::LOCALHOST;
@@ -549,25 +549,5 @@ fn client_end(client: &ReachEndpoint) -> &ConnectionEndpoint {
     match client {
         ReachEndpoint::End(end) => end,
         ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_) => &ConnectionEndpoint::Internet,
-    }
-}
-
-/// Returns true if `own` contains all of `ports`.
-pub(super) fn covers(own: Ports, ports: Ports) -> bool {
-    own.protocol == ports.protocol
-        && own.range.first() <= ports.range.first()
-        && ports.range.last() <= own.range.last()
-}
-
-pub(super) fn single(port: u16) -> PortRange {
-    PortNumber::saturating(port).range()
-}
-
-pub(super) fn nothing_listens(name: &str, ports: Ports, change: Option<Change>) -> Refusal {
-    Refusal {
-        cause: Cause::NothingListens,
-        words: format!("nothing listens on {ports} of `{name}`"),
-        change,
-        note: None,
     }
 }

@@ -305,7 +305,7 @@ fn status(topology: &Topology, subject: Subject) -> [String; 2] {
 pub(super) fn add_domains(topology: &Topology, positions: &BTreeMap<Subject, usize>, rows: &mut [Row]) {
     let mut routes = topology.domain_routes();
     // The default service of a listener also gets the remaining paths of other sites.
-    // A service with a domain of its own does not list those sites.
+    // A service that has a domain does not list those sites.
     routes.order_by_key(|route| route.action == RouteAction::FallBack);
     let mut rows_with_own_domain = BTreeSet::new();
     let mut rows_of_addresses: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
