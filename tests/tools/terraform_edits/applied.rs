@@ -23,6 +23,9 @@ if waits:
     assert (answer["InstanceStates"][0]["State"] == "InService") == (sys.argv[3] == "instance-in-service"), answer
 ' "$@"; }"#;
 
+/// Terraform adds such lines to its standard output if the lock is slow, as in a remote backend.
+const SLOW_LOCK: &str = r#"terraform() { echo 'Acquiring state lock.' && command terraform "$@" && echo 'Releasing state lock.'; }"#;
+
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
@@ -49,7 +52,7 @@ fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
         .filter(|command| !command.starts_with("rancher-gen "))
         .take_while(|command| !command.ends_with(" apply"))
         .collect();
-    let output = run(&mut account.shell(&format!("{AWS}\n{}", steps.join("\n"))));
+    let output = run(&mut account.shell(&format!("{AWS}\n{SLOW_LOCK}\n{}", steps.join("\n"))));
     let destroyed = output.lines().filter_map(|line| Some(line.split_once(": Destroying")?.0));
     assert_eq!(
         destroyed.filter(|address| is_infrastructure(address)).collect::<Vec<_>>(),

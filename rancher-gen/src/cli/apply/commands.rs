@@ -186,7 +186,8 @@ fn nodes(old: &Topology, new: &Topology, found: &ResourceChanges, terraform: &st
         }
     }
     if registers {
-        all.insert(0, format!("value() {{ echo \"$1\" | {terraform} console | tr -d '\"'; }}"));
+        // If the lock of the state is slow, Terraform prints lines about it around the quoted value.
+        all.insert(0, format!("value() {{ echo \"$1\" | {terraform} console | grep '^\"' | tr -d '\"'; }}"));
     }
     all
 }
