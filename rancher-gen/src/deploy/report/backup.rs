@@ -6,7 +6,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::remote::protocol::backups::Snapshot;
-use crate::table::narrow_table;
 
 /// A backup of a service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -50,7 +49,7 @@ pub(in crate::deploy) fn size_in_words(bytes: u64) -> String {
     format!("{bytes} B")
 }
 
-/// It has to fit 80 columns, so it shortens the time and the digests.
+/// Shortens the time and the digests to fit 80 columns. Long names widen the table, because `CHOSEN` has to stay in its row.
 pub(super) fn table(backups: &[Backup]) -> String {
     let start = |text: &str, length| text.chars().take(length).collect::<String>();
     let mut rows = Vec::new();
@@ -77,5 +76,32 @@ pub(super) fn table(backups: &[Backup]) -> String {
             state.to_owned(),
         ]);
     }
-    narrow_table(["SERVICE", "BACKUP", "MADE (UTC)", "SIZE", "CLUSTER/NODE/MACHINE", "DATA", "STATE"], &rows)
+    crate::table::table(
+        ["SERVICE", "BACKUP", "MADE (UTC)", "SIZE", "CLUSTER/NODE/MACHINE", "DATA", "STATE"],
+        &rows,
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Backup, table};
+
+    #[test]
+    fn the_choice_stays_in_its_row_beside_long_names() {
+        let printed = table(&[Backup {
+            service: "orders-database".to_owned(),
+            id: "4f1c9a2e".to_owned(),
+            time: "2026-12-26 11:00:00 UTC".to_owned(),
+            data: "a1".to_owned(),
+            bytes: 1,
+            cluster: Some("c21f4c74".to_owned()),
+            node: Some("n".repeat(63)),
+            machine: Some("5941".to_owned()),
+            is_own: true,
+            is_chosen: true,
+        }]);
+        let last_words: Vec<&str> =
+            printed.lines().filter_map(|line| line.split_whitespace().last()).collect();
+        assert_eq!(last_words, ["STATE", "CHOSEN"]);
+    }
 }
