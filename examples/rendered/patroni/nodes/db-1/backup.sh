@@ -171,7 +171,7 @@ open_repository() {
         with_restic --quiet unlock
         return
     fi
-    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
+    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD. If the cluster or its environment has a new name, rename its folder in the storage. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
     [[ $REPOSITORY != /* || -d ${REPOSITORY%/*/*} ]] || die "${REPOSITORY%/*/*} is no folder. Create it, or mount its disk"
     with_restic --quiet init >/dev/null || die "$REPOSITORY can neither be read nor created: $told"
 }

@@ -8184,7 +8184,7 @@ why_not_listed() { # SERVICE MESSAGES
     case $2 in
     *'wrong password'*) remedy='BACKUP_PASSWORD does not open them' ;;
     *'does not exist'* | *'no such file'*)
-        remedy='Its repository does not exist. Either it has had no backup yet, or the service or the cluster has another name now: then rename that folder in the storage'
+        remedy='Its repository does not exist. Either it has had no backup yet, or the service, the cluster or its environment has a new name: then rename that folder in the storage'
         ;;
     esac
     if [ -n "$(other_storage)" ]; then remedy+='. --from-secrets passes the secrets of the other environment'; fi
