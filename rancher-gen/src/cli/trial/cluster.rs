@@ -240,11 +240,13 @@ impl Trial {
     /// Removes the machines that a deployment has taken out of the cluster.
     pub(in crate::cli) fn remove_former_nodes(&self, topology: &Topology) -> Result<(), Failure> {
         for container in self.containers()? {
-            if container
-                .address
-                .is_some_and(|address| topology.nodes.iter().all(|node| node.address != address))
+            if let Some(address) = container.address
+                && topology.nodes.iter().all(|node| node.address != address)
             {
-                tell(&format!("removing the container of {}, which has left the file\n", container.title));
+                tell(&format!(
+                    "removing the former container of {}, because the file no longer has {address}\n",
+                    container.title
+                ));
                 containers::remove(&container.name)?;
             }
         }
