@@ -109,7 +109,7 @@ fn finding(cx: &Context, namespaces: &Namespaces, id: ServiceId) -> Option<Diagn
 }
 
 /// The parts of a range of ports that nothing listens on, in order.
-fn silent(asked: Ports, listening: &[Ports]) -> Vec<PortRange> {
+pub(super) fn silent(asked: Ports, listening: &[Ports]) -> Vec<PortRange> {
     let mut ranges: Vec<PortRange> = listening
         .iter()
         .filter(|ports| ports.protocol == asked.protocol && ports.range.overlaps(asked.range))

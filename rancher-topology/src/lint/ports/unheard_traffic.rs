@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use super::publish_unheard::without_listener;
+use super::publish_unheard::{silent, without_listener};
 use super::socket::{Namespaces, SocketSource, listing, names};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
@@ -96,7 +96,7 @@ fn connections(
                 let all: BTreeSet<_> = own.iter().map(ports).collect_btree();
                 let lost = own.iter().filter(|flow| flow.route == Route::Nowhere);
                 (!all.is_empty() && all == lost.map(ports).collect_btree()).then(|| {
-                    let finding = to_services(cx, client, traffic, services, over_bridge);
+                    let finding = to_services(cx, namespaces, client, traffic, services, over_bridge);
                     with_published(cx, namespaces, finding, traffic, services)
                 })
             }
@@ -181,6 +181,7 @@ fn to_load_balancer(
 
 fn to_services(
     cx: &Context,
+    namespaces: &Namespaces,
     client: FlowEndpoint,
     traffic: &Traffic,
     services: &[ServiceId],
@@ -215,7 +216,7 @@ fn to_services(
                     Edit::append(None, ["services", server, "features"], vec![crate::fix::word(feature)]),
                 ]);
             }
-            with_meant_port(topology, finding, traffic, services, asked, &open_ports)
+            with_meant_port(topology, namespaces, finding, traffic, services, asked, &open_ports)
         }
     }
 }
@@ -223,6 +224,7 @@ fn to_services(
 /// Adds the help for a connection to `asked`, which is not among the `open_ports` of the services.
 fn with_meant_port(
     topology: &Topology,
+    namespaces: &Namespaces,
     finding: Diagnostic,
     traffic: &Traffic,
     services: &[ServiceId],
@@ -243,11 +245,18 @@ fn with_meant_port(
 
     // A published port shows which one the user means. Advising another listener would open that one instead.
     let add = |ports| format!("add {} to `listen` of `{server}`", word(ports));
-    let published = &topology[topology.namespace_service(services[0])].publish;
-    if published.iter().any(|own| own.protocol == asked.protocol && own.container.overlaps(asked.range)) {
+    let owner = topology.namespace_service(services[0]);
+    // Another service in the network namespace can have the port already.
+    let is_free = |ports| !silent(ports, &namespaces.of_service(topology, owner).listening).is_empty();
+    let published = &topology[owner].publish;
+    if is_free(asked)
+        && published.iter().any(|own| own.protocol == asked.protocol && own.container.overlaps(asked.range))
+    {
         return finding.help(add(asked));
     }
-    if let Some((_, inside)) = mapped {
+    if let Some((_, inside)) = mapped
+        && is_free(inside)
+    {
         return finding.help(format!(
             "write the container's port, `{}:{}`, and {}",
             traffic.word,
@@ -513,6 +522,19 @@ mod tests {
             assert!(found[0].fix.is_none());
         }
         assert!(findings(&to("listen: [3000, 22], publish: '2222:22'", "'api:22'")).is_empty());
+    }
+
+    #[test]
+    fn the_port_of_another_service_in_the_namespace_is_not_advised() {
+        for (traffic, help) in [
+            ("'side:80'", "write `side:3000`"),
+            ("'side:8080'", "write `side:3000`"),
+            ("'side:22'", "add 22 to `listen` of `side`"),
+        ] {
+            let text = to("listen: 80, publish: ['8080:80', '2222:22']", traffic)
+                + "  side: {image: 'a:1', placement: node, network-of: api, listen: 3000}\n";
+            assert_eq!(findings(&text)[0].help.as_deref(), Some(help), "{traffic}");
+        }
     }
 
     #[test]
