@@ -48,11 +48,15 @@ const switchedOff = () => (selection().get("fail") ?? "").split(",").filter(Bool
 const question = (parts) =>
   Object.entries(parts).flatMap(([key, value]) => (value ? `${key}=${value}` : [])).join("&");
 
+/** Splits a question before each further key. Any other `&` belongs to a URL's path. @param {string} asked */
+const partsOf = (asked) => asked.split(/&(?=(?:to|port|fail)=)/);
+
 /** Returns the link to a question. Details and paths keep the failures that are switched on the map. @param {string} asked */
 function link(asked) {
   const fail = switchedOff().join(",");
   const whole = /^(about|from)=/.test(asked) && fail ? `${asked}&fail=${fail}` : asked;
-  return `#${encodeURI(whole).replaceAll("+", "%2B")}`;
+  const parts = partsOf(whole).map((part) => encodeURI(part).replaceAll(/[+&]/g, encodeURIComponent));
+  return `#${parts.join("&")}`;
 }
 
 /** Returns the link that switches something off, or on again. @param {string} word */
@@ -83,7 +87,7 @@ async function answer(asked) {
 /** Returns the command that answers a question. @param {string} asked @returns {string} */
 function command(asked) {
   if (asked.startsWith("file=")) return command("tab=files");
-  const { about, fail, from, to, port, tab } = Object.fromEntries(asked.split("&").map((part) => part.split(/=(.*)/s)));
+  const { about, fail, from, to, port, tab } = Object.fromEntries(partsOf(asked).map((part) => part.split(/=(.*)/s)));
   /** @param {string} word */
   const quoted = (word = "") => (/^[\w.,:/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
   const file = (data.served?.file ?? "FILE") + (data.environment ? ` --environment ${data.environment}` : "");
@@ -390,8 +394,8 @@ byId("search").onsubmit = (event) => {
 byId("reach").onsubmit = (event) => {
   event.preventDefault();
   const [from, to, port] = ["from", "to", "port"].map((name) => field("reach", name)?.value.trim());
-  // The stored answers are for URLs without a query. An `&` in the path would start another part of the question.
-  go(link(question({ from, to: to?.split("?")[0].replaceAll("&", "%26"), port })));
+  // The stored answers are for URLs without a query.
+  go(link(question({ from, to: to?.split("?")[0], port })));
 };
 
 prepare();

@@ -51,7 +51,8 @@ const checks = {
     await checks.layout(page);
     await page.fill("[name=to]", "shop.example.com/q&tab=files");
     await page.press("[name=to]", "Enter");
-    await page.locator("#answer", { hasText: "internet 'shop.example.com/q%26tab=files'" }).waitFor();
+    const { command } = await answerTo(page, "from=internet&to=shop.example.com/q&tab=files");
+    assert.equal(command, "rancher-gen reach FILE internet 'shop.example.com/q&tab=files'");
   },
 
   /** @param {import("playwright-core").Page} page */

@@ -216,21 +216,22 @@ impl<'t> Page<'t> {
 
     /// Returns `None` if the answer is too large.
     fn answer(&self, question: &str, live: Option<&Live>) -> Option<Panel> {
-        // A path can contain `&`.
-        if let Some(path) = question.strip_prefix("file=") {
-            return Some(self.file(path).unwrap_or_else(Panel::from));
+        // The path of a file or of a URL can contain `&`, so only a known key ends a value.
+        if let Some((from, target)) = question.strip_prefix("from=").and_then(|rest| rest.split_once("&to="))
+        {
+            let (to, port) =
+                target.split_once("&port=").map_or((target, None), |(to, port)| (to, Some(port)));
+            return Some(self.reach(from, to, port).unwrap_or_else(Panel::from));
         }
-        let parts: Vec<(&str, &str)> = question.split('&').filter_map(|part| part.split_once('=')).collect();
-        let answer = match parts[..] {
-            [] => Ok(self.overview()),
-            [("about", id)] => self.about(id, live),
-            [("fail", names)] => self.failed(names),
-            [("from", from), ("to", to)] => self.reach(from, to, None),
-            [("from", from), ("to", to), ("port", port)] => self.reach(from, to, Some(port)),
-            [("tab", "connections")] => return self.matrix(),
-            [("tab", "failures")] => return self.smallest_failures(),
-            [("tab", "findings")] => Ok(self.findings()),
-            [("tab", "files")] => Ok(self.files()),
+        let answer = match question.split_once('=') {
+            None => Ok(self.overview()),
+            Some(("file", path)) => self.file(path),
+            Some(("about", id)) => self.about(id, live),
+            Some(("fail", names)) => self.failed(names),
+            Some(("tab", "connections")) => return self.matrix(),
+            Some(("tab", "failures")) => return self.smallest_failures(),
+            Some(("tab", "findings")) => Ok(self.findings()),
+            Some(("tab", "files")) => Ok(self.files()),
             _ => Err(InvalidQuestion::new("this link is not a question", "choose something on the map")),
         };
         Some(answer.unwrap_or_else(Panel::from))
