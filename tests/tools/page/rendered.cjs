@@ -48,11 +48,11 @@ const checks = {
     const answer = await answerTo(page, "from=internet&to=shop.example.com/api");
     assert.deepEqual([answer.title, run(answer, file).code], ["Yes", 0]);
     assert.deepEqual(await page.locator(".row.selected .name").allTextContents(), ["internet", "api"]);
-    await checks.layout(page);
     await page.fill("[name=to]", "shop.example.com/q&tab=files");
     await page.press("[name=to]", "Enter");
     const { command } = await answerTo(page, "from=internet&to=shop.example.com/q&tab=files");
     assert.equal(command, "rancher-gen reach FILE internet 'shop.example.com/q&tab=files'");
+    await checks.layout(page);
   },
 
   /** @param {import("playwright-core").Page} page */
