@@ -24,6 +24,8 @@ fn each_mistake_has_one_error() {
         (&["unit: a, data: /"], "wrong-value"),
         (&["unit: a, files: {/etc/rancher-gen/secrets.env: a}"], "wrong-value"),
         (&["unit: a, files: {/etc/systemd/system/rancher-gen-firewall.service: a}"], "wrong-value"),
+        (&["unit: a, files: {/etc/systemd/system/a.service.d/50-rancher-gen.conf: a}"], "wrong-value"),
+        (&["unit: a, files: {/etc/systemd/system/a.service.d/rancher-gen-data.conf: a}"], "wrong-value"),
         (&["unit: a, certificate: {folder: /etc/rancher-gen/certificates/s0}"], "wrong-value"),
         (&["unit: a, environment: {a.b: c}"], "variable-name"),
         (&["unit: a, scale: 4"], "instance-count"),
