@@ -1,4 +1,4 @@
-# Runs each suite of `tests/run --all` as a job of its own.
+# Runs each suite of `tests/run --all` as a separate job.
 # The tests boot machines as root, so they need runners with the prerequisites in CONTRIBUTING.md.
 name: nightly
 on:

@@ -45,7 +45,7 @@ pub struct Split {
     pub failing_proxies: Vec<FailingProxy>,
     /// The active-passive services and the virtual addresses that no quorum keeps from becoming active on both sides.
     pub split_brains: Vec<Thing>,
-    /// The services whose running instances, with those of the same cluster, do not all reach each other.
+    /// The services of each cluster whose running members do not all reach each other.
     pub separated: BTreeSet<ServiceId>,
 }
 

@@ -285,7 +285,7 @@ impl Simulation<'_> {
                 }
             }
             // The failure of a quorum is a set of one, so its tunnels are in a smallest set only if one of them is enough.
-            // Each tunnel makes its node a class of its own, and the search would not end for a large pool.
+            // Each tunnel puts its node into a separate class, and the search would not end for a large pool.
             let has_spare_member = needs.instances > needs.surely_enough;
             for part in &self.wiring.parts[needs.parts.clone()] {
                 let is_spare =

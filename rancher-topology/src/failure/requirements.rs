@@ -153,7 +153,7 @@ impl Requirements<'_> {
         (needs, relays)
     }
 
-    /// Returns the number of instances without which a service is lost, and the number with which it surely works.
+    /// Returns two numbers of instances: the minimum that a service needs, and the number that surely suffices.
     ///
     /// The two differ if it matters which members have the copies of some data.
     fn instances_needed(&self, id: ServiceId) -> (usize, usize) {

@@ -46,17 +46,27 @@ impl Simulation<'_> {
     pub fn outcome(&self, failures: &[Failure]) -> Outcome {
         let failed = self.failed(failures);
         let [worst, best] = [true, false].map(|is_worst| self.scenario(&failed, is_worst));
-        Outcome { stranded: self.stranded(&failed, &worst, &best), ..self.outcome_of(&failed, &worst, &best) }
+        let outcome = self.outcome_of(&failed, &worst, &best, |_| true);
+        Outcome { stranded: self.stranded(&failed, &worst, &best), ..outcome }
     }
 
     /// Returns an outcome without `stranded` and `split`.
-    pub(super) fn outcome_of(&self, failed: &Failed, worst: &Scenario, best: &Scenario) -> Outcome {
+    ///
+    /// `survives_partition` is asked once for each flow that the failures leave.
+    pub(super) fn outcome_of(
+        &self,
+        failed: &Failed,
+        worst: &Scenario,
+        best: &Scenario,
+        mut survives_partition: impl FnMut(&Flow) -> bool,
+    ) -> Outcome {
         let topology = self.topology;
         let nothing = self.failed(&[]);
         let usual = self.scenario(&nothing, false);
         let (before, after) = (self.live(&usual, &nothing.up), self.live(worst, &failed.up));
         let usual_flows = self.graph.flows().filter(|flow| before.possible(flow)).cloned();
-        let (possible, lost_flows): (Vec<Flow>, _) = usual_flows.partition(|flow| after.possible(flow));
+        let (possible, lost_flows): (Vec<Flow>, _) =
+            usual_flows.partition(|flow| after.possible(flow) && survives_partition(flow));
         let is_confined = |flow: &&Flow| {
             before.passage(flow) == Passage::Open && after.passage(flow) == Passage::WithinNodes
         };
@@ -98,14 +108,6 @@ impl Simulation<'_> {
             stranded: Vec::new(),
             split: Split::default(),
         }
-    }
-
-    /// Returns the flows that work without failures, in the order of the graph.
-    pub(super) fn usual_flows(&self) -> Vec<Flow> {
-        let nothing = self.failed(&[]);
-        let usual = self.scenario(&nothing, false);
-        let live = self.live(&usual, &nothing.up);
-        self.graph.flows().filter(|flow| live.possible(flow)).cloned().collect()
     }
 
     /// Returns the function that computes only `failures`, `losses` and `stranded` of an outcome, for one set after another.
@@ -261,7 +263,7 @@ impl Simulation<'_> {
         all
     }
 
-    /// Returns whether clients still come to a stranded instance. Those of a cluster look for a member that works.
+    /// Returns whether clients still come to a stranded instance. The clients of a cluster look for a member that works.
     ///
     /// `reaches` tells whether a service or a load balancer still works in a place that has a link to the instance.
     pub(super) fn gets_requests(&self, part: &Part, reaches: impl Fn(FlowEndpoint) -> bool) -> bool {

@@ -180,11 +180,8 @@ impl<'s> Sides<'s> {
         leaders.retain(|segment| {
             self.working[service][*segment] > 0 && self.in_reach(service, *segment) >= enough
         });
-        let lacks_failover = |arbiter: &usize| {
-            self.is_worst() && total < needs.instances && self.settled.lost[*arbiter].is_some()
-        };
         let step = if !leaders.is_empty() {
-            needs.arbiter.filter(lacks_failover).map(Step::NoFailover)
+            needs.missing_failover(total, self.is_worst(), &self.settled)
         } else if total < enough {
             obstacle.or(Some(Step::Minority))
         } else {
@@ -231,7 +228,7 @@ impl<'s> Sides<'s> {
                 return lacks(Dependency::Service(*server), is_lost);
             }
         }
-        // The instances of a cell have the ways of their neighbours too, so the first node stands for all.
+        // The instances of a cell have the ways of their neighbours too, so the first node represents the cell.
         let is_stopped_beside = |position: usize| {
             self.stopped[position].is_some() && self.layout.cells[position].nodes.contains(&cell.nodes[0])
         };
@@ -322,7 +319,7 @@ impl<'s> Sides<'s> {
         })
     }
 
-    /// Returns the segments that may have the leader. The worst pass has to reckon with all those of the best pass.
+    /// Returns the segments that may have the leader. The worst pass has to consider every possible leader of the best pass.
     fn possible_leaders(&self, service: usize) -> Vec<usize> {
         let Some(best) = self.best else { return self.leaders[service].clone() };
         let mut leaders = best.leaders[service].clone();

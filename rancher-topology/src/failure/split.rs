@@ -46,11 +46,18 @@ impl Simulation<'_> {
         let passes = Passes { simulation: self, layout: &layout, up: &failed.up, worst: &worst, best: &best };
 
         let scenarios = [worst.scenario(), best.scenario()];
-        let mut outcome = self.outcome_of(&failed, &scenarios[0], &scenarios[1]);
+        let mut cut_flows = Vec::new();
+        let mut outcome = self.outcome_of(&failed, &scenarios[0], &scenarios[1], |flow| {
+            let (has_working, has_cut) = passes.connections(flow);
+            if has_working && has_cut {
+                cut_flows.push(flow.clone());
+            }
+            has_working || !has_cut
+        });
         outcome.stranded = passes.stranded(&scenarios);
-        outcome.split = Split { partitions, failing_proxies: passes.failing_proxies(), ..Split::default() };
+        outcome.split =
+            Split { partitions, cut_flows, failing_proxies: passes.failing_proxies(), ..Split::default() };
         passes.describe_services(&mut outcome.split);
-        passes.cut_flows(&mut outcome);
         outcome
     }
 }
@@ -61,7 +68,7 @@ impl Passes<'_> {
         let mut all = Vec::new();
         for id in self.simulation.topology.service_ids() {
             let service = id.position();
-            // A proxy needs no other one. `failing_proxies` has those that cannot serve.
+            // Proxies do not depend on each other. `failing_proxies` lists the proxies that cannot serve.
             let is_proxy = self.simulation.topology[id].kind == ServiceKind::Balancer;
             if is_proxy || self.simulation.topology[id].is_job() || self.best.settled.lost[service].is_some()
             {
@@ -181,27 +188,6 @@ impl Passes<'_> {
                 split.split_brains.push(Thing::LoadBalancer(id));
             }
         }
-    }
-
-    /// Moves the flows without a connection to the lost ones, and lists those that have lost some.
-    fn cut_flows(&self, outcome: &mut Outcome) {
-        let mut possible = Vec::new();
-        for flow in std::mem::take(&mut outcome.possible) {
-            let (has_working, has_cut) = self.connections(&flow);
-            if has_cut && !has_working {
-                outcome.within_nodes.retain(|confined| *confined != flow);
-                continue;
-            }
-            if has_cut {
-                outcome.split.cut_flows.push(flow.clone());
-            }
-            possible.push(flow);
-        }
-        outcome.possible = possible;
-        // Both lists are in the order of the graph.
-        let mut left = outcome.possible.iter().peekable();
-        outcome.lost_flows = self.simulation.usual_flows();
-        outcome.lost_flows.retain(|flow| left.next_if_eq(&flow).is_none());
     }
 
     /// Returns whether a flow has a connection that the partition leaves, and whether it has one that it cuts.

@@ -101,7 +101,7 @@ pub(super) enum Step {
     NoFailover(usize),
     Owner(usize),
     Requires(Dependency),
-    /// The first address of a load balancer's name is that of a node that is down.
+    /// The first address of a load balancer's name belongs to a node that is down.
     FirstAddress(LoadBalancerId, NodeId),
     /// The dependency works, but a partition keeps the instance from it.
     CutOff(Dependency),
@@ -160,6 +160,15 @@ impl Needs {
     /// Returns the number of instances that the service needs in a scenario.
     pub(super) const fn enough(&self, is_worst: bool) -> usize {
         if is_worst { self.surely_enough } else { self.needed }
+    }
+
+    /// Returns the obstacle if the active member may be among the failed instances, and no arbiter replaces it.
+    pub(super) fn missing_failover(&self, working: usize, is_worst: bool, settled: &Settled) -> Option<Step> {
+        let arbiter = self.arbiter?;
+        if is_worst && working < self.instances && settled.lost[arbiter].is_some() {
+            return Some(Step::NoFailover(arbiter));
+        }
+        None
     }
 
     fn missing(&self, given: &Given<'_>, settled: &Settled) -> Option<Step> {
@@ -338,13 +347,10 @@ impl Wiring {
             if settled.lost[service].is_some() {
                 continue;
             }
-            let is_degraded = given.is_worst && working < needs.instances;
-            let lost_arbiter =
-                needs.arbiter.filter(|arbiter| is_degraded && settled.lost[*arbiter].is_some());
             settled.lost[service] = if working < needs.enough(given.is_worst) {
                 obstacle.or(Some(Step::NoCopy))
             } else {
-                lost_arbiter.map(Step::NoFailover)
+                needs.missing_failover(working, given.is_worst, settled)
             };
             has_changed |= settled.lost[service].is_some();
         }

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use super::{Outcome, Simulation, Thing};
 use crate::document::{ProductReplication, Quorum, ReplicationMode};
 use crate::product::{KnownFaults, named_or_recognised, stored_data};
-use crate::scalar::Image;
-use crate::topology::{DatabaseId, NodeId, ServiceId, ServiceKind};
+use crate::topology::{DatabaseId, NodeId, Rancher1, ServiceId, ServiceKind};
 
 /// The fate of the writes that a cluster has confirmed to its clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,32 +92,24 @@ impl Simulation<'_> {
 
     /// Returns the answer for a version that breaks the promise of its settings.
     fn doubt_of_version(&self, id: ServiceId) -> Option<Writes> {
-        let (topology, faults) = (self.topology, KnownFaults::of(self.topology, id)?);
-        let (thing, title) = (Thing::Service(id), faults.title());
-        if let Some(version) = faults.version_of_image() {
-            faults.fault_in(version)?;
-            let reason = format!("{title} {version} is known to lose data");
-            return Some(Writes { thing, durability: Durability::AtRisk, reason, setting: None });
-        }
-        // The nodes can have a newer package than their system offers.
-        topology[id].placement.iter().find_map(|node| {
-            let os = topology.pool_of(*node).os;
-            let version = faults.version_in(os).filter(|version| faults.fault_in(*version).is_some())?;
-            let reason = format!("{} has {title} {version}, which is known to lose data", os.title());
-            Some(Writes {
-                thing,
-                durability: Durability::Unknown,
-                reason,
-                setting: Some("the installed version".to_owned()),
-            })
-        })
+        let faults = KnownFaults::of(self.topology, id)?;
+        let expected = faults.expected_fault(self.topology)?;
+        let product = format!("{} {}", faults.title(), expected.version);
+        let (durability, reason, setting) = match expected.packaged_by {
+            None => (Durability::AtRisk, format!("{product} is known to lose data"), None),
+            // The nodes can have a newer package than their system offers.
+            Some(os) => (
+                Durability::Unknown,
+                format!("{} has {product}, which is known to lose data", os.title()),
+                Some("the installed version".to_owned()),
+            ),
+        };
+        Some(Writes { thing: Thing::Service(id), durability, reason, setting })
     }
 
     fn is_cluster_with_data(&self, id: ServiceId) -> bool {
         let service = &self.topology[id];
-        // The stack of `rancher-1` has only locks and caches on the nodes. Its data is in its database.
-        let is_of_rancher =
-            self.topology.rancher_1.is_some() && Image::of(&service.image).path().starts_with("rancher/");
+        let is_of_rancher = self.topology.rancher_1.is_some() && Rancher1::keeps_data_in_database(service);
         (*service.active_passive || *service.quorum == Quorum::Majority)
             && service.kind == ServiceKind::Declared
             && !is_of_rancher
@@ -143,7 +134,7 @@ impl Simulation<'_> {
     }
 }
 
-/// Judges a cluster of which `down` members have failed. The others may be separated, which destroys no copy.
+/// Judges a cluster with `down` failed members. The others may be separated, which destroys no copy.
 fn judged(row: &ProductReplication, members: usize, down: usize) -> (Durability, String, Option<String>) {
     let setting = row.setting.as_ref().map(ToString::to_string);
     let copies = match row.mode {

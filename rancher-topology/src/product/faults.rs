@@ -16,6 +16,14 @@ pub struct KnownFaults<'t> {
     has_known_image: bool,
 }
 
+/// A fault that a service has, as far as the topology file tells.
+pub(crate) struct ExpectedFault<'t> {
+    pub(crate) version: ChartVersion,
+    pub(crate) fault: &'t ProductFault,
+    /// The system whose package has the version. `None` for the tag of an image.
+    pub(crate) packaged_by: Option<Os>,
+}
+
 impl<'t> KnownFaults<'t> {
     /// Returns `None` if no version is known to lose the data of this service.
     #[must_use]
@@ -76,6 +84,18 @@ impl<'t> KnownFaults<'t> {
     pub fn version_in(&self, os: Os) -> Option<ChartVersion> {
         self.package()?;
         Some(self.versions.packaged.iter().find(|row| row.os == os)?.version)
+    }
+
+    /// Returns the first version with a fault that the image's tag or the systems of the service's nodes show.
+    pub(crate) fn expected_fault(&self, topology: &Topology) -> Option<ExpectedFault<'t>> {
+        if let Some(version) = self.version_of_image() {
+            return Some(ExpectedFault { version, fault: self.fault_in(version)?, packaged_by: None });
+        }
+        self.service.placement.iter().find_map(|node| {
+            let os = topology.pool_of(*node).os;
+            let version = self.version_in(os)?;
+            Some(ExpectedFault { version, fault: self.fault_in(version)?, packaged_by: Some(os) })
+        })
     }
 
     /// Returns an operating system whose package has no fault.

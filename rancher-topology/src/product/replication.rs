@@ -9,8 +9,7 @@ use crate::topology::{ServiceId, Topology};
 /// no row applies.
 pub(crate) fn replication(topology: &Topology, id: ServiceId) -> Option<&ProductReplication> {
     let service = &topology[id];
-    let is_independent =
-        !service.quorum.is_assumed() && *service.quorum == Quorum::One && !*service.active_passive;
+    let is_independent = service.has_independent_instances() && !*service.active_passive;
     let members: usize = topology.replica_services(id).map(|member| topology[member].placement.len()).sum();
     // The settings take time to read, so the cheap tests come first.
     if members < 2 || is_independent || named_or_recognised(topology, id)?.replication.is_empty() {

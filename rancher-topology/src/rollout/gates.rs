@@ -131,7 +131,7 @@ fn rules_of(balancer: &LoadBalancer, listener: &Listener) -> Vec<GateRule> {
             forward: listener.group_of(rule).forward.port,
         });
     }
-    // Behind a proxy that terminates TLS, the plain listener serves the sites of the one that it redirects to.
+    // Behind a proxy that terminates TLS, the plain listener serves the sites of its redirect's listener.
     if listener.listen.protocol == ListenerProtocol::Http
         && !trusted_proxies(balancer).is_empty()
         && let Some(secure) =
@@ -179,7 +179,7 @@ fn keep_stricter_rules(rules: &mut Vec<GateRule>, running_rules: &[GateRule]) {
     }
 }
 
-/// Each pattern stands for the requests that it matches, and the empty host for all other names.
+/// Each pattern represents the requests that it matches, and the empty host represents all other names.
 fn stricter_positions(rules: &[GateRule], running_rules: &[GateRule]) -> BTreeSet<usize> {
     let mut positions = BTreeSet::new();
     if rules.iter().all(|rule| rule.settings.restrictions().is_empty()) {
@@ -206,7 +206,7 @@ fn stricter_positions(rules: &[GateRule], running_rules: &[GateRule]) -> BTreeSe
 }
 
 /// True if `settings` refuse a request that `running` lets through.
-fn is_stricter(settings: &RuleSettings, running: &RuleSettings) -> bool {
+pub(super) fn is_stricter(settings: &RuleSettings, running: &RuleSettings) -> bool {
     if running.is_in_maintenance {
         return false;
     }

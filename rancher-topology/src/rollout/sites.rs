@@ -4,15 +4,15 @@
 
 use std::collections::BTreeMap;
 
+use super::gates::is_stricter;
 use super::unchecked::Unchecked;
-use crate::policy::Endpoints;
 use crate::topology::{Listener, ListenerRule, LoadBalancer, RuleSettings, TargetGroup, Topology};
 
 /// Returns the sites that some of their present clients lose.
 pub(super) fn closed_sites(old: &Topology, new: &Topology) -> Vec<Unchecked> {
     let mut closed = Vec::new();
     for (site, before, after) in kept_sites(old, new) {
-        if is_narrower(after, before) || after.is_in_maintenance && !before.is_in_maintenance {
+        if is_stricter(after, before) {
             closed.push(Unchecked::SiteCloses { site, restrictions: after.restrictions() });
         }
     }
@@ -133,13 +133,6 @@ fn settings_at_former_address(old: &Topology, new: &Topology, group: &TargetGrou
         }
     }
     RuleSettings::default()
-}
-
-fn is_narrower(after: &RuleSettings, before: &RuleSettings) -> bool {
-    let addresses = |settings: &RuleSettings| Endpoints::networks(settings.client_ranges());
-    let loses_addresses = !after.clients.is_empty()
-        && (before.clients.is_empty() || !addresses(before).is_subset(&addresses(after)));
-    loses_addresses || before.users.is_empty() && !after.users.is_empty()
 }
 
 /// Returns each host and path that both topologies have a rule for, with the old and the new settings.

@@ -45,7 +45,7 @@ pub enum Unchecked {
     },
     /// This service starts first, while its proxies still have their earlier settings for it.
     ProxyChanges(Name),
-    /// A site goes into maintenance, or gets fewer `clients` or its first password.
+    /// A site goes into maintenance, or gets fewer `clients`, fewer users or its first password.
     #[non_exhaustive]
     SiteCloses {
         /// Its host and path.

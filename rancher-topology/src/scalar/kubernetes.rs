@@ -126,7 +126,7 @@ super::one_word!(
     "the full name of a release: `v1.35.7+rke2r1` or `v1.35.7+k3s1`"
 );
 
-/// A version of three numbers, such as that of a Helm chart: `2.14.4`.
+/// A version of three numbers, as a Helm chart has: `2.14.4`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct ChartVersion {

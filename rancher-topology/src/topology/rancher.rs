@@ -1,8 +1,8 @@
 //! Resolved settings for Rancher 1.0 and 1.1.
 
-use super::{DatabaseId, Known, LoadBalancerId, ServiceId};
+use super::{DatabaseId, Known, LoadBalancerId, Service, ServiceId};
 use crate::diagnostic::Span;
-use crate::scalar::{HttpsUrl, Name};
+use crate::scalar::{HttpsUrl, Image, Name};
 
 /// A Rancher 1.0 or 1.1 installation.
 #[derive(Debug, Clone)]
@@ -22,4 +22,11 @@ pub struct Rancher1 {
     pub database_user: Known<Name>,
     /// The location in the topology file.
     pub span: Span,
+}
+
+impl Rancher1 {
+    /// Returns whether a service belongs to Rancher's own stack, which has only locks and caches on the nodes.
+    pub(crate) fn keeps_data_in_database(service: &Service) -> bool {
+        Image::of(&service.image).path().starts_with("rancher/")
+    }
 }

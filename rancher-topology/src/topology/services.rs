@@ -125,6 +125,11 @@ pub struct Service {
 }
 
 impl Service {
+    /// Returns whether the file says that the instances are separate servers.
+    pub(crate) fn has_independent_instances(&self) -> bool {
+        !self.quorum.is_assumed() && *self.quorum == Quorum::One
+    }
+
     /// Returns whether a new version starts beside the old one.
     #[must_use]
     pub fn starts_first(&self) -> bool {

@@ -18,7 +18,8 @@ pub(super) fn describe(simulation: &Simulation<'_>, partition: &Partition) -> St
     }
 }
 
-fn locations(partition: &Partition) -> Vec<Location> {
+/// Returns the nodes and zones that a partition names.
+pub fn locations(partition: &Partition) -> Vec<Location> {
     match partition {
         Partition::Isolate(locations) => locations.clone(),
         Partition::Cut(first, second) => vec![*first, *second],

@@ -33,7 +33,7 @@ fn has_failing_requests(outcome: &Outcome) -> bool {
         || outcome.stranded.iter().any(|stranded| stranded.gets_requests)
 }
 
-/// Returns the worst fate of confirmed writes, including those that only the failed disks have.
+/// Returns the worst fate of confirmed writes, including the data that only the failed disks have.
 pub fn durability(simulation: &Simulation<'_>, outcome: &Outcome) -> Durability {
     if !data::losses(simulation, outcome).is_empty() {
         return Durability::AtRisk;
@@ -43,6 +43,11 @@ pub fn durability(simulation: &Simulation<'_>, outcome: &Outcome) -> Durability 
 
 /// Names the failures, and sums up their effect. `lost` is the number of rows of lost components.
 pub fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
+    format!("{}: {}", event(simulation, outcome), effect(simulation, outcome, lost))
+}
+
+/// Names the failures and partitions.
+pub fn event(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     let mut events = Vec::new();
     let names: Vec<&str> = outcome.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
     if !names.is_empty() {
@@ -51,6 +56,11 @@ pub fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> 
     }
     events
         .extend(outcome.split.partitions.iter().map(|partition| partition::describe(simulation, partition)));
+    events.join(", and ")
+}
+
+/// Sums up the effect of the failures. `lost` is the number of rows of lost components.
+pub fn effect(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
     let components = if lost == 1 { "1 component".to_owned() } else { format!("{lost} components") };
     let availability = Availability::of(simulation, outcome);
     let effect = match availability {
@@ -60,12 +70,11 @@ pub fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> 
         Availability::Partial => "some clients get no answer".to_owned(),
         Availability::Whole => "all stays available".to_owned(),
     };
-    let result = match (availability, durability(simulation, outcome)) {
+    match (availability, durability(simulation, outcome)) {
         (Availability::Whole, Durability::Kept) => "nothing is lost".to_owned(),
-        // Nobody takes the line about a lost component for an all-clear, so the tables can name its writes.
+        // A lost component is an alarm already, so only the tables name its writes.
         (Availability::Lost, _) | (_, Durability::Kept) => effect,
         (_, Durability::AtRisk) => format!("{effect}; confirmed writes are at risk"),
         _ => format!("{effect}; the fate of confirmed writes is unknown"),
-    };
-    format!("{}: {result}", events.join(", and "))
+    }
 }

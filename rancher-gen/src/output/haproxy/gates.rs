@@ -78,7 +78,7 @@ impl GateLines {
         Ok(())
     }
 
-    /// The order and the answers are those of `requests.cfg.j2`.
+    /// The order and the answers are the same as in `requests.cfg.j2`.
     fn add_restrictions(&mut self, number: usize, settings: &RuleSettings) -> Result<(), Unquotable> {
         let prefix = &self.prefix;
         let rule = format!("{{ var(txn.{prefix}_rule) -m int {number} }}");

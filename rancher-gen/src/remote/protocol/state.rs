@@ -59,7 +59,7 @@ pub(crate) struct NodeState {
     /// The containers with `start-first` whose data a stand-in would lack.
     pub(crate) with_anonymous_volumes: Vec<String>,
     pub(crate) kubernetes: Member,
-    /// It is reported only by an inspection, for the host processes of which some versions lose data.
+    /// Only an inspection reports it, for the host processes whose product has versions that lose data.
     pub(crate) versions: Vec<ProcessVersion>,
 
     pub(crate) data: Vec<DataClaim>,
@@ -243,7 +243,7 @@ pub(crate) struct ProcessVersion {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ProgramState {
-    /// The program is missing, and the version is that of the package manager.
+    /// The program is missing, and the version comes from the package manager.
     Offered,
     Installed,
     Running,

@@ -39,7 +39,7 @@ pub(super) const LINT: Lint = Lint {
     found: Found::Whole(check),
 };
 
-/// Images without an application of their own. Their mounts and their command decide what they serve.
+/// Images that contain no application. Their mounts and their command decide what they serve.
 const GENERAL_IMAGES: [&str; 7] = ["nginx", "nginx-unprivileged", "httpd", "caddy", "node", "php", "python"];
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
@@ -65,7 +65,7 @@ fn check_rule(
         for group in more_open_groups(listener, host, &rule.settings) {
             for (open_id, open_port) in topology.servers_of_group(group) {
                 let open = &topology[open_id];
-                // One service can keep its private part on a port of its own.
+                // One service can keep its private part on a separate port.
                 let serves_the_path = private_servers.iter().any(|&(id, port)| {
                     if id == open_id { port == open_port } else { is_same_application(&topology[id], open) }
                 });
@@ -78,7 +78,7 @@ fn check_rule(
     None
 }
 
-/// Returns the target groups that get requests for `host` from somebody whom `private` refuses.
+/// Returns the target groups that get requests for `host` from a client that `private` refuses.
 fn more_open_groups<'l>(listener: &'l Listener, host: &str, private: &RuleSettings) -> Vec<&'l TargetGroup> {
     let mut groups = Vec::new();
     for rule in listener.rules.iter().filter(|rule| rule.shares_host(host)) {

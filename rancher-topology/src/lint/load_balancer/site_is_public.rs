@@ -144,7 +144,7 @@ fn entry_for_balancer(
     Some(finding)
 }
 
-/// Written groups decide for themselves who reaches the listeners. HAProxy has those of its nodes.
+/// Written groups decide for themselves who reaches the listeners. HAProxy has the groups of its nodes.
 fn has_written_groups(topology: &Topology, balancer: &LoadBalancer) -> bool {
     let mut nodes = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.nodes);
     !balancer.groups.is_empty() || nodes.any(|node| !topology.pool_of(*node).groups.is_empty())
@@ -155,7 +155,7 @@ fn is_declared_public(cx: &Context<'_>, flow: &Flow) -> bool {
     cx.topology.external_ids().any(|id| {
         let is_everyone = cx.topology[id].networks().iter().any(|range| range.prefix_len() == 0);
         let mut flows = cx.flows.from(FlowEndpoint::client(cx.topology, id));
-        // Each public listener has a flow from the internet, which nobody has declared.
+        // Each public listener has a flow from the internet, which the file does not declare.
         let is_same = |public: &Flow| {
             public.reason == Reason::Stated && public.server == flow.server && public.ports == flow.ports
         };

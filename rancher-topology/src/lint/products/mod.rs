@@ -16,9 +16,9 @@ mod standby_client;
 
 use super::{Context, Family};
 use crate::diagnostic::Span;
-use crate::document::{Quorum, Service};
+use crate::document::Service;
 use crate::product::Needs;
-use crate::topology::{self, ServiceId};
+use crate::topology::ServiceId;
 
 /// Lints about the needs of products.
 pub(super) const FAMILY: Family = Family {
@@ -44,11 +44,6 @@ fn servers<'a>(cx: &Context<'a>) -> impl Iterator<Item = (ServiceId, Needs<'a>, 
     let topology = cx.topology;
     let declared = topology.service_ids().zip(cx.document.services.values());
     declared.filter_map(move |(id, written)| Some((id, Needs::of(topology, id)?, &written.value)))
-}
-
-/// Returns whether the file says that the instances are separate servers.
-fn is_independent(service: &topology::Service) -> bool {
-    !service.quorum.is_assumed() && *service.quorum == Quorum::One
 }
 
 /// Returns the location of `product`, or else of the image.

@@ -1,6 +1,6 @@
 //! Members of a cluster that have no setting by which they find each other.
 
-use super::{additions, is_independent, product_of, servers};
+use super::{additions, product_of, servers};
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -35,7 +35,7 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (_, needs, written) in servers(cx) {
-        if is_independent(needs.service) {
+        if needs.service.has_independent_instances() {
             continue;
         }
         let Some((peers, alone)) = needs.missing_peers() else { continue };

@@ -1,6 +1,6 @@
 //! Members of a cluster that lack a setting without which they do not start or vote.
 
-use super::{additions, is_independent, product_of, servers};
+use super::{additions, product_of, servers};
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -36,7 +36,7 @@ services:
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (_, needs, written) in servers(cx) {
         // The help of `product-peers` includes these settings.
-        if is_independent(needs.service) || needs.missing_peers().is_some() {
+        if needs.service.has_independent_instances() || needs.missing_peers().is_some() {
             continue;
         }
         let (name, missing) = (&needs.service.name, needs.missing_settings());

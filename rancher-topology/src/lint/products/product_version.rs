@@ -29,52 +29,29 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (id, _, written) in servers(cx) {
-        let Some(faults) = KnownFaults::of(cx.topology, id) else { continue };
-        let finding = of_image(cx, id, written, &faults).or_else(|| of_package(cx, id, written, &faults));
-        if let Some(finding) = finding {
+        if let Some(finding) = faulty_version(cx, id, written) {
             findings.push(finding);
         }
     }
 }
 
-fn of_image(
-    cx: &Context<'_>,
-    id: ServiceId,
-    written: &Service,
-    faults: &KnownFaults<'_>,
-) -> Option<Diagnostic> {
-    let version = faults.version_of_image()?;
-    let fault = faults.fault_in(version)?;
-    let message =
-        format!("`{}` runs {} {version}, which can lose data", cx.topology[id].name, faults.title());
-    Some(LINT.finding(message, written.image.span).why(fault.loss.to_string()).help(faults.remedy(fault)))
-}
-
-fn of_package(
-    cx: &Context<'_>,
-    id: ServiceId,
-    written: &Service,
-    faults: &KnownFaults<'_>,
-) -> Option<Diagnostic> {
-    let service = &cx.topology[id];
+fn faulty_version(cx: &Context<'_>, id: ServiceId, written: &Service) -> Option<Diagnostic> {
+    let faults = KnownFaults::of(cx.topology, id)?;
+    let expected = faults.expected_fault(cx.topology)?;
+    let name = &cx.topology[id].name;
+    let product = format!("{} {}", faults.title(), expected.version);
+    let (loss, remedy) = (expected.fault.loss.to_string(), faults.remedy(expected.fault));
+    let Some(os) = expected.packaged_by else {
+        let message = format!("`{name}` runs {product}, which can lose data");
+        return Some(LINT.finding(message, written.image.span).why(loss).help(remedy));
+    };
     let package = faults.package()?;
     let span = written.packages.iter().find(|name| name.as_str() == package)?.span;
-    for node in &service.placement {
-        let os = cx.topology.pool_of(*node).os;
-        let Some(version) = faults.version_in(os) else { continue };
-        let Some(fault) = faults.fault_in(version) else { continue };
-        let message = format!(
-            "`{}` gets {} {version} from {}, which can lose data",
-            service.name,
-            faults.title(),
-            os.title()
-        );
-        let for_new_cluster = match faults.safe_system() {
-            Some(system) => format!(". For a new cluster, you can use `os: {system}` instead"),
-            None => String::new(),
-        };
-        let help = format!("{}, and accept this finding with `allow`{for_new_cluster}", faults.remedy(fault));
-        return Some(LINT.finding(message, span).why(fault.loss.to_string()).help(help));
-    }
-    None
+    let message = format!("`{name}` gets {product} from {}, which can lose data", os.title());
+    let for_new_cluster = match faults.safe_system() {
+        Some(system) => format!(". For a new cluster, you can use `os: {system}` instead"),
+        None => String::new(),
+    };
+    let help = format!("{remedy}, and accept this finding with `allow`{for_new_cluster}");
+    Some(LINT.finding(message, span).why(loss).help(help))
 }

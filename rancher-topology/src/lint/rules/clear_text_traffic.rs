@@ -60,7 +60,7 @@ pub(super) const LINT: Lint = Lint {
     found: Found::Whole(check),
 };
 
-/// What the topology file shows about a connection, from the worst to the best.
+/// The protection of a connection according to the topology file, from the worst to the best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Encryption {
     PlainHttp,

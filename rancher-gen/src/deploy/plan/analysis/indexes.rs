@@ -21,7 +21,7 @@ use crate::remote::protocol::state::Usage;
 struct Member {
     service: ServiceId,
     node: NodeId,
-    /// The index with which the data was written.
+    /// The index that the member had when it wrote the data.
     index: usize,
 }
 
@@ -116,7 +116,7 @@ fn advice(topology: &Topology, pool: PoolId, members: &[&Member]) -> String {
     lines.join("\n")
 }
 
-/// Returns an index for each host of a pool with which all members keep theirs, if there is such a choice.
+/// Returns an index for each host of a pool, chosen so that no member's index changes, if that is possible.
 fn pinned_indexes(topology: &Topology, pool: PoolId, members: &[&Member]) -> Option<BTreeMap<NodeId, usize>> {
     if !topology[pool].is_listed {
         return None;

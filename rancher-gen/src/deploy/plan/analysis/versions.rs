@@ -19,7 +19,7 @@ use crate::deploy::survey::Machine;
 use crate::remote::protocol::state::{ProcessVersion, ProgramState};
 use crate::remote::service_of;
 
-/// The nodes of a service by their version. `None` is for those that cannot tell.
+/// The nodes of a service by their version. `None` is for the nodes that cannot tell.
 type NodesByVersion<'a> = BTreeMap<Option<ChartVersion>, Vec<&'a str>>;
 
 pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {

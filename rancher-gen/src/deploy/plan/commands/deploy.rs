@@ -14,7 +14,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
-    // No job and no new container may meet a visitor whom the new version refuses.
+    // A request that the new version refuses must reach no job and no new container.
     let gated_proxies = sites::close(&rollout, schedule);
 
     // Old and new containers run side by side from here on, and each needs its own connections.

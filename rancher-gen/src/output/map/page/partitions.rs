@@ -1,4 +1,4 @@
-//! Network partitions on the page. Under `fail`, the words `isolate:NAME` and `cut:NAME/NAME` stand for them.
+//! Network partitions on the page. Under `fail`, they are written as `isolate:NAME` and `cut:NAME/NAME`.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use rancher_topology::failure::{Location, Outcome, Partition};
 use super::Page;
 use super::panel::{Block, Cell, Panel};
 use super::stored::fail;
-use crate::answers::failure::{Question, outcome, verdict};
+use crate::answers::failure::{Question, outcome, partition, verdict};
 
 /// The page offers the links between so many zones or columns. More would give a long list.
 const MOST_FOR_LINKS: usize = 5;
@@ -59,10 +59,11 @@ impl Page<'_> {
         let mut rows = Vec::new();
         for word in self.partition_words() {
             let Ok(result) = question_of_words(&word).answer(simulation) else { continue };
-            let headline = verdict::headline(simulation, &result, outcome::lost(simulation, &result).len());
-            if let Some((event, effect)) = headline.split_once(": ") {
-                rows.push(vec![Cell::link(event, fail(vec![&word])), effect.into()]);
-            }
+            let effect = verdict::effect(simulation, &result, outcome::lost(simulation, &result).len());
+            rows.push(vec![
+                Cell::link(verdict::event(simulation, &result), fail(vec![&word])),
+                effect.into(),
+            ]);
         }
         Block::table("One partition", &["Partition", "Effect"], rows)
     }
@@ -73,11 +74,8 @@ impl Page<'_> {
         let mut marked: BTreeSet<usize> =
             result.nodes_down().map(|node| self.map.columns.of_node(node)).collect();
         for partition in &result.split.partitions {
-            let (locations, label) = match partition {
-                Partition::Isolate(locations) => (locations.clone(), "isolated"),
-                Partition::Cut(first, second) => (vec![*first, *second], "link cut"),
-                _ => continue,
-            };
+            let locations = partition::locations(partition);
+            let label = if matches!(partition, Partition::Cut(..)) { "link cut" } else { "isolated" };
             for node in topology.node_ids() {
                 let zone = simulation.zone_of(node).map(Location::Zone);
                 let is_in_zone = zone.is_some_and(|zone| locations.contains(&zone));
