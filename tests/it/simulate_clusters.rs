@@ -406,25 +406,58 @@ fn a_plan_counts_on_the_other_members_only_if_they_have_the_data() {
                  volumes: 'log:/data', environment: {KAFKA_LOG_DIRS: /data, KAFKA_DEFAULT_REPLICATION_FACTOR: COPIES}}";
     let redis = "log: {image: 'redis:7.4.1', product: redis-sentinel, product-role: redis, placement: [a, b, c], volumes: 'log:/data', \
                  command: [sh, -c, 'exec redis-server --replicaof MASTER']}";
-    for (service, has_copies) in [
-        (kafka.replace("COPIES", "3"), true),
-        (kafka.replace("COPIES", "1"), false),
-        (redis.replace("MASTER", "$(redis-cli -p 26379 sentinel get-master-addr-by-name main)"), true),
+    let (copied, refused) = ("log on d gets its data from the other members", "would start on d without it");
+    for (service, expected) in [
+        (kafka.replace("COPIES", "3, KAFKA_MIN_INSYNC_REPLICAS: 2"), copied),
+        (kafka.replace("COPIES", "1"), refused),
+        (
+            kafka.replace(", KAFKA_DEFAULT_REPLICATION_FACTOR: COPIES", ""),
+            "may lack some of its data: each topic",
+        ),
+        (redis.replace("MASTER", "$(redis-cli -p 26379 sentinel get-master-addr-by-name main)"), copied),
         // The server at this address would start as an empty master.
-        (redis.replace("MASTER", "10.1.0.1 6379"), false),
+        (redis.replace("MASTER", "10.1.0.1 6379"), refused),
     ] {
-        let (folder, old) =
-            (tempfile::tempdir().unwrap(), with_services(&format!("services:\n  {service}\n")));
-        fs::write(folder.path().join("old.yaml"), &old).unwrap();
-        fs::write(folder.path().join("new.yaml"), old.replace("[a, b, c]", "[a, b, d]")).unwrap();
-        let plan = rancher_gen(folder.path(), &["plan", "old.yaml", "new.yaml"]);
-        assert_eq!(
-            plan.out.contains("log on d gets its data from the other members"),
-            has_copies,
-            "{}{}",
-            plan.out,
-            plan.err
-        );
+        let old = with_services(&format!("services:\n  {service}\n"));
+        let plan = plan(&old, &old.replace("[a, b, c]", "[a, b, d]"));
+        assert!(plan.contains(expected), "{plan}");
+        assert_eq!(plan.contains(copied), expected == copied, "{plan}");
+    }
+}
+
+/// Returns the output of `plan` in one line.
+fn plan(old: &str, new: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("old.yaml"), old).unwrap();
+    fs::write(folder.path().join("new.yaml"), new).unwrap();
+    let ran = rancher_gen(folder.path(), &["plan", "old.yaml", "new.yaml"]);
+    (ran.out + &ran.err).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_rolling_update_needs_as_many_members_as_a_failure_does() {
+    let patroni = |nodes: &str| {
+        forum("all", STRICT)
+            .replace("unit: patroni\n    placement: all", &format!("unit: patroni\n    placement: {nodes}"))
+            .replace("unit: patroni", "unit: patroni\n    environment: {RELEASE: first}")
+    };
+    let kafka = |copies: &str| {
+        with_services(&format!(
+            "services:\n  log: {{image: 'apache/kafka:4.0.0', product: kafka, product-role: [broker, controller], \
+             placement: [a, b, c], health: {{probe: {{command: [ready]}}}}, \
+             environment: {{RELEASE: first, KAFKA_MIN_INSYNC_REPLICAS: 2, KAFKA_DEFAULT_REPLICATION_FACTOR: {copies}}}}}\n"
+        ))
+    };
+    let (too_few, no_copy) = ("only 1 of 2 instances stay up, and it needs 2", "can lack a current copy");
+    for (old, sentence, is_expected) in [
+        (patroni("[a, b]"), too_few, true),
+        (patroni("all"), "and it needs 2", false),
+        (patroni("all"), no_copy, false),
+        (kafka("1"), no_copy, true),
+        (kafka("3"), "all services stay available", true),
+    ] {
+        let plan = plan(&old, &old.replace("RELEASE: first", "RELEASE: second"));
+        assert_eq!(plan.contains(sentence), is_expected, "{plan}");
     }
 }
 

@@ -176,6 +176,7 @@ fn a_plan_names_the_sites_that_close_or_become_public() {
         ("", ", clients: office", "It will be only for office"),
         (", clients: [office, admins]", ", clients: office", "It will be only for office"),
         ("", password, "It will be behind a password"),
+        (password, ", basic-auth: {guests: {secret: A}}", "It will be behind a password"),
         (", clients: office", ", clients: [office, admins]", "all services stay available"),
         (", maintenance: true", "", "all services stay available"),
         (", clients: office", "", "admin.example.com becomes public"),

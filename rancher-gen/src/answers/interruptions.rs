@@ -38,6 +38,7 @@ pub fn reason(
         }
         Reason::FailsOver => "clients have to reconnect when its active member stops".to_owned(),
         Reason::FollowsServer => "it restarts if a server on its node gets another address".to_owned(),
+        Reason::NoCopy => "some of its data can lack a current copy while a member is down".to_owned(),
         Reason::RestartWarning(warning) => warning.clone(),
         Reason::DataMoves => format!("its data is copied to {} before it starts there", on()),
         Reason::SharesMovingData(path) => format!("it uses {path} too, so it stops while that is copied"),
@@ -104,7 +105,7 @@ pub fn remedy(new: &Topology, interruption: &Interruption) -> String {
     )
 }
 
-/// Describes an interruption between two things that change in different steps.
+/// Describes an interruption on the way between two things.
 fn mismatch(old: &Topology, new: &Topology, reason: &Reason) -> String {
     match reason {
         Reason::StaleMembers { server, all: true, restarts: true, .. }
@@ -138,6 +139,13 @@ fn mismatch(old: &Topology, new: &Topology, reason: &Reason) -> String {
         Reason::FormerPeers(nodes) => {
             let names: Vec<&str> = nodes.iter().map(|node| old[*node].name.as_str()).collect();
             format!("keepalived on {} also claims the virtual address: stop it there first", listed(&names))
+        }
+        Reason::FirstAddress { balancer, node, all, .. } => {
+            let clients = if *all { "it connects" } else { "some of its instances connect" };
+            format!("{clients} to {} on {}, which reboots", new[*balancer].name, new[*node].name)
+        }
+        Reason::StuckAddress(node) => {
+            format!("its virtual address cannot move to another subnet while {} reboots", new[*node].name)
         }
         _ => String::new(),
     }

@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Entry;
 use super::wiring::{Access, Needs, Proxy, Way, Wiring};
-use crate::document::{ProductReplication, Quorum, ReplicationMode, Scope};
+use crate::document::{ProductReplication, Quorum, Scope};
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Route};
+use crate::product::members_needed;
 use crate::topology::{
     Dependency, LoadBalancerId, NodeId, OverlayId, ServiceId, ServiceKind, ServiceNetwork, Topology,
     TrafficTarget,
@@ -104,7 +105,8 @@ impl Requirements<'_> {
 
     fn of_service(&self, id: ServiceId) -> (Needs, Relays) {
         let (topology, service) = (self.topology, &self.topology[id]);
-        let (needed, surely_enough) = self.instances_needed(id);
+        let (needed, surely_enough) =
+            members_needed(self.replication[id.position()], service.needed(), service.placement.len());
         let mut needs = Needs {
             instances: service.placement.len(),
             needed,
@@ -151,20 +153,6 @@ impl Requirements<'_> {
             self.pass_tunnels(&mut relays, id);
         }
         (needs, relays)
-    }
-
-    /// Returns two numbers of instances: the minimum that a service needs, and the number that surely suffices.
-    ///
-    /// The two differ if it matters which members have the copies of some data.
-    fn instances_needed(&self, id: ServiceId) -> (usize, usize) {
-        let (needed, count) = (self.topology[id].needed(), self.topology[id].placement.len());
-        let mode = self.replication[id.position()].filter(|_| count > 1).map(|row| row.mode);
-        match mode {
-            Some(ReplicationMode::None | ReplicationMode::All) => (needed, count),
-            Some(ReplicationMode::Synchronous) => (needed, needed.max(count - 1)),
-            Some(ReplicationMode::Strict) => (needed.max(2), needed.max(2).max(count - 1)),
-            _ => (needed, needed),
-        }
     }
 
     fn require_service(&self, needs: &mut Needs, server: ServiceId, flows: &[&Flow]) {

@@ -49,7 +49,8 @@ pub(crate) use listening::{Everywhere, ListenSetting, is_about_listening, listen
 pub(crate) use membership::{Addition, Additions};
 pub(crate) use names::{HOSTNAME, HostNames};
 pub(crate) use needs::{Needs, OPEN_FILES, rank};
-pub(crate) use replication::replication;
+pub use replication::doubt_about_copies;
+pub(crate) use replication::{members_needed, replication};
 pub(crate) use server::Server;
 pub(crate) use settings::{Place, Setting, settings};
 

@@ -24,6 +24,32 @@ pub(crate) fn replication(topology: &Topology, id: ServiceId) -> Option<&Product
     })
 }
 
+/// Returns two numbers of members: the minimum that a cluster needs, and the number that surely suffices.
+///
+/// The two differ if it matters which members have the copies of some data. `quorum` is the minimum without replication.
+pub(crate) fn members_needed(
+    row: Option<&ProductReplication>,
+    quorum: usize,
+    members: usize,
+) -> (usize, usize) {
+    if members < 2 {
+        return (quorum, quorum);
+    }
+    match row.map(|row| row.mode) {
+        Some(ReplicationMode::None | ReplicationMode::All) => (quorum, members),
+        Some(ReplicationMode::Synchronous) => (quorum, quorum.max(members - 1)),
+        Some(ReplicationMode::Strict) => (quorum.max(2), quorum.max(2).max(members - 1)),
+        _ => (quorum, quorum),
+    }
+}
+
+/// Returns the reason why the topology does not tell whether other members have copies of a service's data.
+#[must_use]
+pub fn doubt_about_copies(topology: &Topology, id: ServiceId) -> Option<&str> {
+    let row = replication(topology, id)?;
+    if row.mode == ReplicationMode::Unknown { Some(row.explanation()) } else { None }
+}
+
 /// Returns whether any of the words occurs.
 fn has_setting(configuration: &Configuration, words: &[Text]) -> bool {
     words.iter().any(|word| {

@@ -8,6 +8,7 @@ use super::lists::{former_peers, member_lists, targets};
 use super::members::{changed_voters, failovers};
 use super::plan::{Action, Containers, Step, containers_on};
 use super::ports::{changed_addresses, changed_ports};
+use super::reboots::{Reboot, lost_addresses};
 use super::settings::{Setting, stale_settings};
 use super::shared_data::{DataCopy, stopped_for_copies};
 use super::timeline::Timeline;
@@ -16,9 +17,9 @@ use crate::change::{DataRisk, Moves, kept};
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Quorum;
 use crate::failure::{Cause, Failure, Simulation, Thing};
-use crate::product::named_or_recognised;
+use crate::product::{members_needed, named_or_recognised, replication};
 use crate::scalar::{Name, Protocol};
-use crate::topology::{Dependency, InstanceId, NodeId, ServiceId, ServiceKind, Topology};
+use crate::topology::{Dependency, InstanceId, LoadBalancerId, NodeId, ServiceId, ServiceKind, Topology};
 
 /// Something that does not work during a part of an update.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -100,6 +101,20 @@ pub enum Reason {
     FollowsServer,
     /// It uses this folder or volume, and does not run while that is copied for a service that moves.
     SharesMovingData(String),
+    /// Enough members run on, but one that stops can have the only current copy of some data.
+    NoCopy,
+    /// Its instances connect to the first address of a load balancer's name, and that node reboots.
+    #[non_exhaustive]
+    FirstAddress {
+        /// The load balancer.
+        balancer: LoadBalancerId,
+        /// The node with the first address.
+        node: NodeId,
+        /// True if too few instances have another way.
+        all: bool,
+    },
+    /// This node reboots, and its virtual address cannot move to the nodes in other subnets.
+    StuckAddress(NodeId),
 }
 
 impl Reason {
@@ -117,6 +132,9 @@ impl Reason {
                 | Self::Blocked(_)
                 | Self::FormerPeers(_)
                 | Self::FollowsServer
+                | Self::NoCopy
+                | Self::FirstAddress { all: false, .. }
+                | Self::StuckAddress(_)
         )
     }
 }
@@ -127,10 +145,18 @@ pub(super) fn interruptions(
     moves: &Moves,
     steps: &[Step],
     copies: &[DataCopy],
+    reboots: &[Reboot],
 ) -> (Vec<Interruption>, Vec<Unchecked>) {
     let timeline = Timeline::of(old, new, moves, steps);
     let (mut all, mut possible) = direct(old, new, moves, steps);
     all.extend(stopped_for_copies((old, new), moves, steps, copies, &all));
+    for interruption in lost_addresses(new, reboots) {
+        if interruption.reason.is_certain() {
+            all.push(interruption);
+        } else {
+            possible.push(interruption);
+        }
+    }
     add_clients(new, &mut all);
     let (stale, mut unchecked) = member_lists(&timeline, moves);
     unchecked.extend(left_groups(old, new, moves));
@@ -184,7 +210,7 @@ pub(super) fn old_nodes(moves: &Moves) -> BTreeMap<NodeId, NodeId> {
     moves.nodes.iter().filter_map(|(old, new)| new.zip(*old)).collect_btree()
 }
 
-/// Services with too few running instances during or after a step, and those with too few if clients restart.
+/// Services with too few running instances during or after a step, and the services that can have too few.
 fn direct(
     old: &Topology,
     new: &Topology,
@@ -263,11 +289,14 @@ fn direct(
         }
         for (service, count) in stopped {
             let total = running.get(&service).copied().unwrap_or_default();
-            let (left, needed) = (total.saturating_sub(count), needed(new, service, total));
+            let left = total.saturating_sub(count);
+            let (needed, surely_enough) = instances_needed(new, service, total);
             if left < needed && !away.contains_key(&service) {
                 away.insert(service, all.len());
                 let reason = Reason::TooFew { left, of: total, needed };
                 all.push(Interruption::new(Thing::Service(service), Some((position, position)), reason));
+            } else if left >= needed && left < surely_enough {
+                extend_or_add(&mut possible, Thing::Service(service), position, Reason::NoCopy);
             }
         }
         for (service, count) in &removed {
@@ -348,7 +377,21 @@ pub(super) fn count(
 
 /// How many instances a service needs while it has `members`.
 pub(super) fn needed(topology: &Topology, service: ServiceId, members: usize) -> usize {
-    if *topology[service].quorum == Quorum::Majority { members / 2 + 1 } else { 1 }
+    instances_needed(topology, service, members).0
+}
+
+fn instances_needed(topology: &Topology, service: ServiceId, members: usize) -> (usize, usize) {
+    let quorum = if *topology[service].quorum == Quorum::Majority { members / 2 + 1 } else { 1 };
+    members_needed(replication(topology, service), quorum, members)
+}
+
+/// Lets one interruption span all steps that have the same reason.
+fn extend_or_add(interruptions: &mut Vec<Interruption>, thing: Thing, position: usize, reason: Reason) {
+    let known = interruptions.iter_mut().find(|known| known.thing == thing && known.reason == reason);
+    match known {
+        Some(Interruption { steps: Some((_, last)), .. }) => *last = position,
+        _ => interruptions.push(Interruption::new(thing, Some((position, position)), reason)),
+    }
 }
 
 /// Returns the interruptions caused by services that do not run.

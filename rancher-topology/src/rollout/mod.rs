@@ -23,6 +23,7 @@ mod plan;
 #[doc(hidden)]
 pub mod planning;
 mod ports;
+mod reboots;
 mod rounds;
 mod settings;
 mod shared_data;

@@ -9,6 +9,7 @@ use super::interruptions::interruptions;
 use super::members::losing_voters;
 use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange, switched_ports};
+use super::reboots::Reboot;
 use super::shared_data::DataCopy;
 use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, earlier_nodes};
 use crate::change::Moves;
@@ -29,6 +30,7 @@ pub struct Outline<'t> {
     steps: Vec<Step>,
     jobs: Vec<JobRun>,
     copies: Vec<DataCopy>,
+    reboots: Vec<Reboot>,
 }
 
 impl<'t> Outline<'t> {
@@ -37,8 +39,9 @@ impl<'t> Outline<'t> {
     pub fn new(old: &'t Topology, new: &'t Topology) -> Self {
         let moves = Moves::between(old, new);
         let leaving = moves.nodes.iter().filter_map(|(old, new)| old.filter(|_| new.is_none())).collect();
-        let (present, steps, jobs, copies) = Default::default();
-        Self { old, new, moves, earlier: earlier_nodes(old, new), present, leaving, steps, jobs, copies }
+        let (present, steps, jobs, copies, reboots) = Default::default();
+        let earlier = earlier_nodes(old, new);
+        Self { old, new, moves, earlier, present, leaving, steps, jobs, copies, reboots }
     }
 
     /// Returns the position of the next step in [`Plan::steps`].
@@ -67,6 +70,12 @@ impl<'t> Outline<'t> {
         self.present.insert(node, kept.chain(&containers.created).cloned().collect_btree());
         let firewall = change.firewall && matches!(action, Action::Update(_));
         self.steps.push(Step { action, containers, firewall, held });
+    }
+
+    /// Adds the reboot of a node, which restarts the services of `change`.
+    pub fn reboot<K>(&mut self, change: &Change<K>) {
+        self.reboots.push(Reboot { position: self.position(), node: change.node });
+        self.install(change);
     }
 
     /// Adds the copy of a folder from the machine with this address, before the next step.
@@ -101,8 +110,8 @@ impl<'t> Outline<'t> {
         while let Some(node) = self.leaving.first() {
             self.uninstall(self.old[*node].address);
         }
-        let Self { old, new, moves, steps, jobs, copies, .. } = self;
-        let (interruptions, unchecked) = interruptions(old, new, &moves, &steps, &copies);
+        let Self { old, new, moves, steps, jobs, copies, reboots, .. } = self;
+        let (interruptions, unchecked) = interruptions(old, new, &moves, &steps, &copies, &reboots);
         Plan {
             jobs,
             opens_firewalls,

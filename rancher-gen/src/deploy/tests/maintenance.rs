@@ -163,3 +163,32 @@ fn the_drill_reports_only_what_the_simulation_does_not_predict() {
         assert!(found.len() == 1 && found[0].contains(expected), "{rounds}: {found:?}");
     }
 }
+
+#[test]
+fn a_reboot_interrupts_the_clients_that_use_the_first_proxy() {
+    let file = "
+name: site
+nodes: {n: {hosts: {a: 10.0.1.1, b: 10.0.1.2, c: 10.0.1.3, d: 10.0.1.4}, os: debian-13, engine: docker-29}}
+load-balancers:
+  hub: {kind: haproxy, placement: [a, b], targets: [c, d], listeners: {listen: 7000/tcp, forward: 81/tcp}}
+services:
+  store: {image: 'store:1', placement: [c, d], publish: '81:80', health: /up}
+  app: {image: 'app:1', placement: CLIENTS, traffic-to: hub, requires: hub, listen: 80, health: /up}
+";
+    for (clients, node, expected) in [
+        ("[c, d]", "a", "app: it connects to hub on a, which reboots"),
+        ("[b, c]", "a", "app: some of its instances connect to hub on a, which reboots"),
+        ("[c, d]", "b", ""),
+        ("[a, b]", "a", ""),
+    ] {
+        let (nodes, version) = (Simulation::default(), version_of(file.replace("CLIENTS", clients)));
+        deploy(&nodes, &version, &options());
+        let reboot = Maintenance::Reboot(Reboot { nodes: vec![node.to_owned()], ..Reboot::default() });
+        let dry_run = Options { dry_run: true, ..options() };
+        let (outcome, _) = run_request(&nodes, &version, &Request::from_maintenance(&reboot), &dry_run);
+        let interruptions = &outcome.schedule.plan.interruptions;
+        let rows: Vec<String> =
+            interruptions.iter().map(|row| format!("{}: {}", row.name, row.reason)).collect();
+        assert_eq!(rows.join("; "), expected, "{clients}, {node}");
+    }
+}

@@ -96,7 +96,8 @@ impl<'a> Transition<'a> {
         for (number, step) in schedule.steps() {
             for effect in step.effects() {
                 match effect {
-                    StepEffect::Installs(change) | StepEffect::Reboots(change) => outline.install(change),
+                    StepEffect::Installs(change) => outline.install(change),
+                    StepEffect::Reboots(change) => outline.reboot(change),
                     StepEffect::RunsJob { job, node } => outline.run(job, node),
                     StepEffect::Restarts { node, services } => outline.restart(node, services),
                     StepEffect::Uninstalls { host, .. } => outline.uninstall(host.address),

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use rancher_topology::change::DataRisk;
+use rancher_topology::rollout::planning::doubt_about_copies;
 use rancher_topology::rollout::{Fate, Folder, data_changes, fates};
 use rancher_topology::topology::{NodeId, ServiceId};
 
@@ -107,9 +108,17 @@ impl Data {
             self.obstacles.push(obstacle.unless(&purpose, Consent::Leave(service.clone())));
         }
         let remaining = sharing::remaining_users(input.topology, folder);
-        let note = if let Fate::Replicated { to, .. } = fate {
+        let note = if let Fate::Replicated { to, service: id } = fate {
             let target = &input.topology[to].name;
-            format!("{service} on {target} gets its data from the other members, and {place} stays on {node}")
+            match doubt_about_copies(input.topology, id) {
+                Some(doubt) => format!(
+                    "{service} starts empty on {target}, and the other members may lack some of its data: {doubt}. \
+                     {place} stays on {node}"
+                ),
+                None => format!(
+                    "{service} on {target} gets its data from the other members, and {place} stays on {node}"
+                ),
+            }
         } else if remaining.is_empty() {
             format!("the data of {service} stays in {place} on {node}, and no service uses it")
         } else {
