@@ -8,7 +8,7 @@ use crate::support::fixtures::containers::app;
 use crate::support::tools::{program, run};
 
 const START: &str = r#"
-printf '#!/bin/sh\n[ "$1" = -V ] || tar -xO secrets.env >>sent\nexit 255\n' | install -D /dev/stdin bin/ssh
+printf '#!/bin/sh\n[ "$1" = -V ] || tar -xzO secrets.env >>sent\nexit 255\n' | install -D /dev/stdin bin/ssh
 age-keygen -o key 2>/dev/null && age-keygen -o other 2>/dev/null
 export SOPS_AGE_KEY_FILE=key SOPS_AGE_RECIPIENTS=$(age-keygen -y key)
 deploy() { "$0" deploy topology.yaml --dry-run --secrets "$1" 2>&1 || true; }

@@ -104,11 +104,11 @@ fn connections_wait_at_the_limit_of_open_files() {
 fn a_node_without_tar_unpacks_its_files_with_python() {
     let desk = Desk::new();
     let unpack = || {
-        let script = r#". "$0"; tar -c bin/id --mtime=@0 | PATH=$PWD/bin unpack out 2>&1 && find out -type f -mtime -1 -perm 755; :"#;
+        let script = r#". "$0"; tar -cz bin/id --mtime=@0 | PATH=$PWD/bin unpack out 2>&1 && find out -type f -mtime -1 -perm 755; :"#;
         let functions = top().join("rancher-gen/src/remote/unpack.sh");
         run(program("bash").args(["-c", script]).arg(functions).current_dir(desk.0.path()))
     };
-    assert_says(&unpack(), "Install the package tar");
+    assert_says(&unpack(), "Install the packages tar and gzip");
     symlink("/usr/bin/python3", desk.0.path().join("bin/python3")).unwrap();
     assert_eq!(unpack(), "out/bin/id\n");
 }

@@ -2,6 +2,9 @@
 
 use std::sync::{Arc, LazyLock};
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
 use crate::template::Templates;
 use crate::tree::{Mode, Tree};
 
@@ -50,9 +53,9 @@ impl Bundle {
         self.files.push((format!("nodes/{}/{name}", host.name), contents, mode));
     }
 
-    /// Returns a tar archive of the files, with the secrets in `secrets.env`.
+    /// Returns a compressed tar archive of the files, with the secrets in `secrets.env`.
     pub(super) fn archive(&self, host: &Host, salt: &str) -> std::io::Result<Vec<u8>> {
-        let mut archive = tar::Builder::new(Vec::new());
+        let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
         let files = self.files.iter().map(|(path, contents, mode)| (path.as_str(), &**contents, *mode));
         let salt_path = format!("nodes/{}/salt", host.name);
         for (path, contents, mode) in
@@ -66,6 +69,6 @@ impl Bundle {
             header.set_gid(0);
             archive.append_data(&mut header, path, contents.as_bytes())?;
         }
-        archive.into_inner()
+        archive.into_inner()?.finish()
     }
 }
