@@ -68,7 +68,7 @@ pub(super) struct Args {
 }
 
 fn outputs() -> PossibleValuesParser {
-    PossibleValuesParser::new(output::ALL.map(output::Output::name))
+    PossibleValuesParser::new(output::built_in().into_iter().map(output::Output::name))
 }
 
 /// Loads the folder of `--templates`, if there is one, and warns about its files that have no effect.
@@ -161,7 +161,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 }
 
 fn selection(args: &Args, topology: &Topology) -> Result<Selection, Failure> {
-    let named = |name: &String| output::ALL.into_iter().map(output::Output::name).find(|own| own == name);
+    let named =
+        |name: &String| output::built_in().into_iter().map(output::Output::name).find(|own| own == name);
     let node = args.node.as_ref().map(|name| node(name, topology)).transpose()?;
     Ok(Selection { only: args.only.iter().filter_map(named).collect(), node })
 }

@@ -60,7 +60,8 @@ pub(super) fn old(
 
 fn rendered(source: Source, mut report: Report) -> Result<Version, Failure> {
     // No node runs the documentation, and its page takes time.
-    let only = output::ALL.into_iter().map(output::Output::name).filter(|name| *name != "docs").collect();
+    let only =
+        output::built_in().into_iter().map(output::Output::name).filter(|name| *name != "docs").collect();
     let rendered = output::render_report(&report, &Templates::embedded(), &Selection { only, node: None })?;
     match (report.topology.take(), rendered) {
         (Some(topology), Some(rendered)) => {

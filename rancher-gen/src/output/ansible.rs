@@ -88,6 +88,10 @@ impl Output for Ansible {
         "ansible"
     }
 
+    fn is_deployed(&self) -> bool {
+        false
+    }
+
     fn cluster(&self, cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {
         let topology = cx.topology;
         let peers = rollout::peers(topology);

@@ -1,7 +1,7 @@
 //! Renders a topology into files. Start with [`render`] or [`render_report`]. [`render_with`] adds your own [`Output`].
 //!
 //! A built-in output produces one kind of file by passing a view (plain serialisable data) to templates. It consists of
-//! a submodule, its templates and an entry in [`ALL`]. All facts about the cluster come from the topology, the flow
+//! a submodule, its templates and an entry in [`built_in`]. All facts about the cluster come from the topology, the flow
 //! graph and the policy.
 //!
 //! **Not stable:** the submodules, and the names and variables of the built-in templates. See
@@ -46,7 +46,13 @@ use crate::quote::Unquotable;
 use crate::template::{TemplateError, Templates};
 use crate::tree::{File, InvalidPath, Mode, Taken, Tree};
 
-/// Every built-in output, in the order in which they are rendered.
+/// Returns every built-in output, in the order in which they are rendered.
+#[must_use]
+pub fn built_in() -> Vec<&'static dyn Output> {
+    ALL.to_vec()
+}
+
+/// The built-in outputs of version 0.1.4. Its length is part of its type, so only [`built_in`] has later ones.
 pub const ALL: [&dyn Output; 9] = [
     &compose::Compose,
     &rancher::Rancher,
@@ -65,6 +71,11 @@ pub const ALL: [&dyn Output; 9] = [
 pub trait Output: Sync {
     /// Returns the name that [`Selection::only`] and `--only` accept. The manifest of a folder records it for each file.
     fn name(&self) -> &'static str;
+
+    /// Returns whether a deployment needs its files. Otherwise `deploy` does not render them.
+    fn is_deployed(&self) -> bool {
+        true
+    }
 
     /// Renders the cluster-wide files.
     ///
@@ -309,7 +320,7 @@ pub fn render_report_with(
 fn files_of(report: &Report, templates: &Templates, nodes: &[NodeId], is_served: bool) -> Tree {
     let mut all = Rendering::default();
     let Some(cx) = Inputs::of(report).map(|inputs| inputs.context(templates, false)) else { return all.tree };
-    for output in ALL.into_iter().filter(|output| output.name() != docs::Docs.name()) {
+    for output in built_in().into_iter().filter(|output| output.name() != docs::Docs.name()) {
         all.output = output.name();
         let _ = output
             .cluster(&cx, &mut all)
@@ -378,7 +389,7 @@ fn render_all(
     if selection.node.is_none() && selection.has(docs::Docs.name()) {
         // The page links to the other files, so it comes last.
         whole.output = docs::Docs.name();
-        let is_whole = ALL.iter().all(|output| selection.has(output.name()));
+        let is_whole = built_in().iter().all(|output| selection.has(output.name()));
         map::render(&cx, is_whole, &mut whole)?;
     }
     withhold(topology, &mut whole.tree, |file| file.is_outside);
@@ -392,7 +403,7 @@ fn selected_outputs<'o>(
 ) -> Result<Vec<&'o dyn Output>, RenderError> {
     let mut names = BTreeSet::new();
     let mut outputs = Vec::new();
-    for &output in ALL.iter().chain(added) {
+    for &output in built_in().iter().chain(added) {
         // The name decides which files of an earlier run are removed, so two outputs cannot share one.
         if !names.insert(output.name()) {
             return Err(RenderError::DuplicateOutput(output.name()));

@@ -108,8 +108,8 @@ impl Version {
     /// # Errors
     /// Returns the error of a template.
     pub fn new(topology: Topology, text: String, templates: &Arc<Templates>) -> Result<Self, Error> {
-        let names = output::ALL.iter().map(|output| output.name());
-        let needed = names.filter(|name| !matches!(*name, "docs" | "ansible"));
+        let needed =
+            output::built_in().into_iter().filter(|output| output.is_deployed()).map(output::Output::name);
         let tree =
             output::render(&topology, templates, &Selection { only: needed.collect(), node: None })?.tree;
         let mut record = Record::of(text);

@@ -40,6 +40,10 @@ impl Output for Docs {
         "docs"
     }
 
+    fn is_deployed(&self) -> bool {
+        false
+    }
+
     fn cluster(&self, cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {
         let picture = diagram::diagram(cx.topology, &cx.flows.wires(cx.topology));
         out.template(cx, "docs/topology.mmd", "docs/topology.mmd.j2", &picture)?;
