@@ -322,7 +322,7 @@ SPLIT QUORUM  KEPT BY
 store         b, c
 
 FAILOVER  CLIENTS ARE BRIEFLY INTERRUPTED IF
-db        the active member was on a node that cannot work
+db        the active member is cut off, or waits for a replica that is
 
 CONFIRMED WRITES        WHY
 store             kept  a majority has each write before it is confirmed
@@ -448,7 +448,7 @@ fn a_rolling_update_needs_as_many_members_as_a_failure_does() {
              environment: {{RELEASE: first, KAFKA_MIN_INSYNC_REPLICAS: 2, KAFKA_DEFAULT_REPLICATION_FACTOR: {copies}}}}}\n"
         ))
     };
-    let (too_few, no_copy) = ("only 1 of 2 instances stay up, and it needs 2", "can lack a current copy");
+    let (too_few, no_copy) = ("only 1 of 2 processes stay up, and it needs 2", "can lack a current copy");
     for (old, sentence, is_expected) in [
         (patroni("[a, b]"), too_few, true),
         (patroni("all"), "and it needs 2", false),
@@ -490,4 +490,27 @@ fn data_without_a_copy_is_at_risk_in_each_single_failure() {
     );
     let singles = answer(&text, "--budget 100")["singles"].as_array().unwrap().clone();
     assert_eq!(singles.iter().map(|single| &single["durability"]).collect::<Vec<_>>(), ["at-risk", "kept"]);
+}
+
+#[test]
+fn a_cut_link_between_synchronous_members_interrupts_the_clients() {
+    let db = json!([{"kind": "service", "name": "db"}]);
+    assert_eq!(answer(&forum("all", STRICT), "--cut a/b")["failovers"], db);
+}
+
+#[test]
+fn the_settings_can_be_in_a_source_file() {
+    let folder = tempfile::tempdir().unwrap();
+    let text = forum("all", "").replace("config.yml: ''", "config.yml: {source: patroni.yml}");
+    fs::write(folder.path().join("topology.yaml"), text).unwrap();
+    for (settings, expected) in
+        [(None, "unknown"), (Some(STRICT), "kept"), (Some("bootstrap: {dcs: {ttl: 30}}"), "at-risk")]
+    {
+        if let Some(settings) = settings {
+            fs::write(folder.path().join("patroni.yml"), settings).unwrap();
+        }
+        let ran = rancher_gen(folder.path(), &["simulate", "--fail", "a", "--format", "json"]);
+        assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap()["durability"], expected, "{}", ran.err);
+        assert_eq!(ran.err.contains("configuration files are not read"), settings.is_none());
+    }
 }

@@ -22,6 +22,9 @@ pub(super) struct SourceArgs {
 }
 
 impl SourceArgs {
+    /// For a command without the option, which may run on changes that nobody has reviewed.
+    pub(super) const INSIDE_ONLY: Self = Self { refuse_outside_sources: true };
+
     /// Returns the project of a topology file. For standard input, paths start in the current folder.
     pub(super) fn project(self, input: &Input) -> Project {
         let folder = input.folder();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::requirements::ProxyChoice;
 use super::{Failure, Outcome, Simulation, Thing};
 use crate::collections::CollectBTree as _;
-use crate::document::Scheme;
+use crate::document::{ReplicationMode, Scheme};
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Route};
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceKind, Topology};
 
@@ -62,7 +62,8 @@ impl Simulation<'_> {
         nodes
     }
 
-    /// Returns the surviving services, load balancers and databases that may have lost their active member.
+    /// Returns the surviving services, load balancers and databases that may have lost their active member, or its link
+    /// to a synchronous replica.
     ///
     /// Their clients are interrupted until a standby takes over. The topology does not say which member is active.
     #[must_use]
@@ -74,9 +75,15 @@ impl Simulation<'_> {
         let cut_off = outcome.stranded.iter().filter(|stranded| {
             stranded.certain || self.wiring.services[stranded.service.position()].arbiter.is_some()
         });
+        // Commits wait until the leader has given up a replica that it no longer reaches.
+        let waiting = outcome.split.separated.iter().copied().filter(|id| {
+            let mode = self.replication[id.position()].map(|row| row.mode);
+            matches!(mode, Some(ReplicationMode::Synchronous | ReplicationMode::Strict))
+        });
         let services: BTreeSet<_> = instances
             .map(|id| topology[*id].service)
             .chain(cut_off.map(|stranded| stranded.service))
+            .chain(waiting)
             .filter(|id| topology[*id].kind == ServiceKind::Declared && *topology[*id].active_passive)
             .collect_btree();
         let balancers = topology.virtual_balancers().filter(|(_, own)| loses_node(&own.nodes));

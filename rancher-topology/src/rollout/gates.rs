@@ -38,6 +38,8 @@ pub struct GateRule {
     pub was_secure: bool,
     /// Only its clients, its users and its maintenance count.
     pub settings: RuleSettings,
+    /// True if no version has this rule. It closes a name whose service the other version has under another one.
+    pub closes_former_name: bool,
     /// The port on the targets.
     forward: u16,
 }
@@ -127,6 +129,7 @@ fn rules_of(balancer: &LoadBalancer, listener: &Listener) -> Vec<GateRule> {
             hosts: rule.hosts.clone(),
             paths: rule.paths.clone(),
             was_secure: false,
+            closes_former_name: false,
             settings: rule.settings.clone(),
             forward: listener.group_of(rule).forward.port,
         });
@@ -163,7 +166,7 @@ fn rules_for_other_names(running_rules: &[GateRule], stricter: &Topology) -> Vec
         let is_closed =
             !ways.is_empty() && ways.iter().all(|way| is_stricter(&way.settings, &running.settings));
         let settings = RuleSettings { is_in_maintenance: is_closed, ..RuleSettings::default() };
-        rules.push(GateRule { settings, ..running.clone() });
+        rules.push(GateRule { settings, closes_former_name: is_closed, ..running.clone() });
     }
     rules
 }

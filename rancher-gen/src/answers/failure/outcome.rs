@@ -18,6 +18,9 @@ pub fn failovers(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String;
         let condition = match thing {
             Thing::LoadBalancer(_) => "a failed node had the virtual address",
             Thing::Database(_) => "the primary was in a failed zone",
+            Thing::Service(id) if outcome.split.separated.contains(&id) => {
+                "the active member is cut off, or waits for a replica that is"
+            }
             _ if !outcome.split.partitions.is_empty() => "the active member was on a node that cannot work",
             _ => "the active member was on a failed node",
         };

@@ -10,7 +10,8 @@ use rancher_gen::exit::Exit;
 use rancher_topology::Severity;
 use rancher_topology::failure::Simulation;
 
-use super::input::Input;
+use super::input::{Input, Text};
+use super::project::SourceArgs;
 use super::{Failure, Format};
 
 #[derive(Debug, clap::Args)]
@@ -57,7 +58,18 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let (source, report) = args.input.report(None)?;
+    // The configuration files tell how a product replicates. All other answers need none of them.
+    let Text { source, broken, .. } = args.input.text()?;
+    let mut report =
+        args.input.look(&source, broken.clone(), Some(&SourceArgs::INSIDE_ONLY.project(&args.input)));
+    if report.topology.is_none() {
+        report = args.input.look(&source, broken, None);
+        if report.topology.is_some() {
+            super::tell(
+                "note: a `source` is outside the project or cannot be used, so the configuration files are not read\n",
+            );
+        }
+    }
     let (Some(topology), Some(flows)) = (&report.topology, &report.flows) else {
         return Err(Failure::Topology(source, report.findings));
     };

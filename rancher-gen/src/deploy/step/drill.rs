@@ -118,13 +118,27 @@ impl Drill {
     pub fn differences(&self, topology: &Topology, gone: &[NodeId], away: NodeId) -> Vec<Difference> {
         let failures: Vec<Failure> = gone.iter().copied().map(Failure::Node).collect();
         let mut differences = Vec::new();
-        let outcome = Simulation::of(topology).outcome(&failures);
+        let simulation = Simulation::of(topology);
+        let outcome = simulation.outcome(&failures);
+        // A service fails its checks during a failover, and so does each one that requires it.
+        let mut failing_over = Vec::new();
+        for id in topology.service_ids() {
+            if *topology[id].active_passive && topology[id].placement.contains(&away) {
+                failing_over.push(Failure::Service(id));
+            }
+        }
+        let during_failover = simulation.outcome(&failing_over).losses;
         for predicted in &outcome.services {
             let id = predicted.service;
             let remaining = topology[id].placement.iter().filter(|node| !gone.contains(node));
             if predicted.works
                 && predicted.left >= remaining.count()
-                && let Some(text) = self.unexpected_failure(topology, id, away)
+                && let Some(text) = self.unexpected_failure(
+                    topology,
+                    id,
+                    away,
+                    during_failover.contains_key(&Thing::Service(id)),
+                )
             {
                 differences.push(Difference { is_worse: true, text });
             }
@@ -148,17 +162,21 @@ impl Drill {
     }
 
     /// Describes the failure of a service that should have worked on all remaining nodes.
-    fn unexpected_failure(&self, topology: &Topology, id: ServiceId, away: NodeId) -> Option<String> {
+    fn unexpected_failure(
+        &self,
+        topology: &Topology,
+        id: ServiceId,
+        away: NodeId,
+        fails_over: bool,
+    ) -> Option<String> {
         let failed = self.failed.get(&id)?;
         let service = &topology[id];
         let away_name = &topology[away].name;
-        let fails_over = *service.active_passive && service.placement.contains(&away);
         let advice = if !fails_over {
             format!("If it needs a service of {away_name}, add that to its `requires`")
         } else if self.failing.contains(&id) {
-            format!("Its failover had not ended when {away_name} returned")
+            format!("The failover had not ended when {away_name} returned")
         } else {
-            // Members fail their checks during a failover.
             return None;
         };
         let nodes = names(topology, failed.keys());

@@ -63,10 +63,12 @@ pub(in crate::deploy) fn at_risk<'d>(
 /// Explains why a deployment does not change a node.
 pub(in crate::deploy) fn refusal(nodes: &[&String], risks: &[&Down], options: &Options) -> Obstacle {
     let sentences: BTreeSet<&str> = risks.iter().map(|risk| risk.text.as_str()).collect_btree();
+    let endangered: BTreeSet<&String> = risks.iter().map(|risk| &risk.service).collect_btree();
     let reason = format!(
-        "{}\nOn {}, a service could lose its last instance or its quorum. Repair the other node first.",
+        "{}\nOn {}, {} could lose its last instance or its quorum. Repair the other node first.",
         Vec::from_iter(sentences).join("\n"),
         listed(nodes),
+        listed(&Vec::from_iter(endangered)),
     );
     let services: BTreeSet<&String> =
         risks.iter().map(|risk| &risk.service).chain(&options.interrupt).collect_btree();

@@ -136,7 +136,8 @@ fn the_steps_and_the_refusals_follow_from_the_state() {
 
 #[test]
 fn the_drill_reports_only_what_the_simulation_does_not_predict() {
-    let (nodes, version) = (Simulation::default(), version_of(SITE.to_owned()));
+    let client = "  shop: {image: 'shop:1', placement: n, requires: store}\n";
+    let (nodes, version) = (Simulation::default(), version_of(format!("{SITE}{client}")));
     deploy(&nodes, &version, &options());
     let (survey, topology) = (deploy(&nodes, &version, &options()).0.survey, &version.topology);
     let [away, other] = ["n-1", "n-3"].map(|name| topology.node_named(name).unwrap());
@@ -144,6 +145,7 @@ fn the_drill_reports_only_what_the_simulation_does_not_predict() {
     for (rounds, expected) in [
         ("worker worker", "behaved as"),
         ("worker+store worker", "behaved as"),
+        ("worker+shop worker", "behaved as"),
         ("worker worker+store", "failover had not ended"),
         ("worker+app worker", "app failed on n-3, which `simulate` does not predict: no. If it needs"),
         ("- -", "worker stayed healthy"),
@@ -152,7 +154,7 @@ fn the_drill_reports_only_what_the_simulation_does_not_predict() {
     ] {
         let mut drill = Drill::default();
         for round in rounds.split(' ') {
-            let health = ["app", "store", "worker"].map(|name| InstanceHealth {
+            let health = ["app", "shop", "store", "worker"].map(|name| InstanceHealth {
                 name: name.to_owned(),
                 problem: round.contains(name).then(|| "no".to_owned()),
             });

@@ -42,8 +42,8 @@ fn each_proxy_applies_the_stricter_rules_while_the_services_change() {
             "closes wiki.example.com: behind a password; keeps wiki.example.com only for office",
         ),
         // The old name still leads to the containers.
-        ("", "domain: team.example.com, clients: office", "closes wiki.example.com: in maintenance"),
-        ("https: false", PASSWORD, "closes wiki.example.com: in maintenance"),
+        ("", "domain: team.example.com, clients: office", "closes wiki.example.com with the status 503"),
+        ("https: false", PASSWORD, "closes wiki.example.com with the status 503"),
         (PASSWORD, PASSWORD, ""),
         ("", "domain: team.example.com", ""),
     ] {
@@ -99,7 +99,7 @@ fn a_name_closes_if_it_goes_to_another_service_while_its_own_becomes_private() {
     let new = "services:
   site: {image: 'wiki:2', listen: 80, health: /, domain: team.example.com, clients: office}
   sign: {image: 'sign:1', listen: 81, health: /, domain: wiki.example.com}";
-    assert_eq!(closings(old, new), ["closes wiki.example.com: in maintenance"; 2]);
+    assert_eq!(closings(old, new), ["closes wiki.example.com with the status 503"; 2]);
 }
 
 #[test]
@@ -111,4 +111,27 @@ services:
   site: {image: 'wiki:1', placement: n, publish: '3000:80'}
   tools: {image: 'tools:1', placement: n, publish: '4000:80'}";
     assert_eq!(closings(old, &old.replace("outer", "public").replace("wiki:1", "wiki:2")), [""; 0]);
+}
+
+#[test]
+fn a_name_that_only_a_gate_closes_is_not_promised_to_stay_available() {
+    let version = |site: &str| {
+        version_of(format!(
+            "name: wiki
+nodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{a: 10.0.0.2, b: 10.0.0.3}}}}}}
+endpoints: {{office: {{addresses: 192.0.2.0/24}}}}
+services: {{site: {{listen: 80, health: /, {site}}}}}"
+        ))
+    };
+    let old = version("image: 'wiki:1', domain: wiki.example.com");
+    for (site, is_closed) in [
+        ("domain: team.example.com, redirect-from: wiki.example.com, clients: office", true),
+        ("domain: wiki.example.com/team, clients: office", true),
+        ("domain: team.example.com, redirect-from: wiki.example.com", false),
+    ] {
+        let plan = plan(&old, &version(&format!("image: 'wiki:2', {site}")), &options());
+        let is_named =
+            plan.unchecked.iter().any(|text| text.starts_with("wiki.example.com gets the status 503"));
+        assert_eq!(is_named, is_closed, "{plan}");
+    }
 }

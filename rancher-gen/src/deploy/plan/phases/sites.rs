@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{Gate, gates};
+use rancher_topology::rollout::planning::{Gate, GateRule, gates};
 
 use super::removals::former_nodes;
 use crate::deploy::plan::analysis::rollout::Rollout;
@@ -81,18 +81,29 @@ pub(in crate::deploy::plan) fn open(input: PlanInput<'_>, gated: &[Host], schedu
     }
 }
 
-/// Names the load balancers that need a gate, and cannot get it.
+/// Names the load balancers that need a gate and cannot get it, and the sites that only a gate closes.
 fn warn_of_gaps(survey: &Survey, needed: &[NeededGate<'_>], plan: &mut Plan) {
     for machine in survey.machines.iter().filter(|machine| machine.is_skipped) {
         if needed.iter().any(|gate| gate.closes && gate.is_for(machine)) {
             let name = &machine.host.name;
             plan.add_unchecked(format!(
-                "{name} is skipped, so its proxy can serve the new version with the old rules of its sites"
+                "{name} is skipped, so its proxy keeps the old rules, and serves the new version to clients that the new rules refuse. \
+                 Keep visitors away from {name} until it is deployed"
             ));
         }
     }
     for NeededGate { running, gate, closes } in needed {
         let balancer = &running[gate.balancer];
+        let is_closed =
+            |rule: &&GateRule| *closes && rule.closes_former_name && rule.settings.is_in_maintenance;
+        if balancer.haproxy.is_some() {
+            for rule in gate.rules.iter().filter(is_closed) {
+                plan.add_unchecked(format!(
+                "{} gets the status 503 until the last step, because its service becomes private under another name",
+                rule.site()
+            ));
+            }
+        }
         if balancer.haproxy.is_none() && !closes {
             plan.add_unchecked(format!(
                 "terraform apply opens a site of {} before its jobs and new containers. To open it last, do that in a second change",
@@ -128,10 +139,12 @@ impl NeededGate<'_> {
             if restrictions.is_empty() {
                 continue;
             }
-            let effect = if self.closes {
-                format!("closes {}: {restrictions}", rule.site())
-            } else {
-                format!("keeps {} {restrictions}", rule.site())
+            let site = rule.site();
+            let effect = match (self.closes, rule.closes_former_name) {
+                (true, true) => format!("closes {site} with the status 503"),
+                (true, false) => format!("closes {site}: {restrictions}"),
+                (false, true) => format!("keeps the new names among {site} closed"),
+                (false, false) => format!("keeps {site} {restrictions}"),
             };
             if !effects.contains(&effect) {
                 effects.push(effect);
