@@ -3,6 +3,11 @@
 //! Every string that a template prints is quoted for its format, which [`Format::of`] derives from the template's name.
 //! A template cannot turn this off. Only Rust code can, by passing a checked value as [`Raw`].
 
+mod edits;
+mod folder;
+mod items;
+mod protections;
+mod released;
 mod script;
 
 use std::borrow::Cow;
@@ -18,13 +23,17 @@ use rancher_topology::scalar::Key;
 use serde::Serialize;
 use thiserror::Error;
 
+use self::folder::UserFile;
 use crate::quote::{self, Format, Unquotable};
-use crate::text::decode;
 
 /// The templates of all outputs, compiled on first use.
 #[derive(Debug)]
 pub struct Templates {
     environment: Environment<'static>,
+    /// It judges the results of the user's templates.
+    built_in: Environment<'static>,
+    /// By the names under which they are rendered.
+    user_files: BTreeMap<String, UserFile>,
 }
 
 /// An error from loading or rendering a template.
@@ -56,6 +65,16 @@ pub enum TemplateError {
         path: PathBuf,
         /// The I/O error.
         source: std::io::Error,
+    },
+    /// Custom templates cannot give the right result, usually because they are copies from an earlier release.
+    #[error(
+        "these templates do not fit this version:\n  {}\nCopy the present templates, and repeat your edits there",
+        problems.join("\n  ")
+    )]
+    #[non_exhaustive]
+    Outdated {
+        /// Each names a file and its problem.
+        problems: Vec<String>,
     },
 }
 
@@ -193,52 +212,19 @@ impl Templates {
                 .find(|(path, _)| name.starts_with(path) && script::template_name(path) == name);
             Ok(found.map(|(path, text)| script::template(path, text).into_owned()))
         });
-        Self { environment }
+        Self { built_in: environment.clone(), environment, user_files: BTreeMap::new() }
     }
 
     /// Returns the built-in templates, overridden by the files of the same name in `dir`.
     /// A template `NAME.sh.j2` also overrides the plain script `NAME.sh`.
+    /// A copy of a script from an earlier release contributes its edited functions, also under its former path.
     ///
     /// # Errors
-    /// Fails if the folder or a template in it cannot be read, or a template does not parse.
+    /// Fails if the folder or a template in it cannot be read, a template does not parse, or such an edit does not fit.
     pub fn from_dir(dir: &Path) -> Result<Self, TemplateError> {
-        let mut templates = Self::embedded();
-        let unreadable = |path: &Path, source| TemplateError::Unreadable { path: path.to_owned(), source };
-        let invalid = |path: &Path, reason| {
-            unreadable(path, std::io::Error::new(std::io::ErrorKind::InvalidData, reason))
-        };
-        std::fs::read_dir(dir).map_err(|error| unreadable(dir, error))?;
-        let mut own = BTreeMap::new();
-        for name in override_paths() {
-            let path = dir.join(&*name);
-            let source = match std::fs::read(&path) {
-                Ok(source) => decode(&source),
-                Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
-                Err(error) => return Err(unreadable(&path, error)),
-            };
-            if source.invalid.is_some() {
-                return Err(invalid(&path, "not saved as UTF-8"));
-            }
-            let text = script::template(&name, &source.text).into_owned();
-            if own.insert(script::template_name(&name).into_owned(), text).is_some() {
-                return Err(invalid(
-                    &path,
-                    "the file without `.j2` overrides the same script: remove one of them",
-                ));
-            }
-        }
-        if let Some(name) = script::outdated_installer(&own) {
-            let reason = "it is from before 0.1.3, and does not fit the built-in parts of the installer: \
-                          copy the file without `.j2`, and repeat your edit there";
-            return Err(invalid(&dir.join(name), reason));
-        }
-        if let Some(name) = script::outdated_backup_part(&own) {
-            let reason = "it is from 0.1.3, and does not fit the built-in parts of backup.sh: \
-                          copy the present file and repeat your edit there, or add the other parts of 0.1.3";
-            return Err(invalid(&dir.join(name.trim_end_matches(".j2")), reason));
-        }
-        script::add_newer_parts(&mut own);
-        for (name, text) in own {
+        let folder = folder::read(dir)?;
+        let mut templates = Self { user_files: folder.files, ..Self::embedded() };
+        for (name, text) in folder.templates {
             let added = templates.environment.add_template_owned(name.clone(), text);
             added.map_err(|source| TemplateError::Broken { template: name, source })?;
         }
@@ -250,7 +236,7 @@ impl Templates {
     #[must_use]
     pub fn ignored(&self, dir: &Path) -> BTreeMap<PathBuf, Option<&str>> {
         let paths = EMBEDDED.iter().flat_map(|(name, _)| Path::new(name).ancestors());
-        let overrides: BTreeSet<PathBuf> = override_paths().map(|name| PathBuf::from(&*name)).collect_btree();
+        let overrides: BTreeSet<PathBuf> = folder::override_paths().iter().map(PathBuf::from).collect_btree();
         let known: BTreeSet<&Path> = paths.collect_btree();
         let names = || known.iter().copied().filter_map(Path::to_str);
         let mut all = BTreeMap::new();
@@ -278,16 +264,44 @@ impl Templates {
     /// Renders a template.
     ///
     /// # Errors
-    /// Fails if the format cannot represent a value, or if the template is invalid.
+    /// Fails if the format cannot represent a value, if the template is invalid, or if a custom template leaves out a protection.
     pub fn render(&self, name: &str, view: &impl Serialize) -> Result<String, TemplateError> {
-        let render = || self.environment.get_template(name)?.render(Value::from(Serde(view)));
-        render().map_err(|error| typed(name, error))
+        self.render_value(name, &Value::from(Serde(view)))
     }
-}
 
-/// Returns the paths at which a folder of templates can override a built-in file.
-fn override_paths() -> impl Iterator<Item = Cow<'static, str>> {
-    EMBEDDED.iter().flat_map(|(path, _)| BTreeSet::from([Cow::Borrowed(*path), script::template_name(path)]))
+    fn render_value(&self, name: &str, view: &Value) -> Result<String, TemplateError> {
+        let render_in = |environment: &Environment<'_>| {
+            let result = environment.get_template(name).and_then(|template| template.render(view.clone()));
+            result.map_err(|error| typed(name, error))
+        };
+        let result = render_in(&self.environment)?;
+        let Some(templates) = protections::of(name).next().map(|first| first.templates) else {
+            return Ok(result);
+        };
+        let files: Vec<&UserFile> =
+            templates.iter().filter_map(|template| self.user_files.get(*template)).collect();
+        if files.is_empty() {
+            return Ok(result);
+        }
+        let built_in_result = render_in(&self.built_in)?;
+        let lost: Vec<_> = protections::of(name)
+            .filter(|protection| protection.is_lost(&built_in_result, &result))
+            .collect();
+        if lost.is_empty() {
+            return Ok(result);
+        }
+        // Without an edit, the built-in template takes nothing from the user.
+        let Some(file) = files.iter().find(|file| file.is_edited) else { return Ok(built_in_result) };
+        let problems = lost.iter().map(|protection| {
+            format!(
+                "{}: its result lacks `{}`, so {}",
+                file.path.display(),
+                protection.text.trim(),
+                protection.loss
+            )
+        });
+        Err(TemplateError::Outdated { problems: problems.collect() })
+    }
 }
 
 /// Converts a minijinja error, and extracts an [`Unquotable`] from its causes if there is one.
@@ -386,7 +400,7 @@ mod tests {
         environment
             .add_template(name, source)
             .map_err(|source| TemplateError::Broken { template: name.into(), source })?;
-        Templates { environment }.render(name, &context! { value })
+        Templates { environment, ..Templates::embedded() }.render(name, &context! { value })
     }
 
     #[test]

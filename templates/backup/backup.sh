@@ -27,9 +27,15 @@ die() {
     exit 1
 }
 
-. install/folders.sh
+. node/base/doubt.sh
 
-. install/twin.sh
+. node/system/systemd.sh
+
+. node/system/docker.sh
+
+. node/system/volumes.sh
+
+. node/system/twin.sh
 
 . backup/repository.sh
 
@@ -76,10 +82,12 @@ clean_up() {
     local code=$?
     trap '' HUP INT PIPE TERM
     end_guarded
-    [ "$code" = 0 ] || end_scripts
+    # In a subshell, a question without an answer cannot keep the service stopped.
+    [ "$code" = 0 ] || (end_scripts)
     resume_service
     rm -rf "$WORK/new"
-    [ -e "$WORK/staged" ] || remove_scratch
+    [ -e "$WORK/staged" ] || (remove_scratch)
+    if explain_doubt backup.sh 2>&4; then exit 1; fi
 }
 
 main() { # ACTION SERVICE OPERANDS
@@ -101,6 +109,8 @@ main() { # ACTION SERVICE OPERANDS
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"
         if [[ $1 == save || $1 == check ]]; then lock_writers; fi
+        # The run can end inside a command whose errors are redirected.
+        exec 4>&2
         trap clean_up EXIT
         trap 'exit 1' HUP INT PIPE TERM
         "$1" "${@:3}"

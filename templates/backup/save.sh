@@ -24,19 +24,14 @@ size_of() { du -sc "$@" 2>/dev/null | tail -n1 | cut -f1; } # OPTIONS PATHS
 is_unit() { [[ $1 == *.service || $1 == *.timer ]]; } # WRITER
 
 writer_runs() { # CONTAINER|UNIT
-    if is_unit "$1"; then
-        [[ ! $(systemctl is-active "$1") =~ ^(inactive|failed|unknown)$ ]]
-    else
-        [ "$(docker inspect --type=container -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]
-    fi
+    if is_unit "$1"; then ! unit_has_state "$1" 'inactive|failed|unknown'; else container_runs "$1"; fi
 }
 
 # Prints the time of a timer's next run in seconds, or nothing for another writer.
 next_run() { # CONTAINER|UNIT
-    local time
     [[ $1 == *.timer ]] || return 0
-    time=$(TZ=UTC systemctl show -p NextElapseUSecRealtime "$1")
-    if [ -n "${time#*=}" ]; then date -d "${time#*=}" +%s 2>/dev/null; fi
+    ask_systemd show -p NextElapseUSecRealtime "$1"
+    if [ -n "${ANSWER#*=}" ]; then date -d "${ANSWER#*=}" +%s 2>/dev/null; fi
 }
 
 # A container of another service has its own time to stop, which Docker knows.
@@ -67,9 +62,9 @@ last_starts() {
     local name
     for name in "${CONTAINER:-$UNIT}" ${OTHER_WRITERS[@]+"${OTHER_WRITERS[@]}"}; do
         if is_unit "$name"; then
-            echo "$name $(systemctl show -p InactiveExitTimestampMonotonic "${name/%.timer/.service}")"
+            echo "$name $(property "${name/%.timer/.service}" InactiveExitTimestampMonotonic)"
         else
-            echo "$name $(docker inspect --type=container -f '{{.State.StartedAt}}' "$name" 2>/dev/null)"
+            echo "$name $(print_from_docker inspect --type=container -f '{{.State.StartedAt}}' "$name")"
         fi
     done
 }
@@ -220,6 +215,7 @@ save() {
     fi
     facts=$data:$bytes:$total:$(kind_of_backup)
     store_or_make_room "$time new ${facts//:/ } ${maker//:/ }" "$mark" "${paths[@]}" # never empty
+    stop_in_doubt
     when_unlocked with_restic --quiet tag --tag "unfinished=$(writer)-$mark" --set "backup=$time:$facts,made-by=$maker"
     rm -rf "$WORK/new"
 

@@ -33,13 +33,7 @@ end_scripts() {
         echo "backup.sh: a dump or its load can still be running. See: docker top $CONTAINER" >&2
 }
 
-is_running() {
-    if [ -z "$CONTAINER" ]; then
-        systemctl -q is-active "$UNIT"
-    else
-        [ "$(docker inspect --type=container -f '{{.State.Running}}' "$CONTAINER" 2>/dev/null)" = true ]
-    fi
-}
+is_running() { if [ -z "$CONTAINER" ]; then unit_is_active "$UNIT"; else container_runs "$CONTAINER"; fi; }
 
 wait_until_ready() { # SECONDS
     local told until=$((SECONDS + $1))

@@ -23,13 +23,19 @@ TAB=$'\t'
 # Docker's folder, while Docker cannot be asked.
 DOCKER_ROOT=''
 
-. compose/docker-stopped.sh
+. node/base/doubt.sh
 
-. install/folders.sh
+. node/system/systemd.sh
 
-. install/recorded-data.sh
+. node/system/docker.sh
 
-. install/mtu.sh
+. node/system/volumes.sh
+
+. node/system/disks.sh
+
+. node/system/mtu.sh
+
+. node/state/identities.sh
 
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 
@@ -41,7 +47,13 @@ find_data() { # FOLDER|VOLUME
 why_waiting() { # NAME
     local name folder need path
     while IFS=$TAB read -r name _ folder need _; do
-        if [ "$name" != "$1" ] || ! path=$(find_data "$folder"); then continue; fi
+        if [ "$name" != "$1" ]; then continue; fi
+        path=$(find_data "$folder")
+        case $? in
+        1) continue ;;
+        # The next round asks again.
+        2) echo "$1 does not start yet, because Docker cannot tell where $folder is" && return ;;
+        esac
         case $(state_of_data "$folder" "$path")/$need in
         unmounted/*) echo "$1 does not start, because $(missing_mount_of "$path") is not mounted" && return ;;
         empty/own | empty/member) echo "$1 does not start, because its data in $folder is gone" && return ;;
@@ -84,16 +96,15 @@ before_docker() {
     done
 }
 
-container_runs() { ! docker_is_stopped && [ "$(docker inspect --type=container -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]; } # NAME
-
 # Fails if it is too early, so that the next round tries again.
 start_with_data() { # NAME UNIT
     local action
-    case $2/$(systemctl is-active "$2") in
+    read_unit_states "$2"
+    case $2/$ANSWER in
     # A job waits for its next run.
     rancher-gen-job@*) return 0 ;;
     rancher-gen-person.service/active | rancher-gen-person.service/failed)
-        if container_runs "$1"; then return 0; fi
+        if ! docker_is_stopped && container_runs "$1"; then return 0; fi
         action=reload-or-restart
         ;;
     rancher-gen-person.service/*) return 1 ;;
@@ -110,14 +121,20 @@ start_waiting() {
     if [ ! -d "$WAITING" ]; then return; fi
     while IFS=$TAB read -r name unit; do
         if [ ! -e "$WAITING/$name" ] || why_waiting "$name" >/dev/null; then continue; fi
-        if start_with_data "$name" "$unit"; then rm -f "$WAITING/$name"; fi
+        # In a subshell, a question without an answer holds up only this service.
+        if (start_with_data "$name" "$unit"); then rm -f "$WAITING/$name"; fi
     done < <(guarded | cut -f1,5 | uniq)
 }
 
 may_save() { # SERVICE
     local name service folder need path
     while IFS=$TAB read -r name service folder need _; do
-        if [ "$service" != "$1" ] || ! path=$(find_data "$folder"); then continue; fi
+        if [ "$service" != "$1" ]; then continue; fi
+        path=$(find_data "$folder")
+        case $? in
+        1) continue ;;
+        2) echo "Docker cannot tell where $folder is" >&2 && return 1 ;;
+        esac
         case $(state_of_data "$folder" "$path")/$need in
         unmounted/* | empty/own | empty/member | replaced/own) ;;
         *) hidden_mounts "$name" | cut -f1,2 | grep -qxF -- "$name$TAB$folder" || continue ;;
@@ -133,7 +150,7 @@ create_networks() {
     local mtu words
     if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu); then return 0; fi
     while IFS=$TAB read -ra words; do
-        if docker network inspect "${words[0]}" >/dev/null 2>&1; then continue; fi
+        if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty
     done <"$HERE/networks.list"
     return 0
@@ -142,6 +159,7 @@ create_networks() {
 main() { # ACTION OPERANDS
     local code=0
     export LC_ALL=C
+    trap 'if explain_doubt guard.sh; then exit 1; fi' EXIT
     # A process or a job can set its own PATH.
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
     case ${1-} in

@@ -7,8 +7,8 @@
 #   install.sh --restart         restart the containers whose configuration files have changed, one after the other
 #   install.sh --pull            install Docker and packages where they are needed, and pull the images; no service changes
 #   install.sh --open            let the installed firewall also allow what the rules of this folder allow
-#   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy,
-#                                1 if one is not, 3 if nothing is installed
+#   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy, 1 if one is not, 3
+#                                if nothing is installed
 #   install.sh --problems        list the problems that `rancher-gen status` and the alerts report, with tabs between the fields
 #   install.sh --test-alert      on a reporter of alerts, send a test message
 #   install.sh --data            list the stored data: `used` or `left`, the service and the folder, with tabs between
@@ -57,200 +57,89 @@
 #                                stop, and drain=NODE, uncordon=NODE, forget=NODE or forget-password=NODE
 #
 # For `rancher-gen deploy`, the playbook and update.py:
-#  --result                      end with the line `result {JSON}`
-#  --status                      report health, data and records; --inspect adds the changes of a dry run
-#  --holder TEXT [--lease S]     with these two, take the lock of a deployment for S seconds; with other actions, renew it
-#  --lock, --unlock              only renew the lock, or release it; `--lock --hold` says that no step runs yet
-#  --take-lock                   take the lock from another deployment, which then changes nothing more
-#  --send FOLDER                 stop the users of a folder or volume, and print it as a tar archive; --resume starts them again
-#  --receive FOLDER              unpack a tar archive from standard input
-#  --checksum FOLDER             print a digest of the contents, to compare a copy with its original
-#  --received|--moved SERVICE FOLDER   record a complete copy on the new node, then on the old one, where the service stays stopped
-#  --copy ID                     with these two, name the copy, so that the records of both nodes can be matched
-#  --add-gates                   let HAProxy also apply the restrictions on standard input, until --remove-gates
-#  --remove-gates                leave HAProxy with the rules of the installed version alone
-#  --drain ADDRESS SECONDS       send no new clients from this node's HAProxy to a target, and wait for its sessions
-#  --undrain ADDRESS SECONDS     return the target, and wait for its health check
-#  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
-#  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, aside, receive, freeze, begin or end SERVICE;
+#   --result                      end with the line `result {JSON}`
+#   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
+#   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
+#   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
+#   --reboot-need                 also report whether the node needs a reboot
+#   --restoring                   accept an earlier version and token of Kubernetes, for a restore
+#   --status                     report health, data and records
+#   --inspect                    report the same, and the changes of a dry run
+#   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
+#   --unlock                     release the lock
+#   --take-lock                  take the lock from another deployment, which then changes nothing more
+#   --send FOLDER                stop the users of a folder or volume, and print it as a tar archive
+#   --resume                     start these users again
+#   --receive FOLDER             unpack a tar archive from standard input
+#   --checksum FOLDER            print a digest of the contents, to compare a copy with its original
+#   --received SERVICE FOLDER    record a complete copy on the new node
+#   --moved SERVICE FOLDER       record it on the old node, where the service stays stopped
+#   --add-gates                  let HAProxy also apply the restrictions on standard input, until --remove-gates
+#   --remove-gates               leave HAProxy with the rules of the installed version alone
+#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
+#   --undrain ADDRESS SECONDS    return the target, and wait for its health check
+#   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, aside, receive, freeze, begin or end SERVICE;
 #                                stage, replace or load SERVICE CHOICE; stop or resume NAMES
-#  --await-servers JOB           wait until the servers on this node accept the connections of a job
-#  --one-off NAME                write a script that runs one command in a new container of an installed container or job
-#  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
-#  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
-#  --layers                      install Docker if it is missing, and report the layers of all images
-#  --save BUILD                  print a build as an archive; `--load IMAGE BUILD` reads one, and keeps it if it is that build
-#  --maintain WORK               mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`,
-#                                check that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
-#  --reboot-need                 also report whether the node needs a reboot
-#  --record                      store the records on standard input
-#  --restoring                   accept an earlier version and token of Kubernetes, for a restore
-#  --revert                      bring back the earlier firewall instead of confirming the new one
+#   --await-servers JOB          wait until the servers on this node accept the connections of a job
+#   --one-off NAME               write a script that runs one command in a new container of an installed container or job
+#   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
+#   --layers                     install Docker if it is missing, and report the layers of all images
+#   --save BUILD                 print a build as an archive
+#   --load IMAGE BUILD           read such an archive, and keep it if it is that build
+#   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
+#                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#   --record                     store the records on standard input
+#   --revert                     bring back the earlier firewall instead of confirming the new one
 #
 # It can be run again at any time: it changes only what differs, and finishes what an interrupted run left.
 # Exits 0 when the services run and are healthy, or wait for --confirm or for a new quorum; 1 when something failed; 2 on wrong use.
 #
-# Each part below starts with what it owns. All parts read the variables of the settings and the options. Any other variable
-# belongs to one part, which lists it under `Shares` if others use it.
+# The parts below are in layers, and each calls only its own layer and the ones before it. Each starts with what it owns.
 # shellcheck disable=SC2153
 set -u
 
-. install/settings.sh
+. node/base/settings.sh
 
-. install/options.sh
+. node/base/doubt.sh
 
-. install/result.sh
+. node/base/lines.sh
 
-. install/refusals.sh
+. node/base/actions.sh
 
-. install/wait.sh
+. node/base/options.sh
 
-. install/change.sh
+. node/base/result.sh
 
-. install/lock.sh
+. node/base/refusals.sh
 
-. install/files.sh
+. node/base/problems.sh
 
-. install/definitions.sh
+. node/base/wait.sh
 
-. install/installed.sh
+. node/base/change.sh
 
-. install/facts.sh
+. node/base/secrets.sh
 
-. install/folders.sh
+. node/tables/*
 
-. install/data.sh
+. node/system/*
 
-. install/ownership.sh
+. node/state/*
 
-. install/recorded-data.sh
+. node/facts/*
 
-. install/lost-data.sh
+. node/main.sh
 
-. install/expected-data.sh
+# Bash reads a script as it runs it, so the most frequent requests end here without reading the rest.
+if [ "${BASH_SOURCE[0]}" = "$0" ]; then end_if_quick "$@"; fi
 
-. install/fence.sh
+. node/kubernetes/*
 
-. install/move.sh
+. node/checks/*
 
-. install/secrets.sh
+. node/changes/*
 
-. install/secret-digests.sh
-
-. install/prepared.sh
-
-. install/builds.sh
-
-. install/transfers.sh
-
-. install/images.sh
-
-. install/pins.sh
-
-. install/shipped.sh
-
-. install/assets.sh
-
-. install/certificates.sh
-
-. install/engine.sh
-
-. install/sysctls.sh
-
-. install/processes.sh
-
-. install/kubernetes-host.sh
-
-. install/kubernetes.sh
-
-. install/kubernetes-release.sh
-
-. install/kubernetes-charts.sh
-
-. install/kubernetes-actions.sh
-
-. install/originals.sh
-
-. install/packages.sh
-
-. install/versions.sh
-
-. install/disk.sh
-
-. install/checks.sh
-
-. install/mounts.sh
-
-. install/volumes.sh
-
-. install/units.sh
-
-. install/failed-units.sh
-
-. install/containers.sh
-
-. install/replacements.sh
-
-. install/clients.sh
-
-. install/crashes.sh
-
-. install/busy.sh
-
-. install/health.sh
-
-. install/neighbours.sh
-
-. install/ports.sh
-
-. install/links.sh
-
-. install/takeover.sh
-
-. install/balancer.sh
-
-. install/gates.sh
-
-. install/stand-ins.sh
-
-. install/acme.sh
-
-. install/problems.sh
-
-. install/promises.sh
-
-. install/data-checks.sh
-
-. install/running-builds.sh
-
-. install/memory.sh
-
-. install/alerts.sh
-
-. install/machine.sh
-
-. install/state.sh
-
-. install/job-servers.sh
-
-. install/jobs.sh
-
-. install/one-off.sh
-
-. install/restore.sh
-
-. install/restore-stops.sh
-
-. install/backup-ages.sh
-
-. install/phases.sh
-
-. install/actions.sh
-
-. install/maintenance.sh
-
-. install/uninstall.sh
-
-. install/main.sh
+. node/actions/*
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

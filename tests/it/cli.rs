@@ -201,16 +201,10 @@ fn a_part_of_the_installer_is_replaced_by_a_script_or_by_a_template() {
         assert!(templates.ignored(folder.path()).is_empty());
         Ok::<_, String>(templates.render("install/install.sh.j2", &()).unwrap())
     };
-    let script = "ours() { docker inspect -f '{{.Id}}' \"${#X[@]}\"; }\n. /etc/ours.sh\n";
+    let script = "our_id() { docker inspect -f '{{.Id}}' \"${#X[@]}\"; }\n. /etc/ours.sh\n";
     assert!(installer(&[("disk.sh", script)]).unwrap().contains(script));
-    assert!(installer(&[("disk.sh.j2", "ours={{ 1 + 1 }}\n")]).unwrap().contains("\nours=2\n"));
+    assert!(installer(&[("disk.sh.j2", "OURS={{ 1 + 1 }}\n")]).unwrap().contains("\nOURS=2\n"));
     assert!(installer(&[("disk.sh", ""), ("disk.sh.j2", "")]).unwrap_err().contains("remove one of them"));
-    let main = ("install.sh.j2", "{% include \"install/actions.sh.j2\" %}\n");
-    let actions = ("actions.sh.j2", "\ncase $ACTION in\n");
-    assert_eq!(installer(&[main, actions]).unwrap(), actions.1);
-    for alone in [main, actions] {
-        assert!(installer(&[alone]).unwrap_err().contains("before 0.1.3"));
-    }
 }
 
 #[test]

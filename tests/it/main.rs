@@ -62,6 +62,7 @@ mod library;
 mod map;
 mod modules;
 mod node_settings;
+mod node_tables;
 mod open_ports;
 mod plan;
 mod plan_states;

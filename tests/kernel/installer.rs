@@ -163,10 +163,10 @@ fn no_action_changes_anything_in_a_dry_run() {
         --drain 10.0.0.1 0, --undrain 10.0.0.1 0, --record, --revert, --acme order, --stand-in site, \
         --problems, --test-alert, --backup stop, --layers, --save a, --load a b, --await-servers once, --one-off db, \
         --take-lock, --add-gates, --remove-gates";
-    let script = fs::read_to_string(node.join("install.sh")).unwrap();
-    for line in script.lines().filter(|line| line.contains(") ACTION=")) {
-        let options = line.split(')').next().unwrap().split('|');
-        options.for_each(|option| assert!(actions.contains(option.trim()), "add {option} to this test"));
+    for line in include_str!("../../templates/node/actions.txt").lines().filter(|line| line.starts_with("--"))
+    {
+        let option = line.split(' ').next().unwrap();
+        assert!(actions.contains(option), "add {option} to this test");
     }
     machine.log();
     let state = || {
@@ -278,7 +278,7 @@ services: {shop: {image: shop, placement: mgmt-host-1}}
     // It stays as long as a container needs it.
     for (mode, removed) in [(network, false), ("bridge", true)] {
         let docker = format!(
-            "#!/bin/bash\ncase $* in\n'network ls') echo 'c0ffee   {network}   bridge    local' ;;\ninspect*) echo {mode} ;;\n\
+            "#!/bin/bash\ncase $* in\n'network ls') echo 'c0ffee   {network}   bridge    local' ;;\n'ps -aq') echo c1 ;;\ninspect*) echo {mode} ;;\n\
              network*) echo \"docker $*\" >>{} ;;\nesac\n",
             machine.path("log").display()
         );
@@ -753,7 +753,7 @@ fn an_unhealthy_container_is_reported_with_its_reason_and_the_next_step() {
     machine
         .docker("*State.Running*Policy*) state 'false|false|0|on-failure|2020-01-01T00:00:00Z|false|' ;;\n");
     machine.done(&node, &[]);
-    machine.docker("*State.Running*Policy*) exit 1 ;;\n");
+    machine.docker("*State.Running*Policy*) echo 'Error: No such container: web' >&2; exit 1 ;;\n");
     let told = machine.refused(&node, &[]);
     assert!(told.contains("web: it was not created"), "{told}");
     assert!(told.contains("/var/lib/rancher-gen/folder/install.sh"), "{told}");
@@ -764,7 +764,7 @@ fn an_unavailable_image_changes_nothing() {
     let machine = Machine::new();
     let node = rendered(HARDENED, &[], None, &machine.out());
     let before = machine.state();
-    machine.docker("'inspect --type=image'*) exit 1 ;;\npull*) echo 'manifest unknown' >&2; exit 1 ;;\n");
+    machine.docker("'inspect --type=image'*) echo 'Error: No such image' >&2; exit 1 ;;\npull*) echo 'manifest unknown' >&2; exit 1 ;;\n");
     let told = machine.refused(&node, &["--no-way-back"]);
     assert!(
         told.contains("manifest unknown") && told.contains("rancher/server:v1.1.4 cannot be pulled"),

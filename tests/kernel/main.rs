@@ -53,6 +53,7 @@ mod kubernetes;
 mod open_ports;
 mod probe;
 mod products;
+mod questions;
 mod quoting;
 mod readers;
 mod rented_servers;

@@ -76,7 +76,7 @@ impl Machine {
              case $1 in\n\
              is-enabled) exec {real} -q --root=/ \"$@\" ;;\n\
              enable|disable) exec {real} --root=/ \"$@\" 2>/dev/null ;;\n\
-             is-active) [ -e {active}/\"$2\" ] ;;\n\
+             is-active) [ -e {active}/\"$2\" ] || exit 3 ;;\n\
              start) cd /etc/systemd/system && [ -e \"$2\" ] && touch {active}/\"$2\" &&\n\
              for unit in $(sed -n s/^Wants=//p \"$2\"); do touch {active}/$unit; done ;;\n\
              stop) cd {active} && /bin/rm -f \"$2\" $(sed -n s/^Wants=//p /etc/systemd/system/\"$2\" 2>/dev/null) ;;\n\
@@ -118,7 +118,7 @@ impl Machine {
              case $* in rm* | stop* | update* | restart* | pull* | 'network rm'*) echo \"docker $*\" >>{} ;; esac\n\
              case $* in\n{answers}\
              *State.Running*Policy*) state 'true|false|0|always|2020-01-01T00:00:00Z|false|' ;;\n\
-             'inspect rancher-ha-parent' | 'inspect --type=image'*) ;;\n*State.Pid*) echo 1 ;;\ninspect\\ -f*) ;;\ninspect*) exit 1 ;;\nesac\n",
+             'inspect rancher-ha-parent' | 'inspect --type=image'*) ;;\n*State.Pid*) echo 1 ;;\ninspect\\ -f*) ;;\ninspect*) echo 'Error: No such object' >&2; exit 1 ;;\nesac\n",
             self.path("log").display()
         );
         script(&self.path("bin"), "docker", &text);

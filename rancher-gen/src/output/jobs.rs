@@ -56,7 +56,7 @@ pub(super) fn version(topology: &Topology, job: &Service) -> String {
 /// Each job without a schedule with each server that it waits for. All nodes share the list.
 struct JobServers(Vec<(ServiceId, AwaitedServer)>);
 
-/// Returns the text of `job-servers.list`. `templates/install/job-servers.sh` describes its columns.
+/// Returns the text of `job-servers.list`. `templates/node/tables/jobs.sh` describes its columns.
 fn server_list(cx: &Context<'_>, node: NodeId) -> Result<String, RenderError> {
     let topology = cx.topology;
     let servers = cx.once(|| {
@@ -80,7 +80,7 @@ fn server_list(cx: &Context<'_>, node: NodeId) -> Result<String, RenderError> {
     Ok(list)
 }
 
-/// Renders `jobs.list`, `waits.list` and `job-servers.list`. `templates/install/jobs.sh` describes the columns of the first two.
+/// Renders `jobs.list`, `waits.list` and `job-servers.list`. `templates/node/tables/jobs.sh` describes the columns of the first two.
 pub(super) fn render_lists(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let topology = cx.topology;
     let instances = topology.instances_on(node);

@@ -1,10 +1,11 @@
 //! Plain shell scripts among the templates.
 //!
-//! A script has no values, so it needs no Jinja. A line `. FOLDER/NAME.sh` stands for the text of that script.
+//! A script has no values, so it needs no Jinja. A line `. FOLDER/NAME.sh` stands for the text of that script,
+//! and `. FOLDER/*` for all scripts below that folder, in the order of their paths.
 //! Templates include the script `NAME.sh` as `NAME.sh.j2`.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::fmt::Write as _;
 
 /// Returns the name under which a file is rendered or included.
 pub(super) fn template_name(path: &str) -> Cow<'_, str> {
@@ -16,106 +17,56 @@ pub(super) fn template<'t>(path: &str, text: &'t str) -> Cow<'t, str> {
     if !is_plain(path) {
         return text.into();
     }
-    let line = |line: &'t str| match sourced(line) {
-        Some(path) => format!("{{% endraw %}}\n{{% include \"{path}.j2\" %}}\n{{% raw %}}\n").into(),
-        None => Cow::Borrowed(line),
-    };
-    let lines: String = text.split_inclusive('\n').map(line).collect();
+    let mut lines = String::new();
+    for line in text.split_inclusive('\n') {
+        let includes: Vec<String> =
+            sourced(line).map(|(path, _)| format!("{{% include \"{path}.j2\" %}}\n")).collect();
+        if includes.is_empty() {
+            lines.push_str(line);
+        } else {
+            let _ = write!(lines, "{{% endraw %}}\n{}{{% raw %}}\n", includes.join("\n"));
+        }
+    }
     format!("{{% raw %}}\n{lines}{{% endraw %}}\n").into()
 }
 
-fn is_plain(path: &str) -> bool {
+pub(super) fn is_plain(path: &str) -> bool {
     path.rsplit('.').next() == Some("sh")
 }
 
-/// Returns the script that a line reads. Other paths, such as absolute ones, are files of the node.
-fn sourced(line: &str) -> Option<&str> {
-    let path = line.strip_prefix(". ")?.trim_end();
-    super::EMBEDDED.iter().any(|(own, _)| *own == path && is_plain(own)).then_some(path)
+/// Returns the scripts that a line reads. Other paths, such as absolute ones, are files of the node.
+fn sourced(line: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let pattern = line.strip_prefix(". ").map(str::trim_end);
+    let candidates = if pattern.is_some() { super::EMBEDDED } else { &[] };
+    candidates.iter().copied().filter(move |(path, _)| {
+        let folder = pattern.and_then(|pattern| pattern.strip_suffix('*'));
+        is_plain(path) && (pattern == Some(path) || folder.is_some_and(|folder| path.starts_with(folder)))
+    })
 }
 
-/// Returns an overriding template of 0.1.2 or earlier that would keep `install.sh` from running the chosen action.
-///
-/// There, `install.sh.j2` reads the options, and `actions.sh.j2` runs the action. Both work only with the other parts of
-/// their own version.
-pub(super) fn outdated_installer(own: &BTreeMap<String, String>) -> Option<&'static str> {
-    let (main, actions) = ("install/install.sh.j2", "install/actions.sh.j2");
-    match own.get(main).filter(|text| !text.contains("main \"$@\"")) {
-        Some(text) => {
-            let mut parts =
-                text.lines().filter_map(|line| line.strip_prefix("{% include \"")?.split('"').next());
-            parts.any(|part| !own.contains_key(part)).then_some(main)
-        }
-        None => own.get(actions).is_some_and(|text| text.contains("\ncase $ACTION in")).then_some(actions),
+/// Returns whether a template is a plain script, or was one of the installer in a release.
+pub(super) fn is_script(template: &str) -> bool {
+    let path = template.trim_end_matches(".j2");
+    is_plain(path)
+        && (path.starts_with("install/") || super::EMBEDDED.iter().any(|(known, _)| *known == path))
+}
+
+/// Returns the shell text of a file, without the other scripts that it includes. Up to 0.1.2, all scripts were templates.
+pub(super) fn own_text(path: &str, text: &str) -> Result<String, minijinja::Error> {
+    if is_plain(path) {
+        return Ok(text.to_owned());
     }
+    let mut environment = super::environment();
+    environment.set_loader(|_| Ok(Some(String::new())));
+    environment.render_named_str(path, text, ())
 }
 
-/// The parts of `backup.sh` that call each other differently than in 0.1.3, each with a word that only its present text has.
-const BACKUP_PARTS: [(&str, &str); 5] = [
-    ("backup/backup.sh.j2", "backup/owner.sh"),
-    ("backup/repository.sh.j2", "run_restic"),
-    ("backup/save.sh.j2", "next_maker"),
-    ("backup/scratch.sh.j2", "SUBJECT"),
-    ("backup/server.sh.j2", "LENIENT"),
-];
-
-/// Returns a user's copy of such a part from 0.1.3, unless all of them are. Beside newer parts, it would make every backup fail.
-pub(super) fn outdated_backup_part(own: &BTreeMap<String, String>) -> Option<&'static str> {
-    let mut outdated = BACKUP_PARTS.to_vec();
-    outdated.retain(|(name, word)| own.get(*name).is_some_and(|text| !text.contains(word)));
-    if outdated.len() == BACKUP_PARTS.len() { None } else { Some(outdated.first()?.0) }
-}
-
-/// The parts of the installer that `install.sh` of 0.1.3 does not list. None reads a variable before its first call.
-const NEWER_PARTS: [&str; 18] = [
-    "assets",
-    "busy",
-    "data-checks",
-    "definitions",
-    "gates",
-    "job-servers",
-    "links",
-    "memory",
-    "one-off",
-    "phases",
-    "ports",
-    "promises",
-    "recorded-data",
-    "restore-stops",
-    "running-builds",
-    "transfers",
-    "versions",
-    "volumes",
-];
-
-/// Adds the newer parts to a user's copy of `install.sh`, because the built-in parts call their functions.
-///
-/// They come first, so that a function in one of the user's parts replaces the built-in one.
-pub(super) fn add_newer_parts(overrides: &mut BTreeMap<String, String>) {
-    let include = |part: &str| format!("{{% include \"install/{part}.sh.j2\" %}}");
-    let Some(text) = overrides.get_mut("install/install.sh.j2") else { return };
-    // A copy from before 0.1.3 has no such part, and uses only its own.
-    if !text.contains(&include("main")) {
-        return;
-    }
-    let Some(start) = text.find("{% include \"install/") else { return };
-    for part in NEWER_PARTS {
-        if !text.contains(&include(part)) {
-            text.insert_str(start, &(include(part) + "\n"));
-        }
-    }
-}
-
-#[test]
-fn the_parts_of_the_backup_script_have_to_be_of_one_version() {
-    let copies =
-        |count| BACKUP_PARTS[..count].iter().map(|(name, _)| ((*name).to_owned(), String::new())).collect();
-    assert_eq!(
-        [0, 1, 5].map(|count| outdated_backup_part(&copies(count))),
-        [None, Some("backup/backup.sh.j2"), None]
-    );
-    let present =
-        super::EMBEDDED.iter().map(|(name, text)| (template_name(name).into_owned(), (*text).to_owned()));
-    let present: BTreeMap<String, String> = present.collect();
-    assert!(BACKUP_PARTS.iter().all(|(name, word)| present[*name].contains(word)));
+/// Returns the path and the text of a built-in script, and of all scripts that it reads.
+pub(super) fn parts(path: &str) -> Vec<(&'static str, &'static str)> {
+    let Some(&(path, text)) = super::EMBEDDED.iter().find(|(known, _)| *known == path) else {
+        return Vec::new();
+    };
+    let mut all = vec![(path, text)];
+    all.extend(text.lines().flat_map(sourced).flat_map(|(part, _)| parts(part)));
+    all
 }

@@ -4,7 +4,7 @@
 //! would then reach no container, or the wrong one. So the installer restarts the client.
 //!
 //! `node.conf`, `plan` and `deploy` share the list. Only the node knows whether an address has changed
-//! (`templates/install/clients.sh`). `lint/implied` finds the hosts in text.
+//! (`templates/node/changes/containers/clients.sh`). `lint/implied` finds the hosts in text.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! The TCP ports that have to be open before a job runs.
 //!
-//! Each server's node reads its own sockets (`templates/install/job-servers.sh`).
+//! Each server's node reads its own sockets (`templates/node/changes/jobs/servers.sh`).
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! The one answer to "who uses this data?". Moves, backups, restores and lints ask here.
 //!
-//! `users_of` in `templates/install/move.sh` applies the same rule to the containers that really run.
+//! `users_of` in `templates/node/facts/data-users.sh` applies the same rule to the containers that really run.
 
 use super::mounted::is_read_only;
 use super::{NodeId, Service, ServiceId, Topology};

@@ -1,13 +1,10 @@
-//! The table of the facts about compose files, and the installer of users with their own templates.
+//! The table of the facts about compose files.
 
 use std::fs;
 use std::process::Command;
 
-use rancher_gen::template::Templates;
-
 use super::Node;
 use crate::support::examples::top;
-use crate::support::tools::{program, run};
 
 const SHOP: &str = "
 name: shop
@@ -102,24 +99,4 @@ fn the_table_does_not_answer_for_another_version_of_a_file() {
             ("rm $ETC/compose.job@*; image_of_job report; installed_images", "db:1"),
         ],
     );
-}
-
-#[test]
-fn a_part_of_0_1_3_takes_no_function_from_the_built_in_parts() {
-    let commit = fs::read_to_string(top().join("tests/released/0.1.3/COMMIT")).unwrap();
-    let functions = |templates: &Templates| -> Vec<String> {
-        let script = templates.render("install/install.sh.j2", &()).unwrap();
-        script.lines().filter_map(|line| Some(line.split_once("() {")?.0.to_owned())).collect()
-    };
-    for part in ["install.sh", "actions.sh", "health.sh", "installed.sh", "machine.sh"] {
-        let object = format!("{}:templates/install/{part}", commit.trim());
-        let folder = tempfile::tempdir().unwrap();
-        fs::create_dir(folder.path().join("install")).unwrap();
-        let text = run(program("git").current_dir(top()).args(["show", &object]));
-        fs::write(folder.path().join("install").join(part), text).unwrap();
-        let present = functions(&Templates::from_dir(folder.path()).unwrap());
-        let mut missing = functions(&Templates::embedded());
-        missing.retain(|name| !present.contains(name));
-        assert!(missing.is_empty(), "{part}: {missing:?}");
-    }
 }

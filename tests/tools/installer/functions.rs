@@ -130,3 +130,48 @@ fn a_service_waits_for_its_job_on_any_node() {
         ],
     );
 }
+
+#[test]
+fn docker_answers_or_lacks_something_or_cannot_tell() {
+    let setup = r#"docker() { echo found; printf '%s\n' "${@:2}" >&2; return "$1"; }; ask() { try_docker "$@"; echo "$? $ANSWER"; }"#;
+    Node::new().check(
+        setup,
+        &[
+            ("ask 0 'WARNING: Error loading config file'", "0 found"),
+            ("ask 1 'Error: No such container: web'", "1 found"),
+            ("ask 1 'error: no such object: web'", "1 found"),
+            ("ask 1 'Error response from daemon: network web not found'", "1 found"),
+            ("ask 125 'flag provided but not defined: -f'", "1 found"),
+            ("ask 1 'dial unix /var/run/docker.sock: connect: no such file or directory'", "2"),
+            ("ask 1 'Error: No such container: web' 'Cannot connect to the Docker daemon'", "2"),
+            ("ask 1 'Error response from daemon: devmapper: Unknown device 1f'", "1 found"),
+            ("ask 1 'Error response from daemon: open /var/lib/docker/overlay2/1f/lower: too many open files'", "2"),
+            ("ask 137", "2"),
+            // The caller ignores the exit code of the subshell.
+            ("names=$(ask_docker 1 broken | cat); change echo changed", ""),
+            ("explain_doubt test", "test: Docker does not answer…Docker says: broken"),
+        ],
+    );
+}
+
+#[test]
+fn old_versions_give_whole_answers() {
+    let setup = r#"
+docker() {
+    for name in "${@:2}"; do
+        if [[ $name == gone* ]]; then echo "Error: No such container: $name" >&2 && return 1; fi
+        echo "$name"
+    done
+}
+systemctl() { [[ $* != *' Id '* ]] || echo Id=web.service; echo Result=success; [[ $* != *NRestarts* ]]; }
+"#;
+    Node::new().check(
+        setup,
+        &[
+            ("try_docker inspect a gone b gone2 c; echo $? $ANSWER", "1 a b c"),
+            ("try_docker inspect a gone; echo $? $ANSWER", "1 a"),
+            ("try_systemd show -p Result -p NRestarts web; echo $? $ANSWER", "0 Result=success"),
+            ("systemctl() { false; }; try_systemd show -p Result web; echo $?", "1"),
+        ],
+    );
+}

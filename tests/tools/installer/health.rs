@@ -120,7 +120,7 @@ fn the_output_of_other_programs_is_masked_in_an_action_that_needs_no_secrets() {
     let setup = r#"
 write_file "$SECRETS_FILE" TOKEN=correct-horse
 leak() { echo refused correct-horse; return 1; }
-docker() { leak; }; timeout() { leak; }; journalctl() { [ "$1" = --sync ] || leak; }; ask_api() { leak; }
+docker() { leak >&2; }; timeout() { leak; }; journalctl() { [ "$1" = --sync ] || leak; }; ask_api() { leak; }
 FACT[pid]=1 FACT[health]=unhealthy
 "#;
     Node::new().check(
@@ -129,7 +129,7 @@ FACT[pid]=1 FACT[health]=unhealthy
             ("explain web crashed", "…refused ***"),
             ("run docker start web", "…this failed: docker start web: refused ***…"),
             (
-                r#"facts_of() { :; }
+                r#"facts_of() { :; }; FACTS[web]=known
 FACT+=([running]=false [restarting]=false [code]=127 [policy]=always [restarts]=0 [started]=2020 [id]=a)
 FACT[out_of_memory]=false FACT[error]=$(leak); looked_well web; echo "$WHY""#,
                 "it ended with exit code 127: refused ***",

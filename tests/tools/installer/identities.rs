@@ -97,13 +97,13 @@ fn data_is_lost_if_an_empty_folder_has_replaced_its_own() {
 #[test]
 fn a_volume_is_empty_only_if_that_is_known() {
     Node::new().check(
-        r#"volume() { has_no_data v && echo empty; }; docker() { echo "$ANSWER"; [[ $ANSWER == '"'* ]]; }"#,
+        r#"volume() { has_no_data v && echo empty; }; docker() { if [[ $SAYS == '"'* ]]; then echo "$SAYS"; else echo "$SAYS" >&2; false; fi; }"#,
         &[
-            ("ANSWER='Error: No such volume: v' volume", "empty"),
-            ("ANSWER='Cannot connect to the Docker daemon' volume", ""),
-            (r#"ANSWER='"Driver": "local", "Mountpoint": "~/run"' volume"#, "empty"),
-            (r#"ANSWER='"Driver": "local", "Mountpoint": "~"' volume"#, ""),
-            (r#"ANSWER='"Driver": "local", "Mountpoint": "~/run", "device": ":/nfs"' volume"#, ""),
+            ("SAYS='Error: No such volume: v' volume", "empty"),
+            ("SAYS='Cannot connect to the Docker daemon' volume", ""),
+            (r#"SAYS='"Driver": "local", "Mountpoint": "~/run"' volume"#, "empty"),
+            (r#"SAYS='"Driver": "local", "Mountpoint": "~"' volume"#, ""),
+            (r#"SAYS='"Driver": "local", "Mountpoint": "~/run", "device": ":/nfs"' volume"#, ""),
             ("docker_is_stopped() { true; }; volume", ""),
             ("command() { false; }; volume", "empty"),
         ],

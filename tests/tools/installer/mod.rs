@@ -3,6 +3,7 @@
 mod acme;
 mod backups;
 mod clients;
+mod copies;
 mod definitions;
 mod functions;
 mod health;
@@ -13,6 +14,7 @@ mod ports;
 mod problems;
 mod promises;
 mod structure;
+mod syntax;
 mod versions;
 
 use std::fs;
@@ -27,7 +29,7 @@ use crate::support::tools::{program, run};
 /// Docker has no containers, and systemd no units. Both note their calls.
 const STUBS: &str = r#"
 docker() { echo "docker $*" >>"$HERE/calls"; }
-systemctl() { echo "systemctl $*" >>"$HERE/calls"; [ "$1" != -q ] || [ "$2" = is-enabled ]; }
+systemctl() { echo "systemctl $*" >>"$HERE/calls"; [ "$1" != -q ] || [ "$2" = is-enabled ] || return 3; }
 "#;
 
 struct Node(tempfile::TempDir);

@@ -19,7 +19,6 @@ docker() {
     'inspect -f {{.Name}} db') echo /db ;;
     esac
 }
-xargs() { if [ "$2" = docker ]; then [ -z "$(cat)" ] || "${@:2}"; else command xargs "$@"; fi; }
 act() { (main "$@"); }
 "#;
 

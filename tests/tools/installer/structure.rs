@@ -1,147 +1,236 @@
-//! The rules that keep the parts of the installer apart.
+//! The rules that keep the layers of the node's scripts apart.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
-use crate::support::examples::top;
+use super::syntax::{Function, INSTALLER, Part, parts_of};
 
-/// Returns the text of each part by its path.
-fn parts() -> BTreeMap<String, String> {
-    let (mut all, mut open) = (BTreeMap::new(), vec!["install/install.sh".to_owned()]);
-    while let Some(path) = open.pop() {
-        let text = fs::read_to_string(top().join("templates").join(&path)).unwrap();
-        open.extend(text.lines().filter_map(|line| line.strip_prefix(". ")).map(str::to_owned));
-        all.insert(path, text);
+/// A part calls only its own layer and the ones before it.
+const LAYERS: [&str; 8] = ["base", "tables", "system", "state", "facts", "checks", "changes", "actions"];
+
+/// These run the command in their arguments, and do nothing in a dry run.
+const GUARDS: [&str; 6] = ["change", "change_quietly", "change_lock", "run", "attempt", "try_to_run"];
+
+/// These run the command in their arguments too.
+const WRAPPERS: [&str; 10] = [
+    "waiting_for",
+    "unless_busy",
+    "with_installed_clients",
+    "with_drains_locked",
+    "with_bucket_keys",
+    "run_with_secrets",
+    "for_each_user",
+    "outlasts_crashes",
+    "xargs",
+    "timeout",
+];
+
+fn layer(part: &Part) -> usize {
+    let folders: Vec<&str> = part.path.split('/').collect();
+    let name = match folders[..] {
+        ["node", "main.sh"] | ["install", "install.sh"] => "actions",
+        ["node", "kubernetes", layer, ..] | ["node", layer, ..] => layer,
+        ["secrets" | "certificates", _] => "base",
+        _ => "system",
+    };
+    LAYERS.iter().position(|layer| *layer == name).unwrap_or_else(|| panic!("{} is in no layer", part.path))
+}
+
+fn functions(parts: &[Part]) -> impl Iterator<Item = (&Part, &Function)> {
+    parts.iter().flat_map(|part| part.functions.iter().map(move |function| (part, function)))
+}
+
+/// Returns the commands that a function starts, each with its arguments. `is_guarded_too` adds those behind a guard.
+fn started(function: &Function, is_guarded_too: bool) -> Vec<&[String]> {
+    let mut all = Vec::new();
+    for words in &function.commands {
+        let guard = words.iter().position(|word| GUARDS.contains(&word.as_str()));
+        let candidates = match guard {
+            Some(position) if !is_guarded_too && (position == 0 || WRAPPERS.contains(&words[0].as_str())) => {
+                position
+            }
+            Some(0) => words.len(),
+            _ if WRAPPERS.contains(&words[0].as_str()) => words.len(),
+            _ => 1,
+        };
+        // The first argument of `waiting_for` is its subject, which can be the name of a program.
+        let starts = (0..candidates).filter(|start| *start != 1 || words[0] != "waiting_for");
+        all.extend(starts.map(|start| &words[start..]));
     }
     all
 }
 
-fn code(text: &str) -> impl Iterator<Item = &str> {
-    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
-    lines.map(|line| line.split(" # ").next().unwrap())
-}
-
-fn is_in_name(one: char) -> bool {
-    one.is_ascii_alphanumeric() || one == '_'
-}
-
-/// Returns the variables in capitals that a line reads, and those that it sets.
-fn variables(line: &str) -> [Vec<&str>; 2] {
-    let (mut read, mut set, mut start) = (Vec::new(), Vec::new(), 0);
-    for word in line.split(|one| !is_in_name(one) && one.is_ascii()) {
-        let (before, after) = (&line[..start], &line[start + word.len()..]);
-        start += word.len() + 1;
-        if word.len() < 2 || word.contains(char::is_lowercase) || !word.starts_with(char::is_uppercase) {
-        } else if before.trim_end_matches(['{', '#', '!']).ends_with('$') {
-            read.push(word);
-        } else if after.starts_with(['=', '[']) || after.starts_with("+=") {
-            set.push(word);
+/// Returns the functions that these call, directly or not.
+fn reachable<'p>(parts: &'p [Part], roots: &[&'p str]) -> BTreeSet<&'p str> {
+    let by_name: BTreeMap<&str, &Function> =
+        functions(parts).map(|(_, function)| (&*function.name, function)).collect();
+    let (mut found, mut open) = (BTreeSet::new(), roots.to_vec());
+    while let Some(name) = open.pop() {
+        if found.insert(name)
+            && let Some(function) = by_name.get(name)
+        {
+            open.extend(started(function, true).iter().map(|words| words[0].as_str()));
         }
     }
-    [read, set]
+    found
 }
 
 #[test]
-fn each_part_states_what_it_owns_and_which_variables_it_shares() {
-    let parts = parts();
-    let mut users: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    let mut free = BTreeSet::from(["BASH_REMATCH", "BASH_SOURCE", "BEGAN", "SECONDS", "NAME"]);
-    free.extend(["DEBIAN_FRONTEND", "ENVIRON", "HOME", "LC_ALL", "SSL_CERT_FILE", "TZ"]);
-    for (path, text) in &parts {
-        for [read, set] in code(text).map(variables) {
-            if ["install/settings.sh", "install/options.sh"].contains(&path.as_str()) {
-                free.extend(&set);
+fn a_part_uses_only_its_own_layer_and_the_ones_before_it() {
+    let mut owners: BTreeMap<&str, &Part> = BTreeMap::new();
+    for part in INSTALLER.iter() {
+        for name in part.variables.iter().chain(part.functions.iter().map(|function| &function.name)) {
+            assert!(owners.insert(name, part).is_none(), "{} defines {name} a second time", part.path);
+        }
+        let is_small = part.text.lines().count() < 25 || part.path == "install/install.sh";
+        assert!(
+            is_small || part.text.lines().take(2).any(|line| line.starts_with("# Owns ")),
+            "{}",
+            part.path
+        );
+    }
+    let mut upward = BTreeSet::new();
+    for (part, function) in functions(&INSTALLER) {
+        let calls = started(function, true).into_iter().map(|words| &words[0]);
+        let variables = function.variables.iter().filter(|name| !name.contains(char::is_lowercase));
+        for name in calls.chain(variables) {
+            if owners.get(name.as_str()).is_some_and(|owner| layer(owner) > layer(part)) {
+                upward.insert(format!("{} uses {name}", function.name));
             }
-            read.into_iter().chain(set).for_each(|name| _ = users.entry(name).or_default().insert(path));
-        }
-        let is_small = text.lines().count() < 20 || path == "install/install.sh";
-        assert!(is_small || text.lines().take(2).any(|line| line.starts_with("# Owns ")), "{path}");
-    }
-    users.retain(|name, paths| paths.len() > 1 && !free.contains(name));
-    for (path, text) in &parts {
-        for name in
-            text.lines().filter_map(|line| line.strip_prefix("# Shares: ")).flat_map(str::split_whitespace)
-        {
-            assert!(
-                users.remove(name).is_some_and(|paths| paths.contains(path.as_str())),
-                "{path} does not share {name}"
-            );
         }
     }
-    assert!(users.is_empty(), "no part lists these under `Shares`: {users:?}");
+    // `--health` is a quick action, so it cannot be in the layer of the others.
+    assert_eq!(Vec::from_iter(upward), ["health_all uses report_kubernetes"]);
 }
 
-/// The commands that change a machine.
-const CHANGES: &str = "rm, mv, cp, ln, mkdir, rmdir, install -, touch, chown, chmod, tee, kill, useradd, setsebool, sed -i, tar -x, dnf -, \
-    docker stop, docker start, docker restart, docker rm, docker pull, docker update, docker rename, docker volume create, \
-    docker network rm, docker network create, docker network connect, docker network disconnect, \
+#[test]
+fn only_the_layer_system_asks_docker_systemd_and_netfilter() {
+    let programs = ["docker", "systemctl", "journalctl", "iptables", "nft", "ss"];
+    let mut callers = Vec::new();
+    for (part, function) in functions(&INSTALLER).filter(|(part, _)| LAYERS[layer(part)] != "system") {
+        let commands = started(function, false);
+        callers.extend(
+            commands.iter().filter(|words| programs.contains(&words[0].as_str())).map(|_| &part.path),
+        );
+    }
+    assert!(callers.is_empty(), "{callers:?}");
+}
+
+#[test]
+fn only_its_owner_uses_the_variable_with_the_path_of_a_record() {
+    let mut strangers = BTreeSet::new();
+    for owner in INSTALLER.iter().filter(|part| part.path.starts_with("node/state/")) {
+        let is_path = |name: &&String| {
+            ["$STATE/", "/run/"].iter().any(|start| owner.text.contains(&format!("\n{name}={start}")))
+        };
+        for name in owner.variables.iter().filter(is_path) {
+            let users = functions(&INSTALLER)
+                .filter(|(part, function)| part.path != owner.path && function.variables.contains(name));
+            strangers.extend(users.map(|(_, function)| format!("{} uses {name}", function.name)));
+        }
+    }
+    // A deployment that takes the lock over waits for the installer.
+    assert_eq!(Vec::from_iter(strangers), ["take_lock_over uses LOCK"]);
+}
+
+/// The commands that change a machine. Each word after the first has to be among the arguments.
+const CHANGES: &str = "rm, mv, cp, ln, mkdir, rmdir, install, touch, chown, chmod, tee, kill, useradd, setsebool, systemd-run, \
+    sed -i, tar -xpf, tar -xzf, find -delete, find rm, dnf install, iptables -I, \
+    bash stop, bash load, bash open, bash confirm, bash way-back, bash prepare, \
+    docker stop, docker start, docker restart, docker rm, docker rmi, docker pull, docker load, docker tag, docker update, \
+    docker rename, docker create, docker connect, docker disconnect, \
     systemctl start, systemctl stop, systemctl restart, systemctl reload, systemctl enable, systemctl disable, systemctl daemon-reload";
 
-/// These write only to files in /run that last as long as the run. `needs_reboot` only asks dnf.
+/// These write only to files in /run that last as long as the run.
 /// The installer only copies the functions of a one-off command into a script.
-const EXEMPT: [&str; 7] = [
-    "needs_reboot",
-    "on_exit",
-    "fill_process_files",
-    "write_gated_config",
-    "lock_installer",
-    "run_one_off",
-    "watch_one_off",
-];
+const EXEMPT: [&str; 6] =
+    ["on_exit", "fill_process_files", "write_gated_config", "lock_installer", "run_one_off", "watch_one_off"];
 
-/// Returns whether a line has these words at the start of a command.
-fn starts_command(line: &str, words: &str) -> bool {
-    line.match_indices(words).any(|(at, _)| {
-        let before = line[..at].trim_end();
-        let follows = ["&&", "||", ";", "|", "(", ")", "{", "!", " then", " else", " do", " if"];
-        let is_first = before.is_empty() || follows.iter().any(|own| before.ends_with(own));
-        is_first && !line[..at].ends_with(is_in_name) && !line[at + words.len()..].starts_with(['_', '='])
+fn is_change(words: &[String]) -> bool {
+    CHANGES.split(", ").any(|change| {
+        let mut expected = change.split(' ');
+        expected.next() == Some(&words[0])
+            && expected.all(|word| words.iter().any(|argument| argument == word))
     })
+}
+
+/// Returns the function of each action whose effect ends with a word.
+fn actions(effect: &str) -> Vec<&'static str> {
+    let table = &INSTALLER.iter().find(|part| part.path == "node/base/actions.sh").unwrap().text;
+    let rows = table.lines().filter(|line| line.ends_with(&format!("{effect}'")));
+    rows.map(|line| line.split_whitespace().nth(1).unwrap()).collect()
 }
 
 #[test]
 fn every_change_passes_through_one_function() {
-    let parts = parts();
-    let (mut function, mut changing) = ("", BTreeSet::new());
-    let mut lines = Vec::new();
-    for line in parts.values().flat_map(|text| code(text)) {
-        let definition = line.split_once("() ").filter(|(name, _)| name.chars().all(is_in_name));
-        function = definition.map_or(function, |(name, _)| name);
-        let body = definition.map_or(line, |(_, body)| body);
-        let words = |own: &str| {
-            if own.ends_with('-') || own.ends_with("-x") { own.to_owned() } else { format!("{own} ") }
-        };
-        if CHANGES.split(", ").any(|own| starts_command(body, &words(own))) || body.contains(">\"$") {
-            changing.insert(function);
+    // Each function that changes the machine also in a dry run, with the command that does it.
+    let mut changing: BTreeMap<&str, &str> = BTreeMap::new();
+    let mut known = usize::MAX;
+    while known != changing.len() {
+        known = changing.len();
+        for (_, function) in functions(&INSTALLER).filter(|(_, function)| !EXEMPT.contains(&&*function.name))
+        {
+            let commands = started(function, false);
+            let change = commands.iter().find(|words| is_change(words) || changing.contains_key(&*words[0]));
+            if let Some(words) = change {
+                changing.entry(&function.name).or_insert(&words[0]);
+            } else if function.writes_file {
+                changing.insert(&function.name, ">");
+            }
         }
-        lines.push((function, body));
     }
-    assert!(changing.contains("replace_file") && changing.contains("unpack"), "{changing:?}");
-    // A function that calls such a function directly changes the machine too.
-    for _ in 0..5 {
-        changing.retain(|name| !EXEMPT.contains(name));
-        let calls = |body: &str| changing.iter().any(|name| starts_command(&format!("{body} "), name));
-        let callers: Vec<&str> =
-            lines.iter().filter(|(_, body)| calls(body)).map(|(name, _)| *name).collect();
-        changing.extend(callers);
+    assert!(changing.contains_key("replace_file") && changing.contains_key("unpack"), "{changing:?}");
+    for action in actions("").into_iter().chain(["main"]) {
+        assert!(!changing.contains_key(action), "{action} changes something without `change`: {changing:?}");
     }
-    let is_guarded = |name: &&str| {
-        let guards = ["change", "change_quietly", "change_lock"].map(|guard| format!("{guard} {name}"));
-        lines.iter().any(|(_, body)| guards.iter().any(|own| body.contains(own)))
-    };
-    let is_called = |name: &&str| lines.iter().any(|(_, body)| starts_command(&format!("{body} "), name));
-    let unguarded: Vec<_> = changing.iter().filter(|name| !is_guarded(name) && !is_called(name)).collect();
-    assert!(
-        unguarded.is_empty() && !changing.contains("run_action"),
-        "these run without `change`: {changing:?}"
-    );
 }
 
 #[test]
-fn no_function_hides_another() {
-    let (parts, mut seen) = (parts(), BTreeSet::new());
-    let names = parts.values().flat_map(|text| code(text)).filter_map(|line| Some(line.split_once("() ")?.0));
-    for name in names.filter(|name| name.chars().all(is_in_name)) {
-        assert!(seen.insert(name), "two parts define {name}");
+fn a_quick_action_needs_nothing_that_comes_after_its_end() {
+    let end = INSTALLER.iter().position(|part| part.path == "node/main.sh").unwrap();
+    let roots = [actions("quick"), vec!["main", "on_exit"]].concat();
+    assert!(roots.contains(&"health_all"));
+    let needed = reachable(&INSTALLER[..=end], &roots);
+    let later = functions(&INSTALLER[end + 1..]).filter(|(_, function)| needed.contains(&*function.name));
+    // `end_if_quick` leaves a node with Kubernetes to the whole script.
+    for (part, function) in later {
+        assert!(part.path.starts_with("node/kubernetes/"), "{} is in {}", function.name, part.path);
     }
+}
+
+#[test]
+fn the_other_programs_have_the_parts_that_they_use() {
+    for path in ["guard/guard.sh", "backup/backup.sh", "alerts/watch.sh"] {
+        let parts = parts_of(path);
+        let (mut defined, mut roots) = (BTreeSet::new(), Vec::new());
+        for (part, function) in functions(&parts) {
+            assert!(defined.insert(&*function.name), "{path} defines {} twice", function.name);
+            if !part.path.starts_with("node/") {
+                roots.push(&*function.name);
+            }
+        }
+        let used = reachable(&parts, &roots);
+        let lacking = functions(&INSTALLER).map(|(_, function)| &*function.name);
+        let lacking: Vec<&str> =
+            lacking.filter(|name| used.contains(name) && !defined.contains(name)).collect();
+        assert!(lacking.is_empty(), "{path} lacks {lacking:?}");
+    }
+}
+
+#[test]
+fn each_function_has_a_caller() {
+    let programs = ["guard/guard.sh", "backup/backup.sh", "alerts/watch.sh"].map(parts_of);
+    let code =
+        INSTALLER.iter().chain(programs.iter().flatten().filter(|part| !part.path.starts_with("node/")));
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for line in code.flat_map(|part| part.text.lines()).filter(|line| !line.trim_start().starts_with('#')) {
+        for word in line.split(|character: char| !character.is_ascii_alphanumeric() && character != '_') {
+            *counts.entry(word).or_default() += 1;
+        }
+    }
+    // `kubernetes_action` derives these names from its operand.
+    let names = functions(&INSTALLER)
+        .map(|(_, function)| &*function.name)
+        .filter(|name| !name.starts_with("kubernetes_"));
+    let unused: Vec<&str> = names.filter(|name| counts[name] < 2).collect();
+    assert!(unused.is_empty(), "{unused:?}");
 }

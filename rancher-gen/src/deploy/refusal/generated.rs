@@ -41,7 +41,7 @@ fn of_installer(forced: bool) -> Vec<(&'static str, &'static str)> {
 fn the_installer_has_the_ids_of_the_table() {
     let ids = |forced| of_installer(forced).iter().map(|(id, _)| *id).collect::<Vec<_>>().join(" ");
     let lists = format!("FORCED_IDS='{}'\nREFUSAL_IDS=\"$FORCED_IDS {}\"\n", ids(true), ids(false));
-    check_lines("templates/install/refusals.sh", "# --force stands for", "REFUSED=", &lists);
+    check_lines("templates/node/base/refusals.sh", "# --force stands for", "REFUSED=", &lists);
 
     let mut usage = String::new();
     for (id, risk) in [of_installer(true), of_installer(false)].concat() {

@@ -127,7 +127,7 @@ pub(in crate::deploy) fn check_room(context: &StepContext<'_>, moves: &[&DataMov
         let size = context.ask(&data_move.from, &MeasureFolder { folder: path.clone() })?.kibibytes;
         let room = context.ask(to, &MeasureRoom { folder: path.clone() })?.room;
         let (Some(size), Some(room)) = (size, room) else {
-            let remedy = "Renew your copies in `install/` of --templates";
+            let remedy = "Renew your copies of the installer in --templates";
             return Err(vec![format!("install.sh cannot measure {}. {remedy}", place(path))]);
         };
         let nothing_yet = Demand { needed: RESERVE, free: room.kibibytes, places: Vec::new() };

@@ -1,6 +1,6 @@
 //! Brings nodes the builds that no registry has: from this machine, or else from another node.
 //!
-//! This precedes the node's `Pull`. `templates/install/shipped.sh` is the node's part.
+//! This precedes the node's `Pull`. `templates/node/actions/images.sh` is the node's part.
 
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;

@@ -1,7 +1,7 @@
 //! `definitions.list`, from which the installer reads the facts about a node's compose files.
 //!
 //! The facts come from the rendered text and never from the topology, because a user's template can add or change
-//! containers. `templates/install/definitions.sh` describes the columns.
+//! containers. `templates/node/tables/definitions.sh` describes the columns.
 
 use std::fmt::Write as _;
 

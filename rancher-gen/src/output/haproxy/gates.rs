@@ -1,6 +1,6 @@
 //! The lines that a gate adds to a frontend of `haproxy.cfg`. They are in no rendered file: `deploy` sends them.
 //!
-//! They use no name of the configuration around them, which can be of any release. `templates/install/gates.sh` inserts them.
+//! They use no name of the configuration around them, which can be of any release. `templates/node/changes/proxy/gates.sh` inserts them.
 
 use rancher_topology::Topology;
 use rancher_topology::rollout::planning::{Gate, GateRule};

@@ -1,6 +1,6 @@
 //! The files of a server or an agent of Kubernetes, and its settings for `install.sh`.
 //!
-//! `config.yaml` and the unit are files of the host process, and `templates/install/kubernetes*.sh` read `kubernetes.conf`. The
+//! `config.yaml` and the unit are files of the host process, and the scripts in `templates/node/kubernetes/` read `kubernetes.conf`. The
 //! definition does not depend on the members, so a new node restarts no other. `output/docs/kubernetes.rs` has the runbooks.
 
 use std::sync::Arc;

@@ -29,7 +29,7 @@ enum Binding {
     Unknown,
 }
 
-/// Renders `ports.list`. `templates/install/ports.sh` describes its columns.
+/// Renders `ports.list`. `templates/node/changes/host/ports.sh` describes its columns.
 pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let stacks = compose::stacks_with_jobs(topology, node);
     let containers =

@@ -9,7 +9,7 @@ use rancher_topology::topology::{NodeId, Service, Topology};
 use crate::output::{RenderError, Rendering, compose};
 use crate::tree::Mode;
 
-/// Renders `volumes.list`. `templates/install/volumes.sh` describes its columns.
+/// Renders `volumes.list`. `templates/node/tables/lists.sh` describes its columns.
 pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     // The first writer of a volume decides its owner, so a stated owner comes first.
     let (mut stated, mut writers, mut readers) = (String::new(), String::new(), String::new());

@@ -12,7 +12,7 @@ pub(crate) struct WriteRecords {
     pub(crate) entries: Vec<RecordEntry>,
 }
 
-/// One line for `write_records` in `templates/install/state.sh`.
+/// One line for `write_records` in `templates/node/actions/record.sh`.
 #[derive(Debug, Clone)]
 pub(crate) enum RecordEntry {
     Cluster(ClusterRecord),

@@ -27,18 +27,166 @@ die() {
     exit 1
 }
 
+# --- questions without an answer -------------------------------------------------------------------------------------
+# Owns the rule that a failed question counts neither as yes nor as no.
+#
+# Most questions run in a subshell, whose exit its caller can miss. So the reason goes into a pipe that all subshells share.
+# While the pipe has a line, the program changes nothing, and cannot end with success.
+
+exec {DOUBTS}<> <(:)
+
+has_doubts() { read -rt 0 -u "$DOUBTS"; }
+
+# Ends this shell. The pipe gets only the first reason, so it never fills up.
+cannot_tell() { # REASON
+    local reason=${1//$'\n'/ }
+    has_doubts || printf '%s\n' "${reason:0:600}" >&"$DOUBTS"
+    exit 1
+}
+
+stop_in_doubt() { if has_doubts; then exit 1; fi; }
+
+# For the end of a program. It prints the reason and sets DOUBT, and fails if there is none.
+explain_doubt() { # PROGRAM
+    has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
+}
+
+# --- systemd ---------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question that it does not answer ends the run.
+
+# Sets ANSWER, and fails if systemd does not answer.
+try_systemd() { # ARGUMENTS
+    local code=0
+    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
+    # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
+    ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
+    [[ $'\n'$ANSWER == *$'\nId='* ]] || return 1
+    if [[ " $* " != *' Id '* ]]; then ANSWER=$(sed /^Id=/d <<<"$ANSWER"); fi
+}
+
+systemd_cannot_tell() { cannot_tell "systemd does not answer \`systemctl $*\`, so nothing more was changed. Run this again when it does"; } # ARGUMENTS
+
+ask_systemd() { try_systemd "$@" || systemd_cannot_tell "$@"; } # ARGUMENTS
+
+property() { # UNIT NAME
+    ask_systemd show -p "$2" "$1"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "${ANSWER#*=}"; fi
+}
+
+# The exit code is 3 for a unit that is not active, and 4 for an unknown one. Source: systemctl(1), "Exit status".
+unit_is_active() { # UNIT
+    systemctl -q is-active "$1" 2>/dev/null
+    case $? in
+    0) return 0 ;;
+    3 | 4) return 1 ;;
+    *) systemd_cannot_tell is-active "$1" ;;
+    esac
+}
+
+# Sets ANSWER to a word such as `active` or `failed` for each unit, a line each.
+read_unit_states() { # UNITS
+    try_systemd is-active "$@"
+    case $? in 0 | 3 | 4) ;; *) systemd_cannot_tell is-active "$@" ;; esac
+}
+
+unit_has_state() { read_unit_states "$1" && [[ $ANSWER =~ ^($2)$ ]]; } # UNIT STATE|STATE...
+
+# --- Docker ----------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question has three results: an answer, "there is no such thing", and "cannot tell".
+
+# A call of `docker` would start it again through its socket, although an administrator has stopped it.
+docker_is_stopped() {
+    [ -z "${DOCKER_HOST-}" ] && [ "${DOCKER_STATE-}" != answers ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
+} 2>/dev/null
+
+# After the first question, `answers` or `silent`. DOCKER_ERROR has the message of the last call that has failed.
+DOCKER_STATE='' DOCKER_ERROR=''
+
+# These errors are answers: the object does not exist, or this Docker is too old to know a field or an option.
+DOCKER_LACKS='no such (object|container|image|volume|network)|(:|network .*) not found$|template pars|flag provided but not|unknown (shorthand )?flag'
+# So are these: a power loss has taken the object's files.
+DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer does not exist|devmapper: unknown device'
+
+only_lacks() { # ERRORS
+    local line code=1
+    while IFS= read -r line; do
+        if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
+    done <<<"${1,,}"
+    return "$code"
+}
+
+# Like `try_docker`, for one start of the program.
+call_docker() { # ARGUMENTS
+    local output errors code separator=$'\036'
+    ANSWER=''
+    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
+    if [ "$code" != 0 ]; then
+        DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}
+        if ! only_lacks "$errors"; then DOCKER_STATE=silent && return 2; fi
+    fi
+    DOCKER_STATE=answers ANSWER=${output%"$separator"*}
+    while [[ $ANSWER == *$'\n' ]]; do ANSWER=${ANSWER%$'\n'}; done
+    [ "$code" = 0 ]
+}
+
+# Sets ANSWER. Returns 1 if an object or Docker itself does not exist, with the other objects in ANSWER. Returns 2 if it cannot tell.
+try_docker() { # ARGUMENTS
+    local code=0 argument missing others=()
+    if ! command -v docker >/dev/null; then ANSWER='' && return 1; fi
+    call_docker "$@" || code=$?
+    missing=${DOCKER_ERROR##* }
+    # An old client stops at the first missing object. A new one goes on, and reports each.
+    if [[ $code != 1 || $1 != inspect || $missing == "${*: -1}" || ${DOCKER_ERROR,,} == *'no such '*'no such '* ]]; then return "$code"; fi
+    for argument; do
+        if [ "$argument" != "$missing" ]; then others+=("$argument"); fi
+    done
+    if [ "${#others[@]}" = "$#" ]; then return 1; fi
+    try_docker "${others[@]}" # never empty
+    if [ "$?" = 2 ]; then return 2; else return 1; fi
+}
+
+docker_cannot_tell() { cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works. Docker says: $DOCKER_ERROR"; }
+
+# Like `try_docker`, but a missing answer ends the run.
+ask_docker() { # ARGUMENTS
+    try_docker "$@"
+    case $? in
+    2) docker_cannot_tell ;;
+    1) return 1 ;;
+    esac
+}
+
+# Prints the answer. It prints nothing for an object that does not exist.
+print_from_docker() { # ARGUMENTS
+    ask_docker "$@"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "$ANSWER"; fi
+}
+
+docker_has() { # container|image|volume|network NAMES
+    case $1 in
+    container | image) ask_docker inspect "--type=$1" "${@:2}" ;;
+    *) ask_docker "$1" inspect "${@:2}" ;;
+    esac
+}
+
+container_runs() { ask_docker inspect --type=container -f '{{.State.Running}}' "$1" && [ "$ANSWER" = true ]; } # NAME
+
+# Succeeds if Docker's silence is explained: it does not run, and so no container of it can be asked for.
+docker_is_down() { ! unit_is_active docker.service; }
+
 # --- folders and volumes ---------------------------------------------------------------------------------------------
-# Owns their paths and identities, for install.sh and backup.sh.
+# Owns their paths and identities.
 
 is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
 
 # Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
 path_of() { # FOLDER|VOLUME
-    local volume
     if [[ $1 == /* ]]; then echo "$1" && return; fi
-    volume=$(docker volume inspect "$1") || exit 1
-    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
-    docker volume inspect -f '{{.Mountpoint}}' "$1"
+    docker_has volume "$1" || die "the volume $1 does not exist"
+    is_plain_volume "$ANSWER" || die "the volume $1 is not a plain folder: copy its data yourself"
+    print_from_docker volume inspect -f '{{.Mountpoint}}' "$1"
 }
 
 # Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
@@ -48,6 +196,43 @@ identity_of() { # PATH
     # uutils leaves out the fraction here, and has it in the other format.
     if [[ $birth == [1-9]* && $birth != *.*[1-9]* ]]; then birth=$(date -d "$(stat -Lc %w "$1")" +%s.%N); fi
     if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
+}
+
+VOLUMES=/var/lib/docker/volumes
+
+# Prints the path of a folder or volume, or nothing for a missing volume.
+# Returns 1 for a volume that has no path, and 2 if Docker cannot tell.
+locate_data() { # FOLDER|VOLUME
+    local pattern='"Mountpoint": "([^"]*)"'
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    if ! command -v docker >/dev/null; then echo "$VOLUMES/$1/_data" && return; fi
+    if docker_is_stopped; then return 2; fi
+    try_docker volume inspect "$1"
+    case $? in
+    0) is_plain_volume "$ANSWER" && [[ $ANSWER =~ $pattern ]] && echo "${BASH_REMATCH[1]}" ;;
+    1) return 0 ;;
+    *) return 2 ;;
+    esac
+}
+
+data_exists() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then [ -e "$1" ]; else docker_has volume "$1"; fi
+}
+
+# A container keeps the folder that it started with, also when a disk is mounted over it or the folder is renamed.
+# Prints a line for each folder or volume of which a running container sees another one than the node:
+# NAME<tab>FOLDER<tab>the path at which the node finds the container's.
+hidden_mounts() { # CONTAINERS
+    local name pid folder source target
+    # shellcheck disable=SC2016 # Docker expands it
+    local format='{{$name := .Name}}{{$pid := .State.Pid}}{{range .Mounts}}{{$name}}|{{$pid}}|{{or (index . "Name") .Source}}|{{.Source}}|{{.Destination}}{{println}}{{end}}'
+    if [ "$#" = 0 ] || docker_is_stopped; then return; fi
+    ask_docker inspect --type=container -f "$format" "$@"
+    while IFS='|' read -r name pid folder source target; do
+        if [ "${pid:-0}" = 0 ] || [ ! -d "/proc/$pid/root$target" ] || [ "/proc/$pid/root$target" -ef "$source" ]; then continue; fi
+        # If the target is a symbolic link of the image, it leads somewhere else from here.
+        if grep -qF " $target " "/proc/$pid/mountinfo" 2>/dev/null; then printf '%s\t%s\t%s\n' "${name#/}" "$folder" "/proc/$pid/root$target"; fi
+    done <<<"$ANSWER"
 }
 
 # Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
@@ -347,13 +532,7 @@ end_scripts() {
         echo "backup.sh: a dump or its load can still be running. See: docker top $CONTAINER" >&2
 }
 
-is_running() {
-    if [ -z "$CONTAINER" ]; then
-        systemctl -q is-active "$UNIT"
-    else
-        [ "$(docker inspect --type=container -f '{{.State.Running}}' "$CONTAINER" 2>/dev/null)" = true ]
-    fi
-}
+is_running() { if [ -z "$CONTAINER" ]; then unit_is_active "$UNIT"; else container_runs "$CONTAINER"; fi; }
 
 wait_until_ready() { # SECONDS
     local told until=$((SECONDS + $1))
@@ -463,19 +642,14 @@ size_of() { du -sc "$@" 2>/dev/null | tail -n1 | cut -f1; } # OPTIONS PATHS
 is_unit() { [[ $1 == *.service || $1 == *.timer ]]; } # WRITER
 
 writer_runs() { # CONTAINER|UNIT
-    if is_unit "$1"; then
-        [[ ! $(systemctl is-active "$1") =~ ^(inactive|failed|unknown)$ ]]
-    else
-        [ "$(docker inspect --type=container -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]
-    fi
+    if is_unit "$1"; then ! unit_has_state "$1" 'inactive|failed|unknown'; else container_runs "$1"; fi
 }
 
 # Prints the time of a timer's next run in seconds, or nothing for another writer.
 next_run() { # CONTAINER|UNIT
-    local time
     [[ $1 == *.timer ]] || return 0
-    time=$(TZ=UTC systemctl show -p NextElapseUSecRealtime "$1")
-    if [ -n "${time#*=}" ]; then date -d "${time#*=}" +%s 2>/dev/null; fi
+    ask_systemd show -p NextElapseUSecRealtime "$1"
+    if [ -n "${ANSWER#*=}" ]; then date -d "${ANSWER#*=}" +%s 2>/dev/null; fi
 }
 
 # A container of another service has its own time to stop, which Docker knows.
@@ -506,9 +680,9 @@ last_starts() {
     local name
     for name in "${CONTAINER:-$UNIT}" ${OTHER_WRITERS[@]+"${OTHER_WRITERS[@]}"}; do
         if is_unit "$name"; then
-            echo "$name $(systemctl show -p InactiveExitTimestampMonotonic "${name/%.timer/.service}")"
+            echo "$name $(property "${name/%.timer/.service}" InactiveExitTimestampMonotonic)"
         else
-            echo "$name $(docker inspect --type=container -f '{{.State.StartedAt}}' "$name" 2>/dev/null)"
+            echo "$name $(print_from_docker inspect --type=container -f '{{.State.StartedAt}}' "$name")"
         fi
     done
 }
@@ -659,6 +833,7 @@ save() {
     fi
     facts=$data:$bytes:$total:$(kind_of_backup)
     store_or_make_room "$time new ${facts//:/ } ${maker//:/ }" "$mark" "${paths[@]}" # never empty
+    stop_in_doubt
     when_unlocked with_restic --quiet tag --tag "unfinished=$(writer)-$mark" --set "backup=$time:$facts,made-by=$maker"
     rm -rf "$WORK/new"
 
@@ -1061,10 +1236,12 @@ clean_up() {
     local code=$?
     trap '' HUP INT PIPE TERM
     end_guarded
-    [ "$code" = 0 ] || end_scripts
+    # In a subshell, a question without an answer cannot keep the service stopped.
+    [ "$code" = 0 ] || (end_scripts)
     resume_service
     rm -rf "$WORK/new"
-    [ -e "$WORK/staged" ] || remove_scratch
+    [ -e "$WORK/staged" ] || (remove_scratch)
+    if explain_doubt backup.sh 2>&4; then exit 1; fi
 }
 
 main() { # ACTION SERVICE OPERANDS
@@ -1086,6 +1263,8 @@ main() { # ACTION SERVICE OPERANDS
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"
         if [[ $1 == save || $1 == check ]]; then lock_writers; fi
+        # The run can end inside a command whose errors are redirected.
+        exec 4>&2
         trap clean_up EXIT
         trap 'exit 1' HUP INT PIPE TERM
         "$1" "${@:3}"

@@ -14,6 +14,25 @@ STATE=${RANCHER_GEN_STATE:-/run/rancher-gen}/health
 # Docker can hang for one container or for all.
 docker() { timeout -k 1 30 docker "$@"; }
 
+# By a container's name, as `read_containers` has found it.
+declare -A CONTAINERS=()
+# Set if that call has described all. Otherwise the rest is asked one by one, because an old client stops at a missing name.
+HAS_ALL=''
+FORMAT='{{.State.Running}} {{.State.Pid}} {{.RestartCount}} {{.State.StartedAt}}'
+
+# A start of `docker` costs more than a check, so one call reads all containers.
+read_containers() { # NAMES
+    local text name state
+    if text=$(docker inspect --type=container -f "{{.Name}} $FORMAT" "$@" 2>/dev/null); then HAS_ALL=yes; fi
+    while read -r name state; do
+        if [[ $name == /?* ]]; then CONTAINERS[${name#/}]=$state; fi
+    done <<<"$text"
+}
+
+state_of_container() { # NAME
+    if [ -n "$HAS_ALL${CONTAINERS[$1]-}" ]; then echo "${CONTAINERS[$1]-}"; else docker inspect -f "$FORMAT" "$1" 2>/dev/null; fi
+}
+
 # Runs with the node's bash in the container's network, so the image needs no program. PORT [PATH HOST [FOLDER]]
 # With FOR_OTHERS, it asks the addresses that clients use. It then asks the loopback address only if the server hides the path there.
 # With AS_HTTPS, it has the header that an HTTPS listener adds.
@@ -124,7 +143,7 @@ check() { # CONTAINER
 watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
     local health=starting time=0 count=0 running restarts started now RANCHER_GEN_PID
     # shellcheck disable=SC2034 # only checks of ports need the process
-    read -r running RANCHER_GEN_PID restarts started < <(docker inspect -f '{{.State.Running}} {{.State.Pid}} {{.RestartCount}} {{.State.StartedAt}}' "$1" 2>/dev/null)
+    read -r running RANCHER_GEN_PID restarts started < <(state_of_container "$1")
     # The container was stopped, or belongs to the node's other mode.
     if [ "${running-}" != true ]; then
         rm -f "$STATE/$1"
@@ -156,7 +175,7 @@ watch() { # CONTAINER INTERVAL UNHEALTHY HEALTHY
 
 # A call of `docker` would start it again through its socket, although an administrator has stopped it.
 docker_is_stopped() {
-    [ -z "${DOCKER_HOST-}" ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
+    [ -z "${DOCKER_HOST-}" ] && [ "${DOCKER_STATE-}" != answers ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
 } 2>/dev/null
 
 if [ $# = 0 ] && docker_is_stopped; then
@@ -179,6 +198,7 @@ for container; do
 done
 if [ $# = 0 ]; then
     mkdir -p "$STATE"
+    read_containers web
     watch web 30 3 1 &
     for job in $(jobs -p); do wait "$job" || unhealthy=1; done
 fi

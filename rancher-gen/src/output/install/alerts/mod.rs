@@ -1,6 +1,6 @@
 //! The watcher of the alerts, with its settings and units.
 //!
-//! The scripts in `templates/alerts/` decide on the node, because timers run them. `templates/install/problems.sh` is the one
+//! The scripts in `templates/alerts/` decide on the node, because timers run them. `templates/node/checks/all.sh` is the one
 //! list of problems for `status` and the alerts.
 
 mod meanings;

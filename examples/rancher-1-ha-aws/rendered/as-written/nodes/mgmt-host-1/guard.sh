@@ -23,23 +23,166 @@ TAB=$'\t'
 # Docker's folder, while Docker cannot be asked.
 DOCKER_ROOT=''
 
+# --- questions without an answer -------------------------------------------------------------------------------------
+# Owns the rule that a failed question counts neither as yes nor as no.
+#
+# Most questions run in a subshell, whose exit its caller can miss. So the reason goes into a pipe that all subshells share.
+# While the pipe has a line, the program changes nothing, and cannot end with success.
+
+exec {DOUBTS}<> <(:)
+
+has_doubts() { read -rt 0 -u "$DOUBTS"; }
+
+# Ends this shell. The pipe gets only the first reason, so it never fills up.
+cannot_tell() { # REASON
+    local reason=${1//$'\n'/ }
+    has_doubts || printf '%s\n' "${reason:0:600}" >&"$DOUBTS"
+    exit 1
+}
+
+stop_in_doubt() { if has_doubts; then exit 1; fi; }
+
+# For the end of a program. It prints the reason and sets DOUBT, and fails if there is none.
+explain_doubt() { # PROGRAM
+    has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
+}
+
+# --- systemd ---------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question that it does not answer ends the run.
+
+# Sets ANSWER, and fails if systemd does not answer.
+try_systemd() { # ARGUMENTS
+    local code=0
+    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
+    # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
+    ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
+    [[ $'\n'$ANSWER == *$'\nId='* ]] || return 1
+    if [[ " $* " != *' Id '* ]]; then ANSWER=$(sed /^Id=/d <<<"$ANSWER"); fi
+}
+
+systemd_cannot_tell() { cannot_tell "systemd does not answer \`systemctl $*\`, so nothing more was changed. Run this again when it does"; } # ARGUMENTS
+
+ask_systemd() { try_systemd "$@" || systemd_cannot_tell "$@"; } # ARGUMENTS
+
+property() { # UNIT NAME
+    ask_systemd show -p "$2" "$1"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "${ANSWER#*=}"; fi
+}
+
+# The exit code is 3 for a unit that is not active, and 4 for an unknown one. Source: systemctl(1), "Exit status".
+unit_is_active() { # UNIT
+    systemctl -q is-active "$1" 2>/dev/null
+    case $? in
+    0) return 0 ;;
+    3 | 4) return 1 ;;
+    *) systemd_cannot_tell is-active "$1" ;;
+    esac
+}
+
+# Sets ANSWER to a word such as `active` or `failed` for each unit, a line each.
+read_unit_states() { # UNITS
+    try_systemd is-active "$@"
+    case $? in 0 | 3 | 4) ;; *) systemd_cannot_tell is-active "$@" ;; esac
+}
+
+unit_has_state() { read_unit_states "$1" && [[ $ANSWER =~ ^($2)$ ]]; } # UNIT STATE|STATE...
+
+# --- Docker ----------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question has three results: an answer, "there is no such thing", and "cannot tell".
+
 # A call of `docker` would start it again through its socket, although an administrator has stopped it.
 docker_is_stopped() {
-    [ -z "${DOCKER_HOST-}" ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
+    [ -z "${DOCKER_HOST-}" ] && [ "${DOCKER_STATE-}" != answers ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
 } 2>/dev/null
 
+# After the first question, `answers` or `silent`. DOCKER_ERROR has the message of the last call that has failed.
+DOCKER_STATE='' DOCKER_ERROR=''
+
+# These errors are answers: the object does not exist, or this Docker is too old to know a field or an option.
+DOCKER_LACKS='no such (object|container|image|volume|network)|(:|network .*) not found$|template pars|flag provided but not|unknown (shorthand )?flag'
+# So are these: a power loss has taken the object's files.
+DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer does not exist|devmapper: unknown device'
+
+only_lacks() { # ERRORS
+    local line code=1
+    while IFS= read -r line; do
+        if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
+    done <<<"${1,,}"
+    return "$code"
+}
+
+# Like `try_docker`, for one start of the program.
+call_docker() { # ARGUMENTS
+    local output errors code separator=$'\036'
+    ANSWER=''
+    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
+    if [ "$code" != 0 ]; then
+        DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}
+        if ! only_lacks "$errors"; then DOCKER_STATE=silent && return 2; fi
+    fi
+    DOCKER_STATE=answers ANSWER=${output%"$separator"*}
+    while [[ $ANSWER == *$'\n' ]]; do ANSWER=${ANSWER%$'\n'}; done
+    [ "$code" = 0 ]
+}
+
+# Sets ANSWER. Returns 1 if an object or Docker itself does not exist, with the other objects in ANSWER. Returns 2 if it cannot tell.
+try_docker() { # ARGUMENTS
+    local code=0 argument missing others=()
+    if ! command -v docker >/dev/null; then ANSWER='' && return 1; fi
+    call_docker "$@" || code=$?
+    missing=${DOCKER_ERROR##* }
+    # An old client stops at the first missing object. A new one goes on, and reports each.
+    if [[ $code != 1 || $1 != inspect || $missing == "${*: -1}" || ${DOCKER_ERROR,,} == *'no such '*'no such '* ]]; then return "$code"; fi
+    for argument; do
+        if [ "$argument" != "$missing" ]; then others+=("$argument"); fi
+    done
+    if [ "${#others[@]}" = "$#" ]; then return 1; fi
+    try_docker "${others[@]}" # never empty
+    if [ "$?" = 2 ]; then return 2; else return 1; fi
+}
+
+docker_cannot_tell() { cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works. Docker says: $DOCKER_ERROR"; }
+
+# Like `try_docker`, but a missing answer ends the run.
+ask_docker() { # ARGUMENTS
+    try_docker "$@"
+    case $? in
+    2) docker_cannot_tell ;;
+    1) return 1 ;;
+    esac
+}
+
+# Prints the answer. It prints nothing for an object that does not exist.
+print_from_docker() { # ARGUMENTS
+    ask_docker "$@"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "$ANSWER"; fi
+}
+
+docker_has() { # container|image|volume|network NAMES
+    case $1 in
+    container | image) ask_docker inspect "--type=$1" "${@:2}" ;;
+    *) ask_docker "$1" inspect "${@:2}" ;;
+    esac
+}
+
+container_runs() { ask_docker inspect --type=container -f '{{.State.Running}}' "$1" && [ "$ANSWER" = true ]; } # NAME
+
+# Succeeds if Docker's silence is explained: it does not run, and so no container of it can be asked for.
+docker_is_down() { ! unit_is_active docker.service; }
+
 # --- folders and volumes ---------------------------------------------------------------------------------------------
-# Owns their paths and identities, for install.sh and backup.sh.
+# Owns their paths and identities.
 
 is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
 
 # Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
 path_of() { # FOLDER|VOLUME
-    local volume
     if [[ $1 == /* ]]; then echo "$1" && return; fi
-    volume=$(docker volume inspect "$1") || exit 1
-    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
-    docker volume inspect -f '{{.Mountpoint}}' "$1"
+    docker_has volume "$1" || die "the volume $1 does not exist"
+    is_plain_volume "$ANSWER" || die "the volume $1 is not a plain folder: copy its data yourself"
+    print_from_docker volume inspect -f '{{.Mountpoint}}' "$1"
 }
 
 # Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
@@ -51,42 +194,53 @@ identity_of() { # PATH
     if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
 }
 
-# --- the recorded data, and the folders that are in its place ------------------------------------------------------------
-# Owns the comparison of both, for install.sh and guard.sh. It changes nothing.
-# Shares: IDENTITIES
-
-# IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
-IDENTITIES=/var/lib/rancher-gen/identities
 VOLUMES=/var/lib/docker/volumes
-FSTAB=/etc/fstab
 
-# Prints the path of a folder or volume, or nothing for a missing volume. It fails if the path cannot be known.
+# Prints the path of a folder or volume, or nothing for a missing volume.
+# Returns 1 for a volume that has no path, and 2 if Docker cannot tell.
 locate_data() { # FOLDER|VOLUME
-    local volume pattern='"Mountpoint": "([^"]*)"'
+    local pattern='"Mountpoint": "([^"]*)"'
     if [[ $1 == /* ]]; then echo "$1" && return; fi
     if ! command -v docker >/dev/null; then echo "$VOLUMES/$1/_data" && return; fi
-    if docker_is_stopped; then return 1; fi
-    if volume=$(docker volume inspect "$1" 2>&1); then
-        is_plain_volume "$volume" && [[ $volume =~ $pattern ]] && echo "${BASH_REMATCH[1]}"
-    else
-        [[ ${volume,,} == *'no such volume'* ]]
-    fi
+    if docker_is_stopped; then return 2; fi
+    try_docker volume inspect "$1"
+    case $? in
+    0) is_plain_volume "$ANSWER" && [[ $ANSWER =~ $pattern ]] && echo "${BASH_REMATCH[1]}" ;;
+    1) return 0 ;;
+    *) return 2 ;;
+    esac
 }
+
+data_exists() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then [ -e "$1" ]; else docker_has volume "$1"; fi
+}
+
+# A container keeps the folder that it started with, also when a disk is mounted over it or the folder is renamed.
+# Prints a line for each folder or volume of which a running container sees another one than the node:
+# NAME<tab>FOLDER<tab>the path at which the node finds the container's.
+hidden_mounts() { # CONTAINERS
+    local name pid folder source target
+    # shellcheck disable=SC2016 # Docker expands it
+    local format='{{$name := .Name}}{{$pid := .State.Pid}}{{range .Mounts}}{{$name}}|{{$pid}}|{{or (index . "Name") .Source}}|{{.Source}}|{{.Destination}}{{println}}{{end}}'
+    if [ "$#" = 0 ] || docker_is_stopped; then return; fi
+    ask_docker inspect --type=container -f "$format" "$@"
+    while IFS='|' read -r name pid folder source target; do
+        if [ "${pid:-0}" = 0 ] || [ ! -d "/proc/$pid/root$target" ] || [ "/proc/$pid/root$target" -ef "$source" ]; then continue; fi
+        # If the target is a symbolic link of the image, it leads somewhere else from here.
+        if grep -qF " $target " "/proc/$pid/mountinfo" 2>/dev/null; then printf '%s\t%s\t%s\n' "${name#/}" "$folder" "/proc/$pid/root$target"; fi
+    done <<<"$ANSWER"
+}
+
+# --- disks and folders -----------------------------------------------------------------------------------------------
+# Owns the questions about mounts, and about the contents of a folder.
+
+FSTAB=/etc/fstab
 
 # Folders do not count, because Docker creates them for the mounts inside a mount.
 is_empty() { # PATH
     local found
     if [ ! -e "$1" ]; then return 0; fi
     found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
-}
-
-recorded_identity() { # FOLDER|VOLUME
-    local identity folder
-    [ -e "$IDENTITIES" ] || return
-    while IFS=$TAB read -r identity folder; do
-        if [ "$folder" = "$1" ]; then echo "$identity" && return; fi
-    done <"$IDENTITIES"
-    return 1
 }
 
 # Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
@@ -110,6 +264,37 @@ missing_mount_of_docker() {
     local root
     root=$(docker_root)
     is_empty "$root" && missing_mount_of "$root"
+}
+
+# --- the MTU of this node -----------------------------------------------------------------------------------------------
+# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
+
+# Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
+small_mtu() {
+    local device mtu smallest=1500 address
+    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
+    while read -r device; do
+        if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
+    done < <(
+        ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
+        if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
+    )
+    [ "$smallest" -lt 1500 ] && echo "$smallest"
+}
+
+# --- the identities of data ------------------------------------------------------------------------------------------
+# Owns their record, and its comparison with the folders that are in its place.
+
+# IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
+IDENTITIES=/var/lib/rancher-gen/identities
+
+recorded_identity() { # FOLDER|VOLUME
+    local identity folder
+    [ -e "$IDENTITIES" ] || return
+    while IFS=$TAB read -r identity folder; do
+        if [ "$folder" = "$1" ]; then echo "$identity" && return; fi
+    done <"$IDENTITIES"
+    return 1
 }
 
 # Prints one of these words:
@@ -136,36 +321,14 @@ state_of_data() { # FOLDER|VOLUME PATH
     fi
 }
 
-# A container keeps the folder that it started with, also when a disk is mounted over it or the folder is renamed.
-# Prints a line for each folder or volume of which a running container sees another one than the node:
-# NAME<tab>FOLDER<tab>the path at which the node finds the container's.
-hidden_mounts() { # CONTAINERS
-    local name pid folder source target
-    # shellcheck disable=SC2016 # Docker expands it
-    local format='{{$name := .Name}}{{$pid := .State.Pid}}{{range .Mounts}}{{$name}}|{{$pid}}|{{or (index . "Name") .Source}}|{{.Source}}|{{.Destination}}{{println}}{{end}}'
-    if [ "$#" = 0 ] || docker_is_stopped; then return; fi
-    while IFS='|' read -r name pid folder source target; do
-        if [ "${pid:-0}" = 0 ] || [ ! -d "/proc/$pid/root$target" ] || [ "/proc/$pid/root$target" -ef "$source" ]; then continue; fi
-        # If the target is a symbolic link of the image, it leads somewhere else from here.
-        if grep -qF " $target " "/proc/$pid/mountinfo" 2>/dev/null; then printf '%s\t%s\t%s\n' "${name#/}" "$folder" "/proc/$pid/root$target"; fi
-    done < <(docker inspect --type=container -f "$format" "$@" 2>/dev/null)
-}
+# shellcheck disable=SC2016 # awk expands it
+forget_identity() { folder=$1 filter_lines "$IDENTITIES" awk -F"$TAB" '$2 != ENVIRON["folder"]'; } # FOLDER|VOLUME
 
-# --- the MTU of this node -----------------------------------------------------------------------------------------------
-# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
+has_identities() { [ -e "$IDENTITIES" ]; }
 
-# Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-small_mtu() {
-    local device mtu smallest=1500 address
-    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
-    while read -r device; do
-        if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
-    done < <(
-        ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
-        if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
-    )
-    [ "$smallest" -lt 1500 ] && echo "$smallest"
-}
+identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
+
+write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else filter_lines "$IDENTITIES" true; fi; } # LINES
 
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 
@@ -177,7 +340,13 @@ find_data() { # FOLDER|VOLUME
 why_waiting() { # NAME
     local name folder need path
     while IFS=$TAB read -r name _ folder need _; do
-        if [ "$name" != "$1" ] || ! path=$(find_data "$folder"); then continue; fi
+        if [ "$name" != "$1" ]; then continue; fi
+        path=$(find_data "$folder")
+        case $? in
+        1) continue ;;
+        # The next round asks again.
+        2) echo "$1 does not start yet, because Docker cannot tell where $folder is" && return ;;
+        esac
         case $(state_of_data "$folder" "$path")/$need in
         unmounted/*) echo "$1 does not start, because $(missing_mount_of "$path") is not mounted" && return ;;
         empty/own | empty/member) echo "$1 does not start, because its data in $folder is gone" && return ;;
@@ -220,16 +389,15 @@ before_docker() {
     done
 }
 
-container_runs() { ! docker_is_stopped && [ "$(docker inspect --type=container -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]; } # NAME
-
 # Fails if it is too early, so that the next round tries again.
 start_with_data() { # NAME UNIT
     local action
-    case $2/$(systemctl is-active "$2") in
+    read_unit_states "$2"
+    case $2/$ANSWER in
     # A job waits for its next run.
     rancher-gen-job@*) return 0 ;;
     rancher-gen-person.service/active | rancher-gen-person.service/failed)
-        if container_runs "$1"; then return 0; fi
+        if ! docker_is_stopped && container_runs "$1"; then return 0; fi
         action=reload-or-restart
         ;;
     rancher-gen-person.service/*) return 1 ;;
@@ -246,14 +414,20 @@ start_waiting() {
     if [ ! -d "$WAITING" ]; then return; fi
     while IFS=$TAB read -r name unit; do
         if [ ! -e "$WAITING/$name" ] || why_waiting "$name" >/dev/null; then continue; fi
-        if start_with_data "$name" "$unit"; then rm -f "$WAITING/$name"; fi
+        # In a subshell, a question without an answer holds up only this service.
+        if (start_with_data "$name" "$unit"); then rm -f "$WAITING/$name"; fi
     done < <(guarded | cut -f1,5 | uniq)
 }
 
 may_save() { # SERVICE
     local name service folder need path
     while IFS=$TAB read -r name service folder need _; do
-        if [ "$service" != "$1" ] || ! path=$(find_data "$folder"); then continue; fi
+        if [ "$service" != "$1" ]; then continue; fi
+        path=$(find_data "$folder")
+        case $? in
+        1) continue ;;
+        2) echo "Docker cannot tell where $folder is" >&2 && return 1 ;;
+        esac
         case $(state_of_data "$folder" "$path")/$need in
         unmounted/* | empty/own | empty/member | replaced/own) ;;
         *) hidden_mounts "$name" | cut -f1,2 | grep -qxF -- "$name$TAB$folder" || continue ;;
@@ -269,7 +443,7 @@ create_networks() {
     local mtu words
     if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu); then return 0; fi
     while IFS=$TAB read -ra words; do
-        if docker network inspect "${words[0]}" >/dev/null 2>&1; then continue; fi
+        if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty
     done <"$HERE/networks.list"
     return 0
@@ -278,6 +452,7 @@ create_networks() {
 main() { # ACTION OPERANDS
     local code=0
     export LC_ALL=C
+    trap 'if explain_doubt guard.sh; then exit 1; fi' EXIT
     # A process or a job can set its own PATH.
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
     case ${1-} in

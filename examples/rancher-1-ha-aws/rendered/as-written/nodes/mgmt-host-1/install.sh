@@ -7,8 +7,8 @@
 #   install.sh --restart         restart the containers whose configuration files have changed, one after the other
 #   install.sh --pull            install Docker and packages where they are needed, and pull the images; no service changes
 #   install.sh --open            let the installed firewall also allow what the rules of this folder allow
-#   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy,
-#                                1 if one is not, 3 if nothing is installed
+#   install.sh --health          check the installed services once, and change nothing; exits 0 if all are healthy, 1 if one is not, 3
+#                                if nothing is installed
 #   install.sh --problems        list the problems that `rancher-gen status` and the alerts report, with tabs between the fields
 #   install.sh --test-alert      on a reporter of alerts, send a test message
 #   install.sh --data            list the stored data: `used` or `left`, the service and the folder, with tabs between
@@ -57,41 +57,45 @@
 #                                stop, and drain=NODE, uncordon=NODE, forget=NODE or forget-password=NODE
 #
 # For `rancher-gen deploy`, the playbook and update.py:
-#  --result                      end with the line `result {JSON}`
-#  --status                      report health, data and records; --inspect adds the changes of a dry run
-#  --holder TEXT [--lease S]     with these two, take the lock of a deployment for S seconds; with other actions, renew it
-#  --lock, --unlock              only renew the lock, or release it; `--lock --hold` says that no step runs yet
-#  --take-lock                   take the lock from another deployment, which then changes nothing more
-#  --send FOLDER                 stop the users of a folder or volume, and print it as a tar archive; --resume starts them again
-#  --receive FOLDER              unpack a tar archive from standard input
-#  --checksum FOLDER             print a digest of the contents, to compare a copy with its original
-#  --received|--moved SERVICE FOLDER   record a complete copy on the new node, then on the old one, where the service stays stopped
-#  --copy ID                     with these two, name the copy, so that the records of both nodes can be matched
-#  --add-gates                   let HAProxy also apply the restrictions on standard input, until --remove-gates
-#  --remove-gates                leave HAProxy with the rules of the installed version alone
-#  --drain ADDRESS SECONDS       send no new clients from this node's HAProxy to a target, and wait for its sessions
-#  --undrain ADDRESS SECONDS     return the target, and wait for its health check
-#  --acme ACTION                 run export-key, import-key or order of /etc/haproxy/acme.sh
-#  --backup 'ACTION OPERANDS'    a step of `rancher-gen restore`: list, aside, receive, freeze, begin or end SERVICE;
+#   --result                      end with the line `result {JSON}`
+#   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
+#   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
+#   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
+#   --reboot-need                 also report whether the node needs a reboot
+#   --restoring                   accept an earlier version and token of Kubernetes, for a restore
+#   --status                     report health, data and records
+#   --inspect                    report the same, and the changes of a dry run
+#   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
+#   --unlock                     release the lock
+#   --take-lock                  take the lock from another deployment, which then changes nothing more
+#   --send FOLDER                stop the users of a folder or volume, and print it as a tar archive
+#   --resume                     start these users again
+#   --receive FOLDER             unpack a tar archive from standard input
+#   --checksum FOLDER            print a digest of the contents, to compare a copy with its original
+#   --received SERVICE FOLDER    record a complete copy on the new node
+#   --moved SERVICE FOLDER       record it on the old node, where the service stays stopped
+#   --add-gates                  let HAProxy also apply the restrictions on standard input, until --remove-gates
+#   --remove-gates               leave HAProxy with the rules of the installed version alone
+#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
+#   --undrain ADDRESS SECONDS    return the target, and wait for its health check
+#   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, aside, receive, freeze, begin or end SERVICE;
 #                                stage, replace or load SERVICE CHOICE; stop or resume NAMES
-#  --await-servers JOB           wait until the servers on this node accept the connections of a job
-#  --one-off NAME                write a script that runs one command in a new container of an installed container or job
-#  --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
-#  --fetch IMAGE                 pull and keep the registry's build of a tag, and leave the tag of this node where it is
-#  --layers                      install Docker if it is missing, and report the layers of all images
-#  --save BUILD                  print a build as an archive; `--load IMAGE BUILD` reads one, and keeps it if it is that build
-#  --maintain WORK               mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`,
-#                                check that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
-#  --reboot-need                 also report whether the node needs a reboot
-#  --record                      store the records on standard input
-#  --restoring                   accept an earlier version and token of Kubernetes, for a restore
-#  --revert                      bring back the earlier firewall instead of confirming the new one
+#   --await-servers JOB          wait until the servers on this node accept the connections of a job
+#   --one-off NAME               write a script that runs one command in a new container of an installed container or job
+#   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
+#   --layers                     install Docker if it is missing, and report the layers of all images
+#   --save BUILD                 print a build as an archive
+#   --load IMAGE BUILD           read such an archive, and keep it if it is that build
+#   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
+#                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#   --record                     store the records on standard input
+#   --revert                     bring back the earlier firewall instead of confirming the new one
 #
 # It can be run again at any time: it changes only what differs, and finishes what an interrupted run left.
 # Exits 0 when the services run and are healthy, or wait for --confirm or for a new quorum; 1 when something failed; 2 on wrong use.
 #
-# Each part below starts with what it owns. All parts read the variables of the settings and the options. Any other variable
-# belongs to one part, which lists it under `Shares` if others use it.
+# The parts below are in layers, and each calls only its own layer and the ones before it. Each starts with what it owns.
 # shellcheck disable=SC2153
 set -u
 
@@ -106,8 +110,6 @@ FIREWALL=$ETC/iptables/firewall.sh
 SECRETS_FILE=$ETC/secrets.env
 DAEMON=/etc/docker/daemon.json
 NETWORK=rancher-gen-network@services.service
-# It has the downloaded release, and these marks of unfinished work: `stopped` for a restore, `leaving`, and the `new-token`.
-K8S_STATE=$STATE/kubernetes
 TAB=$'\t'
 
 # From node.conf and firewall.conf.
@@ -127,62 +129,158 @@ live() { [ -z "$ROOT" ]; }
 
 has_engine() { [ "$ENGINE" != none ]; }
 
-read_settings() {
-    printf -v BEGAN '%(%F %T)T' -1
-    # shellcheck source=/dev/null
-    if [ -r "$HERE/iptables/firewall.conf" ]; then . "$HERE/iptables/firewall.conf"; fi
-    # shellcheck source=/dev/null
-    . "$HERE/node.conf" || exit 1
-    # The word for the services of this node in messages.
-    KIND=containers
-    if ! has_engine || [ -n "$PROCESSES" ]; then KIND=services; fi
-    SYSTEMCTL=(systemctl)
-    if ! live; then SYSTEMCTL+=("--root=$ROOT"); fi
-    # The digest and the path of each installed file, and the folders that were created for them.
-    LIST=$ROOT$STATE/installed
-    # It exists from the first changed file until all containers have their new definitions.
-    UNFINISHED=$ROOT$STATE/unfinished
-    # The files that those of host processes have replaced.
-    ORIGINALS=$ROOT$STATE/originals
-    # For each job: its secrets, its `last` run, and the versions that `succeeded` here or `elsewhere`. job.sh writes the first two records.
-    JOBS=$ROOT$STATE/jobs
-    # The services that stay as they are until their job has succeeded, a name on each line. job.sh keeps Compose from changing them.
-    HOLD=$ROOT$STATE/held
-    WAY_BACK_COMMAND="$STATE/folder/install.sh --hand-back"
-    # That folder is the last healthy one, which can be of a release without this option.
-    if [ -e "$STATE/folder" ] && ! grep -qse --hand-back "$STATE/folder/install.sh"; then WAY_BACK_COMMAND="$HERE/install.sh --hand-back"; fi
-    read_file_modes
-    read_kubernetes_settings
+# The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
+US=$'\037'
+
+# --- questions without an answer -------------------------------------------------------------------------------------
+# Owns the rule that a failed question counts neither as yes nor as no.
+#
+# Most questions run in a subshell, whose exit its caller can miss. So the reason goes into a pipe that all subshells share.
+# While the pipe has a line, the program changes nothing, and cannot end with success.
+
+exec {DOUBTS}<> <(:)
+
+has_doubts() { read -rt 0 -u "$DOUBTS"; }
+
+# Ends this shell. The pipe gets only the first reason, so it never fills up.
+cannot_tell() { # REASON
+    local reason=${1//$'\n'/ }
+    has_doubts || printf '%s\n' "${reason:0:600}" >&"$DOUBTS"
+    exit 1
 }
 
-read_file_modes() {
-    local name mode owner path
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
+stop_in_doubt() { if has_doubts; then exit 1; fi; }
+
+# For the end of a program. It prints the reason and sets DOUBT, and fails if there is none.
+explain_doubt() { # PROGRAM
+    has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
+}
+
+# --- texts -----------------------------------------------------------------------------------------------------------
+# Owns the search for a line, digests, and the comparison of times and versions.
+
+has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    has_line "$text" "$2"
+}
+
+digest() { # FILE
+    local line
+    line=$(sha256sum <"$1")
+    echo "${line%% *}"
+}
+
+# The texts are on no command line, because printf is part of the shell.
+digest_of() { # TEXTS
+    local line
+    line=$(printf '%s\0' "$@" | sha256sum)
+    echo "${line%% *}"
+}
+
+is_older() { # TIME SECONDS
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
+}
+
+is_ahead() { # TIME
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$1" -gt "$((now + CLOCK_TOLERANCE))" ]
+}
+
+# The clocks of two nodes can differ by so many seconds without a report.
+CLOCK_TOLERANCE=600
+
+first_version() { # TEXT
+    if [[ $1 =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then echo "${BASH_REMATCH[0]}"; fi
+}
+
+place_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
+}
+
+# IPv6 ranges are compared as text.
+ranges_overlap() { # RANGE RANGE
+    local range a b c d length shortest=32 starts=()
+    if [[ $1$2 == *:* ]]; then
+        [ "$1" = "$2" ]
+        return
     fi
-    for name in $PROCESSES; do
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done < <(process_setting "$HERE" "$name" file)
+    for range; do
+        IFS=./ read -r a b c d length <<<"$range"
+        starts+=($((a << 24 | b << 16 | c << 8 | d)))
+        shortest=$((length < shortest ? length : shortest))
     done
+    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
 }
 
-# A folder without these settings uses the installed ones.
-read_kubernetes_settings() {
-    local path
-    for path in "$HERE/kubernetes.conf" "$ROOT$ETC/kubernetes.conf"; do
-        # shellcheck source=/dev/null
-        if [ -r "$path" ]; then . "$path" && break; fi
-    done
-    K8S_DATA=/var/lib/rancher/$K8S_PROGRAM
-    K8S_ETC=/etc/rancher/$K8S_PROGRAM
-    K8S_BINARY=/usr/local/bin/$K8S_PROGRAM
-    K8S_SNAPSHOTS=$K8S_DATA/server/db/snapshots
-    K8S_JOIN_FILE=$K8S_ETC/config.yaml.d/50-join.yaml
-    # A checked release waits here until the node's turn.
-    K8S_RELEASE=$K8S_STATE/$K8S_VERSION
+# Prints a short file without the start of a program, and nothing for a missing one.
+print_file() { # FILE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    printf %s "$text"
 }
 
-# --- options ------------------------------------------------------------------------------------------------------
-# Owns the command line, and the options that wait for --confirm.
+prefixed() { # PREFIX for each line of the standard input
+    local line
+    while IFS= read -r line; do printf '%s%s\n' "$1" "$line"; done
+}
+
+# --- the table of actions --------------------------------------------------------------------------------------------
+# Owns nothing: it is generated from actions.txt.
+
+# By the option without its dashes: the number of operands, the function, and the effect.
+declare -A ACTIONS=(
+    [install]='0 install_node changes'
+    [confirm]='0 confirm_all changes'
+    [restart]='0 restart_all changes'
+    [pull]='0 pull_all changes'
+    [open]='0 open_all changes'
+    [health]='0 health_all reads quick'
+    [problems]='0 list_problems reads'
+    [test-alert]='0 test_alert reads'
+    [data]='0 list_data reads'
+    [job]='1 job_all changes'
+    [run]='1 run_now changes'
+    [stand-in]='1 start_stand_in changes'
+    [uninstall]='0 uninstall_all changes'
+    [hand-back]='0 hand_back changes'
+    [kubernetes]='1 kubernetes_option changes'
+    [status]='0 status_all reads'
+    [inspect]='0 inspect_all reads'
+    [lock]='0 true reads quick'
+    [unlock]='0 unlock reads quick'
+    [take-lock]='0 take_lock reads'
+    [send]='1 send_data changes'
+    [resume]='0 resume_users changes'
+    [receive]='1 receive_data changes'
+    [checksum]='1 print_checksum reads'
+    [received]='2 record_received changes'
+    [moved]='2 record_moved changes'
+    [add-gates]='0 add_gates changes'
+    [remove-gates]='0 remove_gates changes'
+    [drain]='2 drain_option changes'
+    [undrain]='2 drain_option changes'
+    [acme]='1 acme_action changes'
+    [backup]='1 backup_option changes'
+    [await-servers]='1 await_servers changes'
+    [one-off]='1 prepare_one_off changes'
+    [fetch]='1 fetch_image changes'
+    [layers]='0 report_layers changes'
+    [save]='1 save_build reads'
+    [load]='2 load_build changes'
+    [maintain]='1 maintain changes'
+    [record]='0 write_records changes'
+    [revert]='0 revert_firewall changes'
+)
+
+# --- the options -----------------------------------------------------------------------------------------------------
+# Owns the command line.
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
@@ -190,25 +288,21 @@ JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORIN
 DRY_RUN='' DRY=''
 
 usage() {
-    sed -n 's/^#   //p' "$HERE/install.sh" >&2
+    sed -n '/^# For .rancher-gen deploy/q; s/^#   //p' "$HERE/install.sh" >&2
     exit 2
+}
+
+choose_action() { # OPTION, and the arguments after it
+    local row=${ACTIONS[${1#--}]-}
+    if [[ -z $row || $1 == --install ]] || [ "$#" -le "${row%% *}" ]; then usage; fi
+    ACTION=${1#--} OPERANDS=("${@:2:${row%% *}}")
+    if [[ $row == *' reads'* ]]; then DRY=yes; fi
 }
 
 read_options() { # ARGUMENTS
     while [ "$#" -gt 0 ]; do
         case $1 in
-        --health | --data | --status | --inspect | --lock | --unlock | --take-lock) ACTION=${1#--} DRY=yes ;;
-        --confirm | --restart | --open | --pull | --uninstall | --hand-back | --resume | --record | --revert | --add-gates | --remove-gates) ACTION=${1#--} ;;
-        --checksum) ACTION=checksum OPERANDS=("${2-}") DRY=yes && shift ;;
-        --send | --receive | --job | --await-servers | --run | --one-off | --fetch | --acme | --stand-in | --kubernetes) ACTION=${1#--} OPERANDS=("${2-}") && shift ;;
-        --received | --moved | --drain | --undrain) ACTION=${1#--} OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
-        --backup) ACTION=backup && read -ra OPERANDS <<<"${2-}" && shift ;;
-        --maintain) ACTION=maintain OPERANDS=("${2-}") && shift ;;
         --reboot-need) REBOOT_NEED=yes ;;
-        --layers) ACTION=layers ;;
-        --problems | --test-alert) ACTION=${1#--} DRY=yes ;;
-        --save) ACTION=save OPERANDS=("${2-}") DRY=yes && shift ;;
-        --load) ACTION=load OPERANDS=("${2-}" "${3-}") && { shift 2 || usage; } ;;
         --hold | --skip-jobs) JOB_OPTION=${1#--} ;;
         --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
         --keep) KEPT+=" ${2-}" && shift ;;
@@ -239,6 +333,7 @@ read_options() { # ARGUMENTS
             ROOT=$(cd "${2:-none}" && pwd) || die "--root needs a folder that is there"
             shift
             ;;
+        --?*) choose_action "$@" && shift "${#OPERANDS[@]}" ;;
         *) usage ;;
         esac
         shift || usage
@@ -250,30 +345,11 @@ read_options() { # ARGUMENTS
 
 is_left() { [[ "$LEFT " == *" $1 "* ]]; } # SERVICE
 
-OPTIONS=/run/rancher-gen-install.options
-# The lines of that file.
-STORED_OPTIONS='MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED KEPT START SNAPSHOT RESTORING LEFT ACCEPTED'
-
-store_options() {
-    local name values=()
-    for name in $STORED_OPTIONS; do values+=("${!name}"); done
-    write_file "$OPTIONS" "${values[@]}" # never empty
-}
-
-# --confirm goes on with the options of the run that loaded the firewall, unless it has its own.
-recall_options() {
-    local name value
-    if [ ! -e "$OPTIONS" ]; then return; fi
-    for name in $STORED_OPTIONS; do
-        IFS= read -r value
-        if [ -z "${!name}" ] || [ "$name" = ACCEPTED ]; then printf -v "$name" %s "${!name}$value"; fi
-    done <"$OPTIONS"
-    change rm -f "$OPTIONS"
-}
+# Succeeds for the actions that tell people about the node. They report what they can without Docker.
+is_report() { [[ $ACTION == health || $ACTION/$HOLDER == status/ ]]; }
 
 # --- the result for programs, which --result prints as the last line ----------------------------------------------
 # Owns the output for people and for programs, and the end of a run that fails.
-# Shares: RESULT
 
 declare -A RESULT=() RESULT_LISTS=()
 
@@ -313,13 +389,8 @@ print_result() {
     printf 'result {%s}\n' "${line#,}"
 }
 
-on_exit() {
-    if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
-    if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
-    if [ -n "$WITH_RESULT" ]; then print_result; fi
-}
-
 say() {
+    stop_in_doubt
     echo "$*"
     case $* in
     '  note: '*) report_text notes "${1#'  note: '}" ;;
@@ -328,6 +399,8 @@ say() {
 }
 
 die() {
+    # The message could be a conclusion from a missing answer.
+    stop_in_doubt
     echo "install.sh: $*" >&2
     advise_on_accepting
     report error "$(json "$*")"
@@ -365,6 +438,42 @@ advise_on_accepting() {
     fi
 }
 
+# --- problems --------------------------------------------------------------------------------------------------------
+# Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
+
+PROBLEM_LINES=''
+
+# KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
+problem() { # KIND NAME TEXT
+    report_row problems "$@"
+    PROBLEM_LINES+="problem$TAB$1$TAB$2$TAB$3"$'\n'
+}
+
+# An open problem neither ends nor counts again.
+undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
+
+# In a reason, the output of other programs follows the first colon.
+service_problem() { # NAME REASON
+    local reason=${2%%:*}
+    problem service "$1" "$1 is not healthy: ${reason%%. *}"
+}
+
+# An event is an alert for so many seconds, so that three rounds of the watcher see it. `status` shows it for a day.
+ALERT_SECONDS=600 WARNING_SECONDS=86400
+
+# The text ends with the command, which the watcher repeats as the next step.
+broken_promise() { problem "$1" "$2" "$3. $4: $5"; } # KIND NAME "PROBLEM. CONSEQUENCE" ADVICE COMMAND
+
+past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
+    if [ "$1" -lt "$ALERT_SECONDS" ]; then
+        broken_promise "${@:2}"
+    elif [ "$1" -lt "$WARNING_SECONDS" ]; then
+        report_row problems "$2" "$3" "$4. $5: $6"
+    fi
+}
+
+operator_command() { echo "rancher-gen $1 FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}${2:+ $2}"; } # SUBCOMMAND [WORDS]
+
 # --- waiting ------------------------------------------------------------------------------------------------------
 # Owns the lines that say what this script waits for, and how to end the wait. `rancher-gen deploy` prints them too.
 
@@ -378,24 +487,22 @@ waiting_for() { # SUBJECT REMEDY|'' COMMAND...
     {
         "${@:3}" || outcome=$?
         echo >&9
-    } 9> >(exec 8>&- && read -rt "${SILENCE:-3}" || [ "$?" -le 128 ] || { announce_wait "$1" "$2" && read -r; })
+    } 9> >(exec 4>&- 5>&- 8>&- && read -rt "${SILENCE:-3}" || [ "$?" -le 128 ] || { announce_wait "$1" "$2" && read -r; })
     return "$outcome"
 }
 
-job_remedy() { echo "To end it, run on $NODE: systemctl stop $(job_unit "$1")"; } # JOB
-
 # --- changes to the machine ---------------------------------------------------------------------------------------
 # Owns the only way to change the machine, so a dry run changes nothing. A file that it writes is on the disk when it returns.
-# Shares: STILL
 
 # Set while an installation has found nothing to change.
 STILL=''
 
 mark_changed() { STILL=''; }
 
-# A program that runs on in the background must not keep the lock, which is descriptor 8.
+# A program that runs on in the background must keep neither the lock, which is descriptor 8, nor the output (4 and 5).
 change() { # COMMAND...
-    [ -n "$DRY" ] || "$@" 8>&-
+    stop_in_doubt
+    [ -n "$DRY" ] || "$@" 4>&- 5>&- 8>&-
 }
 
 # The files of a deployment in /run are no part of the node's state, so the actions that only report can change them too.
@@ -472,1477 +579,8 @@ copy_whole() { # FROM TO
     change cp -aT "$1" "$2.rancher-gen-new" && { [ -L "$1" ] || change sync "$2.rancher-gen-new"; } && change mv -fT "$2.rancher-gen-new" "$2"
 }
 
-stage_all() { # SOURCE<tab>TARGET of each file
-    local line paths=()
-    for line; do
-        paths+=("$ROOT${line#*"$TAB"}.rancher-gen-new")
-        stage "${line%%"$TAB"*}" "${line#*"$TAB"}" && continue
-        change rm -f "${paths[@]}" # never empty
-        cannot_write "$ROOT${line#*"$TAB"}"
-    done
-    # Otherwise a power loss can leave an empty file in place of the earlier one.
-    [ "$#" = 0 ] || change sync "${paths[@]}" || cannot_write "${paths[0]%.rancher-gen-new}" # never empty
-}
-
-put_staged() { # SOURCE<tab>TARGET of each file
-    local target folders=()
-    for target in "${@#*"$TAB"}"; do
-        say "  put $target"
-        change mv -f "$ROOT$target.rancher-gen-new" "$ROOT$target" || die "$target cannot be written"
-        folders+=("$ROOT${target%/*}/")
-    done
-    [ "$#" = 0 ] || change sync "${folders[@]}" || cannot_write "$ROOT$target" # never empty
-}
-
-# --- the lock of a deployment -------------------------------------------------------------------------------------
-# Owns the file that tells which deployment may change this node.
-# Shares: LOCK_HOLDER LOCK_STATE
-
-# Its lines are the holder, the uptime at which it expires, the holder's folder, and `planning` until the steps begin.
-# A change of the clock does not affect it.
-DEPLOYMENT=/run/rancher-gen-deployment
-
-# Descriptor 7 makes reading and writing the lock one step.
-read_lock() { # sets LOCK_HOLDER, LOCK_FOLDER, LOCK_STATE and UPTIME; succeeds if the lock has not expired
-    local expiry=0
-    LOCK_HOLDER='' LOCK_FOLDER='' LOCK_STATE=''
-    IFS=. read -r UPTIME _ </proc/uptime
-    if [ -e "$DEPLOYMENT" ]; then { IFS= read -r LOCK_HOLDER && read -r expiry && read -r LOCK_FOLDER && read -r LOCK_STATE; } <"$DEPLOYMENT"; fi
-    LOCK_SECONDS=$((expiry - UPTIME))
-    [ "$LOCK_SECONDS" -gt 0 ]
-}
-
-report_lock() { report lock "{\"holder\":$(json "$LOCK_HOLDER"),\"seconds\":$LOCK_SECONDS}"; }
-
-refuse_if_locked() {
-    if ! read_lock || [ "$LOCK_HOLDER" = "$HOLDER" ]; then return; fi
-    report_lock
-    die "a deployment by $LOCK_HOLDER holds the lock of this node, and nothing was changed. Wait until it has ended. If it was interrupted, the lock expires in $LOCK_SECONDS s"
-}
-
-# `rancher-gen deploy` keeps its files and the new secrets in a folder that has the lock's name and a suffix.
-remove_holder_folder() {
-    if [[ $LOCK_FOLDER == "$DEPLOYMENT".*/nodes/* ]]; then rm -rf "${LOCK_FOLDER%/nodes/*}"; fi
-}
-
-# Only the first call takes the lock. If another deployment had it meanwhile, the holder's plan is out of date.
-hold_lock() { # take|renew
-    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
-    refuse_if_locked
-    if [ "$LOCK_HOLDER" != "$HOLDER" ]; then
-        [ "$1" = take ] || die "this deployment has lost the lock of this node. Run it again"
-        if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
-        remove_holder_folder
-    fi
-    if [[ $1 == take || $ACTION/$JOB_OPTION == lock/hold ]]; then write_lock planning; else write_lock changing; fi
-    exec 7>&-
-    if [[ $1 == take && -e ${HERE%/nodes/*}/other-storage.env ]]; then forget_other_storage </dev/null >/dev/null 2>&1 & fi
-}
-
-# An interrupted command releases no lock, and would leave the secrets of another environment here.
-# The lock can also lapse for a while during the survey, when a package is installed.
-forget_other_storage() {
-    trap '' HUP
-    while { read_lock || [ "$LOCK_SECONDS" -gt -240 ]; } && [ "$LOCK_HOLDER" = "$HOLDER" ]; do sleep 5; done
-    rm -f "${HERE%/nodes/*}/other-storage.env"
-}
-
-write_lock() { # STATE
-    { printf '%s\n' "$HOLDER" "$((UPTIME + LEASE))" "$HERE" "$1" >"$DEPLOYMENT.new" && mv -f "$DEPLOYMENT.new" "$DEPLOYMENT"; } ||
-        die "$DEPLOYMENT cannot be written"
-}
-
-overwrite_lock() {
-    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
-    read_lock
-    write_lock planning
-    exec 7>&-
-}
-
-# The former holder can be in the middle of a step, which needs its files. Afterwards a script refuses each of its calls,
-# also when this deployment has ended.
-take_lock_over() {
-    local folder reply
-    read_lock
-    folder=$LOCK_FOLDER
-    overwrite_lock
-    exec 8>>"$LOCK" || exit 1
-    flock -n 8 || announce_other_run
-    until flock --timeout 10 8; do overwrite_lock; done
-    if [[ $folder != "$DEPLOYMENT".*/nodes/* || $folder == "$HERE" ]]; then return; fi
-    reply="result {\"lock\":{\"holder\":$(json "$HOLDER"),\"seconds\":0}}"
-    rm -rf "${folder%/nodes/*}" && mkdir -p "$folder" &&
-        printf 'echo %q >&2; echo %q; exit 1\n' "$HOLDER has taken the lock over, so this deployment changes nothing more" "$reply" >"$folder/install.sh"
-}
-
-release_lock() {
-    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
-    read_lock
-    if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
-        rm -f "$DEPLOYMENT"
-        remove_holder_folder
-    fi
-    exec 7>&-
-}
-
-respect_lock() {
-    case $ACTION/${HOLDER:+holder}/$DRY in
-    unlock/* | take-lock/*) ;;
-    inspect/holder/* | status/holder/*) change_lock hold_lock take ;;
-    */holder/*) change_lock hold_lock renew ;;
-    */yes) if read_lock; then report_lock; fi ;;
-    # A timer could start the job too.
-    run/*) { read_lock && [ "$LOCK_STATE" = planning ]; } || refuse_if_locked ;;
-    *) refuse_if_locked ;;
-    esac
-}
-
-# --- files: SOURCE<tab>TARGET, a line each ------------------------------------------------------------------------
-# Owns the comparison of this folder with the installed files, their installation, and the list of them.
-# Shares: DROP FOLDERS NEW NEW_RULES PUT
-
-goes() { # SOURCE TARGET
-    if [ -f "$1" ]; then printf '%s\t%s\n' "$1" "$2"; fi
-}
-
-files() {
-    local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
-        goes "$source" "$ETC/${source#"$HERE"/}"
-    done
-    for name in $SETS; do
-        source=$HERE/iptables/$name.ipset
-        if [ -e "$source" ]; then continue; fi
-        source=$HERE/../../cluster/iptables/$name.ipset
-        [ -e "$source" ] || die "the set $name is neither in this folder nor in ../../cluster/iptables: copy that too, or render with --node $NODE"
-        goes "$source" "$ETC/iptables/$name.ipset"
-    done
-    for source in "$HERE"/systemd/* "$HERE"/systemd/*.service.d/*; do
-        name=${source#"$HERE"/systemd/}
-        case $name in
-        rancher-gen-firewall.service | rancher-gen-firewall@* | docker.service.d/*-firewall.conf)
-            # Without the rules, the unit would fail and keep the engine from starting.
-            if [ ! -e "$HERE/iptables/firewall.sh" ]; then continue; fi
-            ;;
-        esac
-        goes "$source" "$UNITS/$name"
-    done
-    for name in server.conf agent.conf secrets.conf.example; do goes "$HERE/rancher/$name" "$RANCHER/$name"; done
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
-    fi
-    process_files
-    alert_files
-    # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
-    goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
-    goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
-    # It tells people at their login that the firewall waits for them.
-    goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
-    if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
-}
-
-# The engine's file can also say where its containers and volumes are, so a file that somebody else wrote stays as it is.
-engine_settings() {
-    local refusal
-    if [ -e "$ROOT$DAEMON" ] && ! ours "$DAEMON" &&
-        tr -d '[:space:]' <"$ROOT$DAEMON" | grep -q '"allow-direct-routing":true'; then
-        return
-    fi
-    # Docker does not start with a setting that it does not know.
-    if live && ! refusal=$(dockerd --validate --config-file "$HERE/docker/daemon.json" 2>&1); then
-        say "  leave out $DAEMON, because Docker would not start with it: $refusal" >&2
-        say "  no other host reaches containers at their own addresses: update Docker to 28.2 or later, then run this again" >&2
-    elif [ ! -e "$ROOT$DAEMON" ] || ours "$DAEMON"; then
-        goes "$HERE/docker/daemon.json" "$DAEMON"
-    else
-        die "$DAEMON lacks a setting without which no other host reaches containers at their own addresses: add \"allow-direct-routing\": true there, then: systemctl restart docker"
-    fi
-}
-
-digest() { # FILE
-    local line
-    line=$(sha256sum <"$1")
-    echo "${line%% *}"
-}
-
-# The texts are on no command line, because printf is part of the shell.
-digest_of() { # TEXTS
-    local line
-    line=$(printf '%s\0' "$@" | sha256sum)
-    echo "${line%% *}"
-}
-
-mode_of() { # TARGET: sets FILE_MODE
-    FILE_MODE=${MODES_OF["${1#"$ETC"/}"]-}
-    case $FILE_MODE:$1 in
-    :/etc/profile.d/*) FILE_MODE=644 ;;
-    :*.sh) FILE_MODE=755 ;;
-    :*) FILE_MODE=644 ;;
-    *) FILE_MODE=${FILE_MODE#0} ;;
-    esac
-}
-
-# Succeeds if a file has the mode and owner that it should have.
-has_mode() { # TARGET "MODE UID:GID" of the file
-    local owner=${OWNERS_OF["${1#"$ETC"/}"]-}
-    mode_of "$1"
-    [ "${2% *}" = "$FILE_MODE" ] && { [ -z "$owner" ] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
-}
-
-# Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
-ours() { # TARGET
-    if is_original "$1"; then return; fi
-    [ -e "$LIST" ] && file_has_line "$LIST" "$(digest "$ROOT$1")  $1"
-}
-
-listed() { # all targets of earlier runs
-    if [ -e "$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$LIST" | sort -u; fi
-}
-
-# --- the plan -----------------------------------------------------------------------------------------------------
-
-PUT=()     # SOURCE<tab>TARGET of files that are new or differ
-DROP=()    # targets that an earlier run installed and this folder does not have
-KEEP=()    # targets that somebody else made or edited
-NEW=()     # the list of files that will be installed
-FOLDERS=() # folders that will be made
-
-# Set if a file of the firewall changes in more than its comments.
-NEW_RULES=''
-
-without_comments() { # FILE
-    sed -E '/^[[:space:]]*#/d; /^-A /s/ -m comment --comment "([^"\\]|\\.)*"//' "$1"
-}
-
-differs_in_comments_only() { # SOURCE TARGET
-    [ -e "$ROOT$2" ] && [ "$(without_comments "$1")" = "$(without_comments "$ROOT$2")" ]
-}
-
-note_folders_of() { # TARGET
-    local folder=${1%/*}
-    while [ ! -d "$ROOT$folder/" ]; do
-        FOLDERS+=("folder  $folder")
-        folder=${folder%/*}
-    done
-}
-
-is_planned() { # TARGET
-    local IFS=$'\n'
-    [[ ${NEW[*]}$IFS == *"  $1$IFS"* ]]
-}
-
-plan() {
-    local all source target sum paths
-    local -A sums=() modes=()
-    PUT=() DROP=() KEEP=() NEW=() FOLDERS=()
-    if live; then
-        load_secrets
-        fill_process_files
-        gate_new_config
-    fi
-    all=$(files) || exit 1
-    [ -n "$all" ] || die "there is nothing here to install"
-    # One process reads all files. It escapes unusual names, so `digest` reads those again.
-    mapfile -t paths <<<"${all//$TAB/$'\n'$ROOT}"
-    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done < <(sha256sum -- "${paths[@]}" 2>/dev/null) # never empty
-    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}" 2>/dev/null) # never empty
-    while IFS=$TAB read -r source target; do
-        sum=${sums[$source]-$(digest "$source")}
-        NEW+=("$sum  $target")
-        note_folders_of "$target"
-        if [ -e "$ROOT$target" ]; then
-            if [ "$sum" = "${sums[$ROOT$target]-$(digest "$ROOT$target")}" ]; then
-                if has_mode "$target" "${modes[$ROOT$target]-}"; then continue; fi
-            elif ! ours "$target" && ! is_package_default "$target"; then
-                KEEP+=("$target")
-            fi
-        fi
-        case $target in
-        "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
-        "$ETC"/compose*.yaml)
-            # A newer file restarts supervised containers, so new comments wait for the next change.
-            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
-                NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
-                continue
-            fi
-            ;;
-        esac
-        PUT+=("$source$TAB$target")
-    done <<<"$all"
-    note_folders_of "$STATE"
-    while IFS= read -r target; do
-        if is_planned "$target"; then continue; fi
-        if [ ! -e "$ROOT$target" ]; then
-            if has_original "$target"; then DROP+=("$target"); fi
-            continue
-        fi
-        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
-        DROP+=("$target")
-        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
-        ours "$target" || KEEP+=("$target")
-    done < <(listed)
-    if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
-        if [ -e "$LIST" ] && [ ! -s "$LIST" ]; then
-            die "the list of installed files, $LIST, is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
-        fi
-        echo "install.sh: these files were edited, or existed before, and nothing was changed:" >&2
-        printf '  %s\n' "${KEEP[@]}" >&2 # never empty
-        die "look at them, then run it again with --accept edited-files to replace them"
-    fi
-    if dropped "$FIREWALL" && refuses firewall-removal; then
-        die "this folder has no firewall, and the installed one would go; --accept firewall-removal removes it"
-    fi
-}
-
-dropped() { # TARGET
-    local IFS=$'\n'
-    has_line "${DROP[*]-}" "$1"
-}
-
-changed() { [ -n "${PUT[*]-}" ] || [ -n "${DROP[*]-}" ] || [ -n "$INTERRUPTED" ]; }
-
-show_differences() {
-    local line target
-    for line in ${PUT[@]+"${PUT[@]}"}; do
-        target=${line#*"$TAB"}
-        if has_secret "$target"; then
-            say "$target changes. It is not shown, because it contains a secret"
-        else
-            diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
-        fi
-    done
-}
-
-# --- writing ------------------------------------------------------------------------------------------------------
-
-# A new file is written beside the old one. So a full disk changes nothing.
-stage() { # SOURCE TARGET
-    local owner=${OWNERS_OF["${2#"$ETC"/}"]-}
-    mode_of "$2"
-    { [ -d "$ROOT${2%/*}/" ] || change mkdir -p "$ROOT${2%/*}"; } && change install -m "$FILE_MODE" "$1" "$ROOT$2.rancher-gen-new" || return 1
-    [ -z "$owner" ] || change chown "$(numeric_owner "$owner")" "$ROOT$2.rancher-gen-new"
-}
-
-write_list() { # LINES
-    local lines
-    if [ -n "$DRY" ]; then return; fi
-    lines=$(printf '%s\n' "$@" | grep . | sort -u)
-    [ -n "$lines" ] || cannot_write "$LIST"
-    # With the digest of a file, other users could test guesses of its secret.
-    if [ -n "$FILLED_FILES" ]; then write_private "$LIST" "$lines"; else write_file "$LIST" "$lines"; fi
-}
-
-take_away() { # TARGET
-    if has_original "$1"; then restore_original "$1" && return; fi
-    if [ -e "$ROOT$1" ]; then say "  remove $1"; fi
-    change rm -f "$ROOT$1" "$ROOT$1.rancher-gen-new" || die "$1 cannot be removed"
-}
-
-take_away_folders() { # FOLDERS as the list has them: those that are empty now
-    local folder
-    printf '%s\n' "$@" | sort -r | while read -r _ folder; do
-        if [ -d "$ROOT$folder" ]; then change rmdir --ignore-fail-on-non-empty "$ROOT$folder"; fi
-    done
-}
-
-install_files() { # [firewall]: only the files that the firewall needs
-    local line target old=() folders=() staged=() rest=()
-    say "$NODE: files"
-    keep_originals
-    for line in ${PUT[@]+"${PUT[@]}"}; do
-        target=${line#*"$TAB"}
-        case ${1-}$target in
-        "firewall$ETC/iptables/"* | firewall/etc/profile.d/* | /*) staged+=("$line") ;;
-        *) rest+=("$line") ;;
-        esac
-    done
-    if [ -e "$LIST" ]; then
-        mapfile -t old <"$LIST"
-        mapfile -t folders < <(grep '^folder ' "$LIST")
-    fi
-    folders+=(${FOLDERS[@]+"${FOLDERS[@]}"})
-    # Old and new files are both ours until all are in place, so that an interrupted run can be repeated.
-    write_list ${old[@]+"${old[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
-    stage_all ${staged[@]+"${staged[@]}"}
-    if [ -n "$NEW_RULES" ]; then
-        # If the host restarts before the new rules are loaded, the present ones return.
-        if live && [ -e "$HERE/iptables/firewall.sh" ]; then
-            change bash "$HERE/iptables/firewall.sh" prepare || die "the present firewall could not be saved, and nothing was changed"
-        fi
-        write_file "$UNFINISHED"
-    elif [ ! -e "$UNFINISHED" ]; then
-        write_file "$UNFINISHED" "$FIREWALL_IS_LOADED"
-    fi
-    put_staged ${staged[@]+"${staged[@]}"}
-    if [ -n "${1-}" ]; then
-        PUT=(${rest[@]+"${rest[@]}"}) NEW_RULES=''
-        return
-    fi
-    for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
-    if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
-    write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
-    forget_originals
-}
-
-# --- records ------------------------------------------------------------------------------------------------------
-
-# The next version and programs on other hosts read this.
-record() {
-    if live && ! file_has_line "$STATE/node" "$NODE"; then write_file "$STATE/node" "$NODE"; fi
-}
-
-copy_this_folder() { # TO healthy|first
-    local name
-    rm -rf "$1" && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
-    # These belong to one deployment.
-    rm -f "$1/pins" "$1/salt"
-    for name in $SETS; do
-        [ -e "$1/iptables/$name.ipset" ] || cp "$HERE/../../cluster/iptables/$name.ipset" "$1/iptables/" || return
-    done
-    if [ "$2" = healthy ]; then : >"$1/healthy" || return; fi
-    find "$1" ! -type l -exec sync {} +
-}
-
-# A copy of this folder stays on the node: the last one whose containers were healthy, to go back to and to uninstall with.
-keep_folder() { # healthy|first
-    local new=$STATE/folder.new
-    if ! live || [ "$HERE" = "$STATE/folder" ]; then return; fi
-    if [ "$1" = first ] && [ -e "$STATE/folder" ]; then return; fi
-    if change copy_this_folder "$new" "$1" 2>/dev/null; then
-        change rm -rf "$STATE/folder" && change mv "$new" "$STATE/folder"
-    else
-        change rm -rf "$new"
-        say "  $STATE/folder keeps the version before, because the disk is full"
-    fi
-}
-
-# --- the definitions of containers --------------------------------------------------------------------------------
-# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text.
-# Shares: DEFINITIONS
-#
-# definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
-#   topology     the name of the cluster; its FILE is `-`
-#   digest       of the compose file without its comments, which an installation does not replace by themselves
-#   container    the name of a container
-#   image        its image
-#   mount        a folder, file or volume that it mounts
-#   writable     the same, unless the mount is read-only
-#   log-driver   its log driver, if the file names one
-#
-# The lines of a file count only while it has that digest. The file can be of another version than the table: during an
-# interrupted run, while its job is held or runs first, and after an edit.
-
-DEFINITIONS=definitions.list
-
-defined_in() { # KIND COMPOSE-FILES: prints the values, and skips files that do not exist
-    local file
-    for file in "${@:2}"; do
-        if [ ! -f "$file" ]; then continue; fi
-        if table_describes "$file"; then
-            table_values "${file%/*}" "${file##*/}" "$1"
-        else
-            search_compose_file "$1" "$file"
-        fi
-    done
-}
-
-defined_topology() { # FOLDER: fails if the name is unknown
-    local name
-    name=$(table_values "$1" - topology)
-    if [ -n "$name" ]; then echo "$name"; else defined_in topology "$1"/compose*.yaml | grep -m1 .; fi
-}
-
-is_mounted_by() { # FOLDER|VOLUME COMPOSE-FILES
-    local sources
-    sources=$(defined_in mount "${@:2}")
-    has_line "$sources" "$1" || has_line "$sources" "$1/"
-}
-
-table_describes() { # COMPOSE-FILE
-    local sum table=${1%/*}/$DEFINITIONS
-    [ -f "$table" ] || return 1
-    sum=$(sed '/^[[:space:]]*#/d' "$1" | sha256sum)
-    file_has_line "$table" "${1##*/}${TAB}digest$TAB${sum%% *}"
-}
-
-table_values() { # FOLDER FILE KIND
-    local file kind value
-    if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
-    while IFS=$TAB read -r file kind value; do
-        if [[ $file == "$2" && $kind == "$3" ]]; then printf '%s\n' "$value"; fi
-    done <"$1/$DEFINITIONS"
-}
-
-# Releases up to 0.1.3 have no table. This relies on the layout of their files, and can also print words that are no mounts.
-search_compose_file() { # KIND COMPOSE-FILE
-    case $1 in
-    topology) sed -n '1s/.*Rendered by rancher-gen from the topology \([^ ]*\)[.;] .*/\1/p' "$2" ;;
-    container) sed -n '/^    container_name: / { s///; s/"//g; p }' "$2" ;;
-    image) sed -n '/^    image: / { s///; s/"//g; p }' "$2" ;;
-    mount) grep -o '"[^":]\+:' "$2" | sed 's/^"//; s/:$//' ;;
-    writable) sed -nE '/:ro(,.*)?"$/d; s/^      - "([^":]*):.*/\1/p' "$2" ;;
-    log-driver) sed -n 's/.*driver: "\([^"]*\)".*/\1/p' "$2" ;;
-    esac
-}
-
-# Only for the copy of a file with one container, which is never installed.
-replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
-
-# Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
-remove_mount() { # COMPOSE-FILE SOURCE
-    local text
-    text=$(grep -vF -- "- \"$2:" "$1" | awk 'key && /^      - / { print key } { key = "" } $0 == "    volumes:" { key = $0; next } { print }')
-    printf '%s\n' "$text" >"$1"
-}
-
-# Prints a compose file with the service `one-off`: one container, without all that leads clients to it or keeps it running.
-# The file of a job has only one. VARIABLES, a list in JSON, replace its environment.
-one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
-    local name=$2
-    if [[ $1 == */compose.job@* ]]; then name=''; fi
-    variables=${3//\$/\$\$} awk -v name="$name" '
-        BEGIN { variables = ENVIRON["variables"]; has_health_checks = 1 }
-        /^ *#/ { next }
-        /^[^ ]/ { section = $1 }
-        /^version: .?2(\.0)?.?$/ { has_health_checks = 0 }
-        section == "name:" { next }
-        section != "services:" || /^[^ ]/ { print; next }
-        /^  [^ ]/ {
-            gsub(/[ ":]/, "")
-            is_chosen = name == "" || $0 "" == name ""
-            if (!is_chosen) next
-            print "  one-off:\n    logging: {driver: none}"
-            if (has_health_checks) print "    healthcheck: {disable: true}"
-            if (variables != "") print "    environment: " variables
-            next
-        }
-        !is_chosen { next }
-        /^    [^ ]/ { key = $1 }
-        key ~ /^(container_name|hostname|mac_address|ports|expose|labels):/ { next }
-        key ~ /^(command|depends_on|restart|healthcheck|logging|stdin_open|tty):/ { next }
-        key == "environment:" && variables != "" { next }
-        # The aliases and the fixed addresses.
-        key == "networks:" && /^        / { next }
-        key ~ /^(network_mode|pid|ipc):/ { sub(/service:/, "container:") }
-        { print }' "$1"
-}
-
-# --- the installed version ----------------------------------------------------------------------------------------
-# Owns the questions about the installed units. They work from any folder, and on nodes that version 0.1 installed.
-
-# The link answers much faster than systemctl.
-unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
-
-find_installed_mode() { # sets `mode` of the caller
-    for mode in managed static; do
-        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
-    done
-    return 1
-}
-
-installed_mode() {
-    local mode
-    if find_installed_mode; then echo "$mode"; fi
-}
-
-compose_file_of() { # UNIT
-    local line
-    [ -e "$UNITS/$1" ] || return 0
-    while IFS= read -r line; do
-        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then echo "${BASH_REMATCH[1]}" && return; fi
-    done <"$UNITS/$1"
-}
-
-# A line for each container of the enabled mode: its unit and its name.
-installed_containers() { # [names]: only the names
-    local mode target line unit file name
-    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
-    while IFS= read -r line; do
-        [[ $line == Wants=* ]] || continue
-        for unit in ${line#Wants=}; do
-            if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
-            file=$(compose_file_of "$unit")
-            [ -n "$file" ] || continue
-            if [ -n "${1-}" ]; then unit=''; fi
-            for name in $(defined_in container "$file"); do echo "${unit:+$unit }$name"; done
-        done
-    done <"$target"
-}
-
-present_containers() { installed_containers names && kept_containers; }
-
-# --- the state of containers --------------------------------------------------------------------------------------
-# Owns the state of containers as it was last read from Docker.
-# Shares: FACT FACTS
-
-# A start of `docker` costs as much as thirty small programs, so one call reads many containers.
-# By the name of a container: its state when `look_at` last read it, or nothing if it did not exist.
-declare -A FACTS=()
-
-# `index` makes Docker use the engine's own JSON, where a key can be missing. Docker before 1.12 has no `Health`.
-look_at() { # NAMES of containers and processes
-    local name line containers=()
-    for name; do
-        if ! is_process "$name"; then FACTS[$name]='' containers+=("$name"); fi
-    done
-    if [ -z "${containers[*]-}" ]; then return; fi
-    while IFS='|' read -r name line; do
-        if [[ $name == /?* ]]; then FACTS[${name#/}]=$line; fi
-    done < <(docker inspect --type=container -f '{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
-'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
-'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
-'{{.State.OOMKilled}}|{{.State.Error}}' "${containers[@]}" 2>/dev/null) # never empty
-}
-
-# Sets FACT to the state of a container, and fails if it does not exist. It asks Docker only if `look_at` has not.
-declare -A FACT=()
-facts_of() { # CONTAINER
-    if [ -z "${FACTS[$1]+set}" ]; then look_at "$1"; fi
-    IFS='|' read -r 'FACT[id]' 'FACT[image]' 'FACT[pid]' 'FACT[restarts]' 'FACT[health]' 'FACT[volumes]' 'FACT[running]' \
-        'FACT[restarting]' 'FACT[code]' 'FACT[policy]' 'FACT[started]' 'FACT[out_of_memory]' 'FACT[error]' <<<"${FACTS[$1]-}"
-    FACT[image_id]=${FACT[image]#* } FACT[image]=${FACT[image]% *}
-    [ -n "${FACTS[$1]-}" ]
-}
-
-is_older() { # TIME SECONDS
-    local now
-    printf -v now '%(%s)T' -1
-    [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
-}
-
-# --- folders and volumes ---------------------------------------------------------------------------------------------
-# Owns their paths and identities, for install.sh and backup.sh.
-
-is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
-
-# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
-path_of() { # FOLDER|VOLUME
-    local volume
-    if [[ $1 == /* ]]; then echo "$1" && return; fi
-    volume=$(docker volume inspect "$1") || exit 1
-    is_plain_volume "$volume" || die "the volume $1 is not a plain folder: copy its data yourself"
-    docker volume inspect -f '{{.Mountpoint}}' "$1"
-}
-
-# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
-identity_of() { # PATH
-    local birth inode
-    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
-    # uutils leaves out the fraction here, and has it in the other format.
-    if [[ $birth == [1-9]* && $birth != *.*[1-9]* ]]; then birth=$(date -d "$(stat -Lc %w "$1")" +%s.%N); fi
-    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
-}
-
-# --- stored data: SERVICE<tab>FOLDER, a line each -------------------------------------------------------------------
-# Owns the lists of the folders that services use or have left, and the owners of new folders.
-# Shares: ANONYMOUS
-
-# This text replaces the folder for a service that has no other data.
-ANONYMOUS='an anonymous volume'
-
-anonymous_volumes() { # CONTAINER
-    local volume
-    facts_of "$1" || return
-    for volume in ${FACT[volumes]}; do
-        if [[ $volume =~ ^[0-9a-f]{64}$ ]]; then echo "$volume"; fi
-    done
-}
-
-service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
-    local row name service
-    for row in ${NAMES[@]+"${NAMES[@]}"}; do
-        read -r name service _ <<<"$row"
-        if [ "$name" = "$1" ]; then echo "$service" && return; fi
-    done
-    if [[ $1 =~ _[0-9]+$ ]]; then echo "${1%_*}"; else echo "$1"; fi
-}
-
-used_folders() {
-    local name folder
-    if [ -e "$STATE/node" ] || [ -e "$STATE/data" ]; then
-        if [ -e "$STATE/data" ]; then cat "$STATE/data"; fi
-        return
-    fi
-    # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
-    for name in $(installed_containers names); do
-        docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" 2>/dev/null |
-            while IFS= read -r folder; do
-                if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
-            done
-    done
-}
-
-anonymous_data() { # CONTAINERS
-    local name service with_folder
-    # `rancher-gen status` must not start Docker through its socket.
-    if [ "$#" = 0 ] || { [[ $ACTION == status && -z $HOLDER ]] && docker_is_stopped; }; then return; fi
-    with_folder=$'\n'$(used_folders)
-    for name; do
-        service=$(service_of "$name")
-        if [[ $with_folder == *$'\n'"$service$TAB"* ]]; then continue; fi
-        if [ -n "$(anonymous_volumes "$name")" ]; then echo "$service$TAB$ANONYMOUS"; fi
-    done
-}
-
-# Prints the data of the installed services, and the data that earlier services left on this node.
-list_data() { # [LINES of `unfinished_moves`, if the caller has them]
-    set -- "${1-$(unfinished_moves)}"
-    if ! live; then die "--data is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | sed "s/^/used$TAB/"
-    if [ -e "$STATE/left" ]; then sed "s/^/left$TAB/" "$STATE/left"; fi
-}
-
-# Prints the data that the installed version uses and this folder does not.
-leaving_data() {
-    local name
-    used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
-    for name in $(installed_containers names); do
-        case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
-    done
-}
-
-# An update can stop between the old node of a service and its new one. The next update finds the data in this record.
-record_left_data() {
-    local service folder place
-    while IFS=$TAB read -r service folder; do
-        # `rancher-gen deploy` knows where the data goes, and says that itself.
-        if [[ $ACTION != inspect || ! -e $HERE/record.json ]] && ! is_mounted_by "$folder" "$HERE"/compose*.yaml; then
-            case $folder in /* | "$ANONYMOUS") place=$folder ;; *) place="the volume $folder" ;; esac
-            say "  note: the data of $service stays in $place, and no service of this node uses it now"
-        fi
-        grep -qsxF -- "$service$TAB$folder" "$STATE/left" || append_lines "$STATE/left" "$service$TAB$folder"
-    done < <(leaving_data)
-}
-
-# A starter and Compose cannot take over each other's containers, and Docker gives a new container new anonymous volumes.
-announce_mode_change() {
-    local name volume
-    case $(installed_mode) in '' | "$MODE") return ;; esac
-    for name in $STARTED; do
-        case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) continue ;; esac
-        for volume in $(anonymous_volumes "$name"); do
-            say "  note: in $MODE mode, $name starts with an empty anonymous volume. Its present data stays in the volume $volume"
-        done
-    done
-}
-
-# Docker would create a missing folder for root. A folder that has data keeps its owner.
-create_folders() {
-    local owner path name
-    if [ ! -e "$HERE/folders" ]; then return; fi
-    while IFS=$TAB read -r owner path name; do
-        if [ -e "$path" ]; then
-            if [ ! -d "$path" ] || [ "$(stat -Lc %u "$path")" != 0 ] || [ "$(stat -Lc %u:%g "$path")" = "$owner" ]; then continue; fi
-            if [ -n "$(find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit)" ]; then
-                say "  note: $path has data and belongs to root, so it stays as it is. If $name cannot write there: chown -R $owner $path"
-                continue
-            fi
-        else
-            run mkdir -p "$path"
-        fi
-        run chown "$owner" "$path"
-        mark_changed
-    done <"$HERE/folders"
-}
-
-# --- the owner of data ----------------------------------------------------------------------------------------------
-# Owns the claims to data and the record of copies, and refuses to start a service on an old copy.
-#
-# A node claims a folder with a line in its records `data` or `left`. The old node of a move owns the data until it drops its claim.
-# Before that, the copy is on the disk of the new node, and nothing on the old node can start the service.
-
-# STATE<tab>FOLDER, and the id of --copy if there is one, for each folder of a move, until a service of this node uses it:
-#   partial    a copy is arriving, or was interrupted
-#   complete   a copy has arrived
-#   stale      another node has newer data
-COPIES=$STATE/copies
-
-state_of_copy() { # FOLDER
-    [ ! -e "$COPIES" ] || folder=$1 awk -F"$TAB" '$2 == ENVIRON["folder"] { print $1 }' "$COPIES"
-}
-
-# shellcheck disable=SC2016 # awk expands it
-record_copy() { # FOLDER [STATE]: without a state, the folder leaves the record
-    local line=${2:+$2$TAB$1${COPY:+$TAB$COPY}}
-    if [ ! -e "$COPIES" ] && [ -n "$line" ]; then write_file "$COPIES" "$line" && return; fi
-    folder=$1 line=$line filter_lines "$COPIES" awk -F"$TAB" '$2 != ENVIRON["folder"]; END { if (ENVIRON["line"] != "") print ENVIRON["line"] }'
-}
-
-claims() { cat "$STATE/data" "$STATE/left" 2>/dev/null; }
-
-is_claimed() { has_line "$(claims | cut -f2)" "$1"; } # FOLDER
-
-# shellcheck disable=SC2016 # awk expands it
-drop_claims() { # FOLDER [SERVICE]
-    local record
-    forget_identity "$1"
-    for record in "$STATE/left" "$STATE/data"; do
-        folder=$1 service=${2-} filter_lines "$record" awk -F"$TAB" '$2 != ENVIRON["folder"] || ENVIRON["service"] != "" && $1 != ENVIRON["service"]'
-    done
-}
-
-holds_service() { # SERVICE
-    local name
-    # A job without a schedule is never among the held services.
-    if [ -e "$EXPECTED" ] && has_line "$(waits_for_data)" "$1$TAB$1"; then return 0; fi
-    for name in $HELD; do
-        if [ "$(service_of "$name")" = "$1" ]; then return 0; fi
-    done
-    return 1
-}
-
-# Prints the data of the services that this run starts. A held service can still be waiting for its copy.
-starting_data() {
-    local line
-    if [ ! -e "$HERE/data" ]; then return; fi
-    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/data"
-}
-
-held_data() {
-    local line
-    if [ -z "$HELD" ]; then return; fi
-    while IFS= read -r line; do
-        if holds_service "${line%%"$TAB"*}"; then echo "$line"; fi
-    done < <(used_folders)
-}
-
-# The claims come before the files, because a reboot starts the services of the installed files.
-record_data() {
-    local lines folder
-    record_held_back
-    forget_former_identities
-    record_left_data
-    lines=$(starting_data && held_data)
-    if [ -z "$lines" ]; then change rm -f "$STATE/data" && return; fi
-    if [ "$lines" != "$(cat "$STATE/data" 2>/dev/null)" ]; then write_file "$STATE/data" "$lines"; fi
-    if [ ! -e "$COPIES" ]; then return; fi
-    while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"
-}
-
-# After a complete deployment, a copy that no service uses is only an old one.
-forget_unused_data() {
-    filter_lines "$COPIES" sed -E "s/^(complete|partial)$TAB([^$TAB]*).*/stale$TAB\\2/"
-    change rm -f "$STATE/left"
-}
-
-has_contents() { data_exists "$1" && has_files "$(path_of "$1")"; } 2>/dev/null # FOLDER|VOLUME
-
-# Prints the record, without the old and incomplete copies that have no files any more.
-present_copies() {
-    local state folder id
-    if [ ! -e "$COPIES" ]; then return; fi
-    while IFS=$TAB read -r state folder id; do
-        if [ "$state" = complete ] || docker_is_stopped || has_contents "$folder"; then echo "$state$TAB$folder$TAB$id"; fi
-    done <"$COPIES"
-}
-
-# Stops the run if a service would start on a stale or a partial copy.
-refuse_old_data() { # [SERVICE]: only this one
-    local service folder state problems=''
-    # `rancher-gen deploy` can plan a new copy, so it decides from the report.
-    if ! live || [ ! -e "$COPIES" ] || [ "$ACTION" = inspect ]; then return; fi
-    while IFS=$TAB read -r service folder; do
-        if [ "$service" != "${1-$service}" ] || is_left "$service" || is_claimed "$folder" || ! has_contents "$folder"; then continue; fi
-        case $(state_of_copy "$folder") in
-        stale) state='has moved to another node since' ;;
-        partial) state='is an incomplete copy' ;;
-        *) continue ;;
-        esac
-        problems+=$'\n'"  the data of $service in $(place_of "$folder") $state. To start on it anyway, add: --leave $service"
-    done < <(starting_data)
-    [ -z "$problems" ] || die "no service was changed, because $NODE does not have the newest data:$problems
-To bring the newest data here, use \`rancher-gen deploy --move\`"
-}
-
-# Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
-cluster_data() {
-    grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$STATE/cluster.json" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
-        awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
-}
-
-# Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
-refuse_moved_data() { # the folders and volumes of the old containers, on standard input
-    local folder node service moved problems=''
-    moved=$(cut -sf2 "$COPIES" 2>/dev/null; unfinished_moves | cut -f2)
-    while IFS= read -r folder; do
-        IFS=$TAB read -r node service _ < <(cluster_data | folder=$folder awk -F"$TAB" '$3 == ENVIRON["folder"]')
-        if is_claimed "$folder" || is_left "${service:=$folder}"; then continue; fi
-        if [ "${node:-$NODE}" = "$NODE" ] && ! has_line "$moved" "$folder"; then continue; fi
-        problems+=$'\n'"  the data in $(place_of "$folder") has moved to another node. To start on the old data anyway, add: --leave $service"
-    done < <(sort -u)
-    [ -z "$problems" ] || die "nothing was changed, because the old containers would not have the newest data:$problems
-To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy --move\`"
-}
-
-# Prints SERVICE<tab>FOLDER for the data that version 0.1.2 gave away while its service stayed installed, and so could start again.
-unfinished_moves() {
-    local service folder known mounts HELD
-    if [ ! -e "$STATE/node" ] || [ ! -e "$STATE/cluster.json" ]; then return; fi
-    mounts=$(
-        defined_in writable "$ETC"/compose*.yaml
-        sed -n "s/^data$TAB//p" "$ETC"/processes/*/settings 2>/dev/null
-    )
-    known=$(cut -sf2 "$STATE/data" "$STATE/left" "$COPIES" 2>/dev/null) HELD=$(on_hold)
-    while IFS=$TAB read -r _ service folder; do
-        has_line "$mounts" "$folder" || has_line "$mounts" "$folder/" || continue
-        has_line "$known" "$folder" || holds_service "$service" || echo "$service$TAB$folder"
-    done < <(cluster_data)
-}
-
-report_data() {
-    local state service folder id unfinished
-    unfinished=$(unfinished_moves)
-    while IFS=$TAB read -r state service folder; do report_row data "$state" "$service" "$folder"; done < <(list_data "$unfinished")
-    while IFS=$TAB read -r state folder id; do report_row copies "$state" "$folder" "$id"; done < <(
-        present_copies
-        sed -n "s/^[^$TAB]*$TAB/unfinished$TAB/p" <<<"$unfinished"
-    )
-}
-
-# --- the recorded data, and the folders that are in its place ------------------------------------------------------------
-# Owns the comparison of both, for install.sh and guard.sh. It changes nothing.
-# Shares: IDENTITIES
-
-# IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
-IDENTITIES=/var/lib/rancher-gen/identities
-VOLUMES=/var/lib/docker/volumes
-FSTAB=/etc/fstab
-
-# Prints the path of a folder or volume, or nothing for a missing volume. It fails if the path cannot be known.
-locate_data() { # FOLDER|VOLUME
-    local volume pattern='"Mountpoint": "([^"]*)"'
-    if [[ $1 == /* ]]; then echo "$1" && return; fi
-    if ! command -v docker >/dev/null; then echo "$VOLUMES/$1/_data" && return; fi
-    if docker_is_stopped; then return 1; fi
-    if volume=$(docker volume inspect "$1" 2>&1); then
-        is_plain_volume "$volume" && [[ $volume =~ $pattern ]] && echo "${BASH_REMATCH[1]}"
-    else
-        [[ ${volume,,} == *'no such volume'* ]]
-    fi
-}
-
-# Folders do not count, because Docker creates them for the mounts inside a mount.
-is_empty() { # PATH
-    local found
-    if [ ! -e "$1" ]; then return 0; fi
-    found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
-}
-
-recorded_identity() { # FOLDER|VOLUME
-    local identity folder
-    [ -e "$IDENTITIES" ] || return
-    while IFS=$TAB read -r identity folder; do
-        if [ "$folder" = "$1" ]; then echo "$identity" && return; fi
-    done <"$IDENTITIES"
-    return 1
-}
-
-# Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
-missing_mount_of() { # PATH
-    local path source target options
-    if [ -z "$1" ] || [ ! -e "$FSTAB" ]; then return 1; fi
-    path=$(readlink -m "$1")
-    while read -r source target _ options _ || [ -n "$source" ]; do
-        target=${target//\\040/ } target=${target%/}
-        if [[ $source == '#'* || $target != /* || ,$options, == *,noauto,* || $path/ != "$target"/* ]]; then continue; fi
-        if ! mountpoint -q "$target"; then echo "$target" && return; fi
-    done <"$FSTAB"
-    return 1
-}
-
-# It needs no answer from Docker.
-docker_root() { sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' "$DAEMON" 2>/dev/null | grep . || echo /var/lib/docker; }
-
-# Prints the mount point of the disk that Docker's own folder is missing with.
-missing_mount_of_docker() {
-    local root
-    root=$(docker_root)
-    is_empty "$root" && missing_mount_of "$root"
-}
-
-# Prints one of these words:
-#   recorded    the path has the recorded folder, or nothing tells otherwise
-#   unmounted   it has another folder, and its disk is not mounted
-#   empty       it has no folder, or another one without files
-#   replaced    it has another folder with files, such as a copy, or a database that has started anew
-state_of_data() { # FOLDER|VOLUME PATH
-    local recorded present
-    recorded=$(recorded_identity "$1")
-    if [ -n "$recorded" ]; then present=$(identity_of "$2"); else present=''; fi
-    # With uutils, version 0.1.3 recorded whole seconds.
-    if [[ $present == "$recorded" || ${present%.*} == "${recorded%.000000000}" ]]; then
-        echo recorded
-    elif missing_mount_of "$2" >/dev/null; then
-        echo unmounted
-    elif is_empty "$2"; then
-        echo empty
-    # An inode can change with each mount, and an editor replaces a single file whenever it saves.
-    elif [[ $recorded == *.* && $present == *.* && -d $2 ]]; then
-        echo replaced
-    else
-        echo recorded
-    fi
-}
-
-# A container keeps the folder that it started with, also when a disk is mounted over it or the folder is renamed.
-# Prints a line for each folder or volume of which a running container sees another one than the node:
-# NAME<tab>FOLDER<tab>the path at which the node finds the container's.
-hidden_mounts() { # CONTAINERS
-    local name pid folder source target
-    # shellcheck disable=SC2016 # Docker expands it
-    local format='{{$name := .Name}}{{$pid := .State.Pid}}{{range .Mounts}}{{$name}}|{{$pid}}|{{or (index . "Name") .Source}}|{{.Source}}|{{.Destination}}{{println}}{{end}}'
-    if [ "$#" = 0 ] || docker_is_stopped; then return; fi
-    while IFS='|' read -r name pid folder source target; do
-        if [ "${pid:-0}" = 0 ] || [ ! -d "/proc/$pid/root$target" ] || [ "/proc/$pid/root$target" -ef "$source" ]; then continue; fi
-        # If the target is a symbolic link of the image, it leads somewhere else from here.
-        if grep -qF " $target " "/proc/$pid/mountinfo" 2>/dev/null; then printf '%s\t%s\t%s\n' "${name#/}" "$folder" "/proc/$pid/root$target"; fi
-    done < <(docker inspect --type=container -f "$format" "$@" 2>/dev/null)
-}
-
-# --- data that is gone -----------------------------------------------------------------------------------------------
-# Owns the record of the identities of claimed folders, and refuses to start a service on an empty folder that has replaced its own.
-
-has_no_data() { # FOLDER|VOLUME
-    local path
-    path=$(locate_data "$1") && is_empty "$path"
-}
-
-is_lost() { # FOLDER|VOLUME
-    local path
-    recorded_identity "$1" >/dev/null && path=$(locate_data "$1") &&
-        [[ $(state_of_data "$1" "$path") =~ ^(empty|unmounted)$ ]] && is_claimed "$1"
-}
-
-claimed_folders() { claims | cut -f2 | grep -vxF "$ANONYMOUS" | sort -u; }
-
-# An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
-record_identities() {
-    local folder path identity lines=''
-    while IFS= read -r folder; do
-        identity=$(recorded_identity "$folder")
-        if path=$(locate_data "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
-        if [ -n "$identity" ]; then lines+=${lines:+$'\n'}$identity$TAB$folder; fi
-    done < <(claimed_folders)
-    if [ -n "$lines" ]; then put_setting "$IDENTITIES" "$lines"; else filter_lines "$IDENTITIES" true; fi
-}
-
-# shellcheck disable=SC2016 # awk expands it
-forget_identity() { folder=$1 filter_lines "$IDENTITIES" awk -F"$TAB" '$2 != ENVIRON["folder"]'; } # FOLDER|VOLUME
-
-# Forgets the folders on which a service begins anew: with a new claim, or with --leave.
-forget_former_identities() {
-    local service folder
-    if [ ! -e "$IDENTITIES" ]; then return; fi
-    while IFS=$TAB read -r service folder; do
-        if ! is_claimed "$folder" || { is_left "$service" && is_lost "$folder"; }; then forget_identity "$folder"; fi
-    done < <(starting_data)
-}
-
-refuse_lost_data() { # [SERVICE]: only this one
-    local service folder problems=''
-    # `rancher-gen deploy` knows whether another member has a copy, so it decides from the report.
-    if ! live || [ "$ACTION" = inspect ]; then return; fi
-    while IFS=$TAB read -r service folder; do
-        if [ "$service" != "${1-$service}" ] || is_left "$service" || ! is_lost "$folder"; then continue; fi
-        problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"
-    done < <(starting_data)
-    [ -z "$problems" ] || die "no service was changed, because $NODE has lost data:$problems
-Mount its disk, or restore a backup there, then run this again. For a service with \`backup\`, use \`rancher-gen restore\`"
-}
-
-report_lost_data() {
-    local folder mount
-    if [ ! -e "$IDENTITIES" ]; then return; fi
-    while IFS=$TAB read -r _ folder; do
-        is_lost "$folder" || continue
-        report_text lost-data "$folder"
-        if mount=$(missing_mount_of "$(locate_data "$folder")"); then report_row missing-mounts "$folder" "$mount"; fi
-    done <"$IDENTITIES"
-}
-
-report_empty_data() {
-    local folder
-    if [ ! -e "$HERE/data" ]; then return; fi
-    while IFS= read -r folder; do
-        if has_no_data "$folder"; then report_text empty-data "$folder"; fi
-    done < <(cut -f2 "$HERE/data" | sort -u)
-}
-
-# --- data that the predecessor of this machine had -------------------------------------------------------------------
-# Owns the list of these folders, and holds their services back while they are empty. Nobody watches a first boot, so it cannot refuse.
-# Shares: EXPECTED HELD_BACK
-
-# A folder or volume on each line, until a service claims it.
-EXPECTED=$STATE/expected-data
-# NAME<tab>SERVICE for each container, process or job that waits for the data of a service.
-HELD_BACK=$STATE/held-back
-
-record_expected() { # FOLDER|VOLUME
-    is_claimed "$1" || grep -qsxF -- "$1" "$EXPECTED" || append_lines "$EXPECTED" "$1"
-}
-
-# Prints the lines of HELD_BACK for this run.
-waits_for_data() {
-    local service folder path
-    if ! live || [ ! -e "$EXPECTED" ] || [ ! -e "$HERE/needs.list" ]; then return; fi
-    while IFS=$TAB read -r service folder; do
-        if is_left "$service" || ! grep -qxF -- "$folder" "$EXPECTED"; then continue; fi
-        if path=$(locate_data "$folder") && ! is_empty "$path"; then continue; fi
-        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/needs.list"
-    done <"$HERE/data" | sort -u
-}
-
-why_held_back() { # SERVICE
-    local remedy='Restore the data and deploy'
-    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
-    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
-}
-
-# Prints a service whose missing data keeps a job or one of its servers from starting.
-data_missing_for() { # JOB
-    waits_for_data | awk -F"$TAB" -v names=" $1 $(job_field "$1" 4) " 'index(names, " " $1 " ") { print $2 }' | grep -m1 .
-}
-
-is_held_back() { [ -e "$HELD_BACK" ] && has_line "$(cut -f1 "$HELD_BACK")" "$1"; } # NAME
-
-# Comes before the claims. A folder stays expected as long as any service that has it is held back.
-record_held_back() {
-    local lines name service
-    if [ ! -e "$EXPECTED" ] || [ -n "$DRY" ]; then return; fi
-    lines=$(waits_for_data)
-    if [ -z "$lines" ]; then change rm -f "$HELD_BACK" "$EXPECTED" && return; fi
-    put_setting "$HELD_BACK" "$lines"
-    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/data" | grep -xFf "$EXPECTED")"
-    while IFS=$TAB read -r name service; do say "  note: $name does not start: $(why_held_back "$service")"; done <<<"$lines"
-}
-
-# Fails if a service is held back.
-report_held_back() {
-    local name service
-    if [ ! -e "$HELD_BACK" ]; then return 0; fi
-    while IFS=$TAB read -r name service; do
-        say "not healthy: $name: $(why_held_back "$service")"
-        report_row health "$name" "$(why_held_back "$service")"
-        service_problem "$name" "$(why_held_back "$service")"
-    done < <(sort -u -k1,1 "$HELD_BACK")
-    return 1
-}
-
-# --- services whose data has moved away -----------------------------------------------------------------------------
-# Owns the drop-ins that keep such a service from starting until the next installation.
-# Shares: FENCE
-
-# Later names override earlier ones.
-FENCE=zz-rancher-gen-moved.conf
-
-# Prints the installed containers that can write to a folder.
-writers_of() { # FOLDER|VOLUME
-    local path
-    path=$(path_of "$1") || exit 1
-    # shellcheck disable=SC2016 # Docker expands it
-    present_containers |
-        xargs -r docker inspect --type=container -f '{{$name := .Name}}{{range .Mounts}}{{if .RW}}{{$name}} {{.Source}}{{println}}{{end}}{{end}}' 2>/dev/null |
-        names_with_data "$path" | cut -c2-
-}
-
-# Prints the units of the installed host processes and jobs that use a folder.
-units_with() { # FOLDER|VOLUME
-    local name
-    for name in $(installed_processes); do
-        if has_line "$(process_setting "$ETC" "$name" data)" "$1"; then process_setting "$ETC" "$name" unit; fi
-    done
-    for name in $(installed_jobs); do
-        if is_mounted_by "$1" "$ETC/compose.job@$name.yaml"; then job_unit "$name"; fi
-    done
-}
-
-write_fence() { # UNIT LINES
-    write_file "$UNITS/$1.d/$FENCE" '# Data has moved from this node to another one. The next installation removes this file.' "${@:2}"
-}
-
-# Keeps the writers of a folder from starting, also at boot. It needs nothing from the installed units, which can be of any version.
-# Compose would create a removed container again, so its unit only starts the other containers as they are.
-fence() { # FOLDER|VOLUME
-    local unit name writers others installed
-    writers=$(writers_of "$1") || exit 1
-    installed=$(installed_containers)
-    for unit in $(units_with "$1"); do write_fence "$unit" '[Unit]' "AssertPathExists=!$UNITS/$unit.d/$FENCE"; done
-    for unit in $(echo "$installed" | cut -d' ' -f1 | uniq); do
-        is_mounted_by "$1" "$(compose_file_of "$unit")" || continue
-        # An earlier move can have left out other containers.
-        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(sed -n "s/^$unit //p" <<<"$installed")
-        others=$(for name in $others; do has_line "$writers" "$name" || printf ' %s' "$name"; done)
-        write_fence "$unit" '[Service]' Type=oneshot RemainAfterExit=yes Restart=no ExecStartPre= ExecStart= \
-            "ExecStart=-/usr/bin/env ${others:+docker start}${others:-true}" ExecReload= ExecReload=/bin/true
-        unit=$(waiting_unit_of "$unit")
-        if [ ! -e "$UNITS/$unit" ]; then continue; fi
-        write_fence "$unit" '[Unit]' "ConditionPathExists=!$UNITS/$unit.d/$FENCE"
-        attempt systemctl stop "$unit"
-    done
-    run systemctl daemon-reload
-    # Docker starts some stopped containers at boot.
-    for name in $writers; do remove_container "$name"; done
-    if [ -n "$writers" ]; then change sync; fi
-    # The last healthy folder stays on the node, and the installer of 0.1.2 would start the service from it, or hand the node back.
-    if grep -qse --hand-back "$STATE/folder/install.sh" && ! grep -qe --checksum "$STATE/folder/install.sh"; then
-        copy_whole "$HERE/install.sh" "$STATE/folder/install.sh" || cannot_write "$STATE/folder/install.sh"
-    fi
-}
-
-# The installed files start no service on old data any more. A held process keeps its files, and so its drop-in.
-remove_fences() {
-    local file unit found=''
-    if ! live; then return; fi
-    end_upgrades
-    for file in "$UNITS"/*.d/"$FENCE"; do
-        if [ ! -e "$file" ] || is_of_held "$file"; then continue; fi
-        found=yes unit=${file%.d/*}
-        say "  remove $file"
-        # After an interruption, the next run lets systemd read its units again.
-        [ -e "$UNFINISHED" ] || write_file "$UNFINISHED" "$FIREWALL_IS_LOADED"
-        # A newer file restarts supervised containers.
-        change touch -c "$(compose_file_of "${unit##*/}")" 2>/dev/null
-        change rm -f "$file" || die "$file cannot be removed"
-        change rmdir --ignore-fail-on-non-empty "${file%/*}"
-    done
-    if [ -z "$found" ]; then return; fi
-    mark_changed
-    run systemctl daemon-reload
-}
-
-# --- data that moves to another node. Only incomplete copies are deleted -----------------------------------------
-# Owns the copy: the stop of its users, the archive, and the checks before and after it.
-# Shares: PAUSED STOPPED
-
-# USER<tab>FOLDER for each container or unit that is stopped during a copy.
-STOPPED=$STATE/stopped-for-move
-# The jobs whose timers are stopped during a copy.
-PAUSED=$STATE/paused-for-move
-# FINGERPRINT<tab>FOLDER for each folder at the start of its copy. A reboot can start its users, and removes this file.
-SENT=/run/rancher-gen-sent
-# Extended attributes include ACLs and capabilities. The label of SELinux follows from the policy of each node.
-ATTRIBUTES=(--xattrs '--xattrs-include=*' --xattrs-exclude=security.selinux)
-
-# Reads lines of NAME SOURCE. Prints each name whose source is the folder, a part of it, or one of the given folders around it.
-names_with_data() { # FOLDER [FOLDERS, a line each]
-    folder=$1 around=$'\n'${2-}$'\n' awk '{ source = substr($0, index($0, " ") + 1) }
-        index(source "/", ENVIRON["folder"] "/") == 1 || index(ENVIRON["folder"], source "/") == 1 && index(ENVIRON["around"], "\n" source "\n") {
-            if (NF && !seen[$1]++) print $1
-        }'
-}
-
-# Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
-users_of() { # FOLDER [FOLDERS around it whose users count too]
-    local name unit ids
-    for name in $(installed_processes); do
-        [ -n "$(process_setting "$ETC" "$name" data | sed 's/^/- /' | names_with_data "$@")" ] || continue
-        unit=$(process_setting "$ETC" "$name" unit)
-        case $(systemctl is-active "$unit") in inactive | failed) ;; *) echo "$unit" ;; esac
-    done
-    command -v docker >/dev/null || return 0
-    # On a full disk, the states in this list can be out of date.
-    ids=$(docker ps -aq) || die "Docker does not answer, so it is unknown whether a container uses $1"
-    # shellcheck disable=SC2016 # Docker expands it
-    echo "$ids" | xargs -r docker inspect -f '{{$id := .Id}}{{if .State.Running}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}{{end}}' |
-        names_with_data "$@"
-}
-
-control_users() { # start|stop NAMES
-    local action=$1 name program told
-    shift
-    for name; do
-        case $name in *.service) program=systemctl ;; *) program=docker ;; esac
-        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" ||
-            die "this failed: $action $name: $(printf %s "$told" | without_secrets)"
-    done
-}
-
-# Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
-pause_jobs() {
-    local name until=$((SECONDS + 60))
-    for name in $(installed_jobs); do
-        systemctl -q is-active "rancher-gen-job@$name.timer" || continue
-        append_lines "$PAUSED" "$name"
-        change systemctl stop "rancher-gen-job@$name.timer" || die "the timer of $name cannot be stopped"
-    done
-    for name in $(installed_jobs); do
-        job_is_running "$name" || continue
-        announce_wait "the job $name, for a minute at most" "$(job_remedy "$name")"
-        while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
-        job_is_running "$name" || continue
-        resume_jobs
-        die "the job $name is still running, and could change the data. Wait for its end, or run on $NODE: systemctl stop $(job_unit "$name")"
-    done
-}
-
-# After a complete copy, a job that leaves this node would only work on old data.
-resume_jobs() { # [staying]
-    local name
-    if [ ! -e "$PAUSED" ]; then return; fi
-    while read -r name; do
-        if [ -z "${1-}" ] || [ -n "$(job_field "$name" 1)" ]; then change systemctl start "rancher-gen-job@$name.timer" >/dev/null 2>&1; fi
-    done <"$PAUSED"
-    # The next installation starts or removes the other timers.
-    if [ -z "${1-}" ] || ! grep -qvxF -- "$(job_list | cut -f1)" "$PAUSED"; then change rm -f "$PAUSED"; fi
-}
-
-# Lists the entries that a copy has. tar skips sockets, and lost+found belongs to the file system.
-entries() ( # PATH EXPRESSION of find
-    cd "$1" && find . -path ./lost+found -prune -o ! -type s "${@:2}" | sort -z
-)
-
-# It changes with each write, and needs no file to be read.
-fingerprint() { entries "$1" -printf '%p %s %C@\0' | sha256sum | cut -d' ' -f1; } # PATH
-
-# The users of a package have other numbers on each node, so owners do not count.
-checksum() ( # PATH
-    set -o pipefail
-    { entries "$1" -printf '%p %y %m %l\0' && entries "$1" -type f -print0 | (cd "$1" && xargs -0r sha256sum); } | sha256sum | cut -d' ' -f1
-)
-
-print_checksum() { # FOLDER|VOLUME
-    local path sum
-    path=$(path_of "$1") || exit 1
-    sum=$(checksum "$path") || die "$path could not be read"
-    report checksum "\"$sum\""
-    say "$sum"
-}
-
-# With --dry-run, it only checks that the data can be sent, and reports its size in KiB.
-send_data() { # FOLDER|VOLUME
-    local path users name
-    path=$(path_of "$1") || exit 1
-    [ -d "$path" ] || die "$path is not a folder on $NODE"
-    if [ -n "$(state_of_copy "$1")" ] && ! is_claimed "$1"; then die "$NODE does not have the newest data in $(place_of "$1")"; fi
-    if [ -n "$DRY" ]; then
-        users_of "$path" >/dev/null
-        report size "$(du -sk "$path/" 2>/dev/null | cut -f1)"
-        return
-    fi
-    # The standard output is for the archive.
-    {
-        pause_jobs
-        users=$(users_of "$path" "$(claims | cut -f2)") || exit 1
-        for name in $users; do
-            # Its stop removes a one-off container, so nothing could start it again.
-            if ! is_one_off "$name"; then append_lines "$STOPPED" "$name$TAB$1"; fi
-        done
-        with_installed_clients remember_addresses
-        # shellcheck disable=SC2086
-        control_users stop $users
-        append_lines "$SENT" "$(fingerprint "$path")$TAB$1"
-    } >&2
-    tar -C "$path" "${ATTRIBUTES[@]}" --sparse --anchored --exclude=./lost+found -cf - . || die "$path could not be read" # never empty
-}
-
-# Reports the file system that a folder is on or would be on, with its free KiB.
-report_room() { # PATH [partial]
-    local place=$1 free mount
-    while [ ! -e "$place/" ]; do place=${place%/*}; done
-    read -r free mount < <(df -k --output=avail,target "$place/" | tail -n1)
-    # A new copy replaces an incomplete one.
-    if [ -n "${2-}" ]; then free=$((free + $(du -sk "$1/" | cut -f1))); fi
-    report room "[$(json "$mount"),$free]"
-}
-
-# The original of an incomplete copy is on the sending node, and no service has used the copy.
-remove_partial_copy() { change find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +; } # PATH
-
-# `sync -f` also reports the errors of delayed writes. Before coreutils 8.24, only `sync` exists.
-sync_disk_of() { if sync --help | grep -qe --file-system; then sync -f "$1"; else sync; fi; } # FOLDER
-
-unpack() { # PATH OWNERS
-    local told
-    # tar only warns if the file system cannot hold an attribute.
-    if ! told=$(mkdir -p "$1" && tar -C "$1" "$2" "${ATTRIBUTES[@]}" -xpf - 2>&1) || [[ $told == *'Cannot set'* ]]; then # never empty
-        head -n 5 <<<"$told" >&2
-        return 1
-    fi
-    sync_disk_of "$1/"
-}
-
-# With --dry-run, it only checks that the data can be received, and reports the room for it.
-receive_data() { # FOLDER|VOLUME
-    local path users is_partial='' earlier='' owners=--numeric-owner
-    if [[ $1 != /* ]] && ! docker volume inspect "$1" >/dev/null 2>&1; then
-        run docker volume create --name "$1"
-        if [ -n "$DRY" ]; then
-            path=$(docker info -f '{{.DockerRootDir}}' 2>/dev/null)
-            report_room "${path:-/var/lib/docker}/volumes"
-            return
-        fi
-    fi
-    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
-    [ -z "$users" ] || die "a service on $NODE uses $1 already"
-    if [ ! -d "$path" ]; then
-        [ ! -e "$path" ] || die "$path is not a folder on $NODE"
-    elif [ "$(state_of_copy "$1")" = partial ] && ! is_claimed "$1"; then
-        is_partial=yes
-    elif has_files "$path"; then
-        earlier=$path.before-$(date +%Y-%m-%d-%H%M%S)
-        # The folder can be a file system of its own, which has no other name.
-        if mountpoint -q "$path"; then die "$path has other data: move it away"; fi
-    fi
-    if [ -n "$DRY" ]; then report_room "$path" "$is_partial" && return; fi
-    pause_jobs
-    if [ -n "$is_partial" ]; then remove_partial_copy "$path"; fi
-    if [ -n "$earlier" ]; then
-        run mv -T "$path" "$earlier"
-        change sync "${path%/*}/"
-        say "  note: the earlier contents of $path are in $earlier now. No service uses them, and they stay until you remove them"
-    fi
-    drop_claims "$1"
-    record_copy "$1" partial
-    # The user of a package has another number on each node. The user of an image has the same.
-    if grep -qsxF "data$TAB$1" "$HERE"/processes/*/settings; then owners=--same-owner; fi
-    if ! change unpack "$path" "$owners"; then
-        # Otherwise the disk can stay full.
-        remove_partial_copy "$path" && record_copy "$1" stale
-        resume_jobs
-        die "$path could not be written"
-    fi
-    resume_jobs
-}
-
-# With this claim, an update that goes back brings the data back. The old node's claim comes first for as long as it exists.
-record_received() { # SERVICE FOLDER|VOLUME
-    grep -qsxF -- "$1$TAB$2" "$STATE/left" || append_lines "$STATE/left" "$1$TAB$2"
-    record_copy "$2" complete
-}
-
-# The last step passes the data to the new node. Until then, the next update copies it again.
-record_moved() { # SERVICE FOLDER|VOLUME
-    local path users sent
-    { path=$(path_of "$2") && users=$(users_of "$path"); } || exit 1
-    [ -z "$users" ] || die "$1 started again while its data was copied"
-    sent=$(folder=$2 awk -F"$TAB" '$2 == ENVIRON["folder"] { sum = $1 } END { print sum }' "$SENT" 2>/dev/null)
-    # A subfolder has no line, because it was sent with the folder around it.
-    if [ ! -e "$SENT" ] && grep -qs . "$STOPPED"; then die "$NODE has restarted since the copy, so $1 can have changed its data"; fi
-    if [ -n "$sent" ] && [ "$sent" != "$(fingerprint "$path")" ]; then die "$path has changed since its copy began"; fi
-    fence "$2"
-    record_copy "$2" stale
-    # shellcheck disable=SC2016 # awk expands it
-    folder=$2 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'
-    drop_claims "$2" "$1"
-    resume_jobs staying
-}
-
-# Reports the data, because a move can have been recorded although its answer was lost.
-resume_users() {
-    report_data
-    resume_jobs
-    if [ ! -e "$STOPPED" ]; then return; fi
-    # shellcheck disable=SC2046
-    control_users start $(cut -f1 "$STOPPED" | sort -u)
-    with_installed_clients settle_clients
-    change rm -f "$STOPPED" "$SENT"
-    report changed true
-}
-
-# --- secrets ------------------------------------------------------------------------------------------------------
-# Owns secrets.env, and the files of host processes that contain secrets.
-# Shares: FILLED_FILES MERGED_SECRETS REPLACED_VALUES
+# --- values of secrets and certificates ------------------------------------------------------------------------------
+# Owns nothing: these scripts are shared with the programs that have no layers.
 
 # Owns the insertion of secrets into texts.
 # Shares: FILLED
@@ -2129,143 +767,22 @@ without_secrets() {
     printf '%s\n' "$text"
 }
 
-# The node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
-MERGED_SECRETS=''
-# By the name of a secret that --secrets changes: the node's value.
-declare -A REPLACED_VALUES=()
+# OpenSSL 3 reads all authorities of the system first, which takes five times as long as the rest.
+x509() { SSL_CERT_FILE=/dev/null openssl x509 "$@"; }
 
-load_secrets() {
-    local at name own=0
-    local -A is_given=() earlier=()
-    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
-    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
-    for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
-    if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
-    for name in "${!earlier[@]}"; do
-        if [ "${earlier[$name]}" != "${SECRET_VALUES[$name]}" ]; then REPLACED_VALUES[$name]=${earlier[$name]} && report_text changed-secrets "$name"; fi
-    done
-    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, and nothing was changed:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
-    for ((at = own; at < ${#ENTRY_NAMES[@]}; at++)); do is_given[-${ENTRY_NAMES[at]}]=new; done
-    for ((at = 0; at < ${#ENTRY_NAMES[@]}; at++)); do
-        name=${ENTRY_NAMES[at]}
-        if [ -n "$name" ] && [ "${is_given[-$name]-}" = new ]; then
-            MERGED_SECRETS+=${SECRET_LINES[$name]}$'\n' is_given[-$name]=merged
-        elif [ "$at" -lt "$own" ] && { [ -z "$name" ] || [ -z "${is_given[-$name]-}" ]; }; then
-            MERGED_SECRETS+=${ENTRY_LINES[at]}$'\n'
-        fi
+# Prints the names that a certificate does not cover.
+missing_names() { # CERTIFICATE DNS:NAME,IP:ADDRESS,…
+    local name option
+    tr , '\n' <<<"$2" | while read -r name; do
+        case $name in IP:*) option=-checkip ;; *) option=-checkhost ;; esac
+        name=${name#*:}
+        [[ $(x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
     done
 }
 
 value_of_secret() { # NAME
     printf '%s\n' "${SECRET_VALUES[$1]-}"
 }
-
-# An empty value would become an empty password.
-secrets_are_there() {
-    local row name stacks missing=()
-    stacks=$(needed_stacks)
-    for row in ${SECRETS[@]+"${SECRETS[@]}"}; do
-        name=${row#* }
-        # Host processes belong to no stack.
-        if [ "${row%% *}" != - ] && ! has_line "$stacks" "${row%% *}"; then continue; fi
-        if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name") && report_text missing-secrets "$name"; fi
-    done
-    if [ -z "${missing[*]-}" ]; then return; fi
-    echo "install.sh: $KIND of this node need secrets that have no value in $SECRETS_FILE:" >&2
-    printf '  %s\n' "${missing[@]}" | sort -u >&2 # never empty
-    if [ ! -e "$SECRETS_FILE" ]; then
-        echo "to create the file: install -D -m 600 $HERE/secrets.env.example $SECRETS_FILE" >&2
-    fi
-    die "nothing was changed. Write each there as NAME=VALUE, or pass a file with the values: rancher-gen deploy --secrets FILE, or ansible-playbook -e @FILE. Then run this again"
-}
-
-# The file also changes if systemd and shells would read one of its lines differently.
-secrets_change() {
-    [ -n "$MERGED_SECRETS" ] && [ "$(printf %s "$MERGED_SECRETS")" != "$(cat "$SECRETS_FILE" 2>/dev/null)" ]
-}
-
-install_secrets() {
-    if ! secrets_change; then return; fi
-    say "  put $SECRETS_FILE"
-    report_text put "$SECRETS_FILE"
-    record_former_secrets
-    write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
-}
-
-# The files of host processes with their secrets, in memory until this script ends.
-FILLED_FILES=''
-
-fill_process_files() {
-    local name path
-    for name in $PROCESSES; do
-        while IFS= read -r path; do
-            if [ -z "$FILLED_FILES" ]; then FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; fi
-            insert_secrets <"$HERE/processes/$name/files$path"
-            { mkdir -p "$FILLED_FILES${path%/*}" && printf %s "$FILLED" >"$FILLED_FILES$path"; } || die "$FILLED_FILES cannot be written"
-        done < <(process_setting "$HERE" "$name" template)
-    done
-}
-
-# Succeeds if a file contains a secret, before or after this run.
-has_secret() { # TARGET
-    grep -qsxF "template$TAB$1" "$HERE"/processes/*/settings "$ROOT$ETC"/processes/*/settings
-}
-
-# --- digests of secrets ----------------------------------------------------------------------------------------------
-# Owns the salted digests with which a deployment compares values: between nodes, and with the former values of this node.
-# Shares: FORMER_SECRETS
-
-# NAME SALT DIGEST for each replaced value, newest first.
-FORMER_SECRETS=$STATE/former-secrets
-FORMER_VALUES=5
-
-# The salt is new for each deployment, so a digest in a log says nothing about the value.
-report_secret_digests() { # NAMES
-    local name sum
-    if [ ! -e "$HERE/salt" ]; then return; fi
-    for name in $(printf '%s\n' "$@" | sort -u); do
-        if [ -z "${SECRET_VALUES[$name]-}" ]; then continue; fi
-        sum=$(digest_of "$(<"$HERE/salt")" "$name" "${SECRET_VALUES[$name]}")
-        report_row secret-digests "$name" "${sum:0:8}"
-    done
-}
-
-report_installed_secrets() {
-    if [ ! -e "$HERE/salt" ] || [ ! -e "$SECRETS_FILE" ]; then return; fi
-    read_secrets "$SECRETS_FILE"
-    # shellcheck disable=SC2046 # names of secrets
-    report_secret_digests $(sed -n 's/^\([A-Za-z0-9_]*\)=.*/\1/p' "$ETC/secrets.env.example" 2>/dev/null)
-}
-
-is_former_value() { # NAME
-    local name salt sum
-    [ -e "$FORMER_SECRETS" ] || return
-    while read -r name salt sum; do
-        if [ "$name" = "$1" ] && [ "$sum" = "$(digest_of "$salt" "$1" "${SECRET_VALUES[$1]}")" ]; then return 0; fi
-    done <"$FORMER_SECRETS"
-    return 1
-}
-
-report_new_secrets() {
-    local name
-    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"}
-    for name in "${!REPLACED_VALUES[@]}"; do
-        if is_former_value "$name"; then report_text reverted-secrets "$name"; fi
-    done
-}
-
-record_former_secrets() {
-    local name salt lines=''
-    for name in "${!REPLACED_VALUES[@]}"; do
-        read -r salt </proc/sys/kernel/random/uuid
-        lines+="$name $salt $(digest_of "$salt" "$name" "${REPLACED_VALUES[$name]}")"$'\n'
-    done
-    if [ -z "$lines" ]; then return; fi
-    write_private "$FORMER_SECRETS" "$(printf %s "$lines" | cat - "$FORMER_SECRETS" 2>/dev/null | awk -v most="$FORMER_VALUES" '++count[$1] <= most')"
-}
-
-# --- private images and secret files, which prepare.STACK.sh provides -------------------------------------------------
-# Owns the calls of that script, and the removal of its files.
 
 run_with_secrets() ( # COMMAND...
     local row values=(HOME=/root)
@@ -2277,42 +794,411 @@ run_with_secrets() ( # COMMAND...
     "${@:2:$1}"
 )
 
-prepare_images() { run_with_secrets bash "$HERE/prepare.$1.sh" --pull "${2-}" "${3-}"; } # STACK [IMAGE REFERENCE]
-
-pull_private_images() {
-    local stack
-    for stack in $(needed_stacks); do
-        if [ ! -e "$HERE/prepare.$stack.sh" ]; then continue; fi
-        waiting_for 'images from private registries' '' change prepare_images "$stack" || fail_transfer "an image cannot be pulled, and no service was changed"
-    done
-}
-
-# Removes the secret files of stacks that use none any more. They are copies of values in secrets.env.
-remove_secret_files() {
-    local folder mounts
-    if ! live || [ -n "$HELD" ] || [ ! -d "$STATE/secrets" ]; then return; fi
-    mounts=$(defined_in mount "$ETC"/compose*.yaml)
-    for folder in "$STATE"/secrets/*; do
-        [[ $mounts == *"$folder/"* ]] || grep -qsF "$folder/" "$ETC"/prepare.*.sh || change rm -rf "$folder"
-    done
-    change rmdir --ignore-fail-on-non-empty "$STATE/secrets"
-}
-
-# --- builds of images ------------------------------------------------------------------------------------------------
-# Owns the builds of this node as they were last read from Docker, and their report.
-# Shares: BUILD_OF IMAGE_ID
+# --- the definitions of containers --------------------------------------------------------------------------------
+# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text.
 #
-# A build is a digest of an image's layers and of the settings that its containers get. Docker's own id cannot serve:
-# it covers the time of creation, and differs between the classic store and that of containerd.
+# definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
+#   topology     the name of the cluster; its FILE is `-`
+#   digest       of the compose file without its comments, which an installation does not replace by themselves
+#   container    the name of a container
+#   image        its image
+#   mount        a folder, file or volume that it mounts
+#   writable     the same, unless the mount is read-only
+#   log-driver   its log driver, if the file names one
+#
+# The lines of a file count only while it has that digest. The file can be of another version than the table: during an
+# interrupted run, while its job is held or runs first, and after an edit.
 
-# By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
-declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
+DEFINITIONS=definitions.list
+
+defined_in() { # KIND COMPOSE-FILES: prints the values, and skips files that do not exist
+    local file
+    for file in "${@:2}"; do
+        if [ ! -f "$file" ]; then continue; fi
+        if table_describes "$file"; then
+            table_values "${file%/*}" "${file##*/}" "$1"
+        else
+            search_compose_file "$1" "$file"
+        fi
+    done
+}
+
+defined_topology() { # FOLDER: fails if the name is unknown
+    local name
+    name=$(table_values "$1" - topology)
+    if [ -n "$name" ]; then echo "$name"; else defined_in topology "$1"/compose*.yaml | grep -m1 .; fi
+}
+
+is_mounted_by() { # FOLDER|VOLUME COMPOSE-FILES
+    local sources
+    sources=$(defined_in mount "${@:2}")
+    has_line "$sources" "$1" || has_line "$sources" "$1/"
+}
+
+table_describes() { # COMPOSE-FILE
+    local sum table=${1%/*}/$DEFINITIONS
+    [ -f "$table" ] || return 1
+    sum=$(sed '/^[[:space:]]*#/d' "$1" | sha256sum)
+    file_has_line "$table" "${1##*/}${TAB}digest$TAB${sum%% *}"
+}
+
+table_values() { # FOLDER FILE KIND
+    local file kind value
+    if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
+    while IFS=$TAB read -r file kind value; do
+        if [[ $file == "$2" && $kind == "$3" ]]; then printf '%s\n' "$value"; fi
+    done <"$1/$DEFINITIONS"
+}
+
+# Releases up to 0.1.3 have no table. This relies on the layout of their files, and can also print words that are no mounts.
+search_compose_file() { # KIND COMPOSE-FILE
+    case $1 in
+    topology) sed -n '1s/.*Rendered by rancher-gen from the topology \([^ ]*\)[.;] .*/\1/p' "$2" ;;
+    container) sed -n '/^    container_name: / { s///; s/"//g; p }' "$2" ;;
+    image) sed -n '/^    image: / { s///; s/"//g; p }' "$2" ;;
+    mount) grep -o '"[^":]\+:' "$2" | sed 's/^"//; s/:$//' ;;
+    writable) sed -nE '/:ro(,.*)?"$/d; s/^      - "([^":]*):.*/\1/p' "$2" ;;
+    log-driver) sed -n 's/.*driver: "\([^"]*\)".*/\1/p' "$2" ;;
+    esac
+}
+
+# Only for the copy of a file with one container, which is never installed.
+replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
+
+# Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
+remove_mount() { # COMPOSE-FILE SOURCE
+    local text
+    text=$(grep -vF -- "- \"$2:" "$1" | awk 'key && /^      - / { print key } { key = "" } $0 == "    volumes:" { key = $0; next } { print }')
+    printf '%s\n' "$text" >"$1"
+}
+
+# Prints a compose file with the service `one-off`: one container, without all that leads clients to it or keeps it running.
+# The file of a job has only one. VARIABLES, a list in JSON, replace its environment.
+one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
+    local name=$2
+    if [[ $1 == */compose.job@* ]]; then name=''; fi
+    variables=${3//\$/\$\$} awk -v name="$name" '
+        BEGIN { variables = ENVIRON["variables"]; has_health_checks = 1 }
+        /^ *#/ { next }
+        /^[^ ]/ { section = $1 }
+        /^version: .?2(\.0)?.?$/ { has_health_checks = 0 }
+        section == "name:" { next }
+        section != "services:" || /^[^ ]/ { print; next }
+        /^  [^ ]/ {
+            gsub(/[ ":]/, "")
+            is_chosen = name == "" || $0 "" == name ""
+            if (!is_chosen) next
+            print "  one-off:\n    logging: {driver: none}"
+            if (has_health_checks) print "    healthcheck: {disable: true}"
+            if (variables != "") print "    environment: " variables
+            next
+        }
+        !is_chosen { next }
+        /^    [^ ]/ { key = $1 }
+        key ~ /^(container_name|hostname|mac_address|ports|expose|labels):/ { next }
+        key ~ /^(command|depends_on|restart|healthcheck|logging|stdin_open|tty):/ { next }
+        key == "environment:" && variables != "" { next }
+        # The aliases and the fixed addresses.
+        key == "networks:" && /^        / { next }
+        key ~ /^(network_mode|pid|ipc):/ { sub(/service:/, "container:") }
+        { print }' "$1"
+}
+
+installed_topology() { defined_topology "$ETC"; }
+
+installed_images() { defined_in image "$ETC"/compose*.yaml; }
+
+# A folder without units is the bare installer of `rancher-gen status`.
+folder_images() {
+    if [ -d "$HERE/systemd" ]; then printf '%s\n' ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}; else installed_images; fi | sort -u
+}
+
+logs_to_files() { has_line "$(defined_in log-driver "$1"/compose*.yaml)" json-file; } # FOLDER
+
+# --- the lists of jobs -----------------------------------------------------------------------------------------------
+# Owns the reading of jobs.list, waits.list and job-servers.list, and the names of the units of jobs.
+
+# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
+job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
+
+# A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
+wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
+
+job_field() { # JOB NUMBER
+    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
+}
+
+job_unit() { echo "rancher-gen-job@$1.service"; }
+
+job_remedy() { echo "To end it, run on $NODE: systemctl stop $(job_unit "$1")"; } # JOB
+
+image_of_job() { defined_in image "$ETC/compose.job@$1.yaml"; } # JOB that is installed
+
+installed_jobs() {
+    local path
+    for path in "$UNITS"/rancher-gen-job@*.service; do
+        if [ -e "$path" ]; then path=${path#*@} && echo "${path%.service}"; fi
+    done
+}
+
+# A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
+job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+
+# Succeeds if no other service uses a file.
+belongs_to() { # SERVICE TARGET
+    local folder unit
+    case $2 in
+    "$ETC/files/$1"/* | "$ETC/processes/$1"/* | "$ETC/compose.job@$1.yaml" | "$ETC/prepare.job@$1.sh") return 0 ;;
+    "$UNITS/rancher-gen-job@$1.service" | "$UNITS/rancher-gen-job@$1.timer") return 0 ;;
+    esac
+    for folder in "$HERE" "$ROOT$ETC"; do
+        if [ ! -e "$folder/processes/$1" ]; then continue; fi
+        unit=$(process_setting "$folder" "$1" unit)
+        case $2 in "$UNITS/$unit" | "$UNITS/$unit.d"/*) return 0 ;; esac
+        if process_setting "$folder" "$1" file | cut -f3 | grep -qxF -- "$2"; then return 0; fi
+    done
+    return 1
+}
+
+# --- kubernetes.conf -------------------------------------------------------------------------------------------------
+# Owns the questions that every node asks about it.
+
+wants_kubernetes() { live && [ -e "$HERE/kubernetes.conf" ]; }
+
+kubernetes_unit() { process_setting "$ETC" "$KUBERNETES" unit; }
+
+installed_setting() ( # NAME: its values in the installed kubernetes.conf, a line each
+    local name="$1[@]"
+    # shellcheck source=/dev/null
+    . "$ETC/kubernetes.conf" 2>/dev/null && printf '%s\n' "${!name}"
+)
+
+# --- the other rendered lists ----------------------------------------------------------------------------------------
+# Owns their reading.
+
+certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
+
+sysctls() { # NAME and VALUE, a line each
+    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
+}
+
+# Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
+# The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
+mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
+
+# guard.sh describes the list, and version 0.1.3 has none.
+need_for() { # SERVICE FOLDER
+    [ ! -e "$ETC/guarded.list" ] ||
+        folder=$2 awk -F"$TAB" -v service="$1" '$2 == service && $3 == ENVIRON["folder"] { print $4; exit }' "$ETC/guarded.list"
+}
+
+# Prints a variable of a service's backup.conf, with a line for each value.
+# shellcheck disable=SC2016 # the inner bash expands it
+backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
+
+# `restore --from-environment` brings this file. It is outside this folder, because the node keeps a copy of that.
+other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${HERE%/nodes/*}/other-storage.env"; fi; }
+
+# Prints the names of the secrets with URLs. Only a reporter has some.
+alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
+
+ACME=/etc/haproxy/acme.sh
+
+# Prints the script of this folder, if it has one.
+new_acme() {
+    local path
+    for path in "$HERE"/processes/*/files"$ACME"; do [ -e "$path" ] && echo "$path"; done
+}
+
+disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
+
+# --- node.conf and the other settings of this folder -----------------------------------------------------------------
+# Owns their reading, and the questions about their lists of containers.
+
+read_settings() {
+    printf -v BEGAN '%(%F %T)T' -1
+    # shellcheck source=/dev/null
+    if [ -r "$HERE/iptables/firewall.conf" ]; then . "$HERE/iptables/firewall.conf"; fi
+    # shellcheck source=/dev/null
+    . "$HERE/node.conf" || exit 1
+    # The word for the services of this node in messages.
+    KIND=containers
+    if ! has_engine || [ -n "$PROCESSES" ]; then KIND=services; fi
+    SYSTEMCTL=(systemctl)
+    if ! live; then SYSTEMCTL+=("--root=$ROOT"); fi
+    read_file_modes
+    read_kubernetes_settings
+}
+
+read_file_modes() {
+    local name mode owner path
+    if [ -e "$HERE/files.list" ]; then
+        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
+    fi
+    for name in $PROCESSES; do
+        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done < <(process_setting "$HERE" "$name" file)
+    done
+}
+
+# A folder without these settings uses the installed ones.
+read_kubernetes_settings() {
+    local path
+    for path in "$HERE/kubernetes.conf" "$ROOT$ETC/kubernetes.conf"; do
+        # shellcheck source=/dev/null
+        if [ -r "$path" ]; then . "$path" && break; fi
+    done
+    K8S_DATA=/var/lib/rancher/$K8S_PROGRAM
+    K8S_ETC=/etc/rancher/$K8S_PROGRAM
+    K8S_BINARY=/usr/local/bin/$K8S_PROGRAM
+    K8S_SNAPSHOTS=$K8S_DATA/server/db/snapshots
+    K8S_JOIN_FILE=$K8S_ETC/config.yaml.d/50-join.yaml
+}
+
+mode_of() { # TARGET: sets FILE_MODE
+    FILE_MODE=${MODES_OF["${1#"$ETC"/}"]-}
+    case $FILE_MODE:$1 in
+    :/etc/profile.d/*) FILE_MODE=644 ;;
+    :*.sh) FILE_MODE=755 ;;
+    :*) FILE_MODE=644 ;;
+    *) FILE_MODE=${FILE_MODE#0} ;;
+    esac
+}
+
+containers_of() { # STACK: the names of the containers that it should have
+    local row
+    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+        if [ "${row%% *}" = "$1" ]; then row=${row#* } && echo "${row%% *}"; fi
+    done
+}
+
+service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
+    local row name service
+    for row in ${NAMES[@]+"${NAMES[@]}"}; do
+        read -r name service _ <<<"$row"
+        if [ "$name" = "$1" ]; then echo "$service" && return; fi
+    done
+    if [[ $1 =~ _[0-9]+$ ]]; then echo "${1%_*}"; else echo "$1"; fi
+}
+
+project_of() { # STACK
+    local name=${1,,}
+    echo "rancher-gen-${name//./-}"
+}
+
+# --- the settings of host processes ----------------------------------------------------------------------------------
+# Owns the reading of processes/NAME/settings, whose lines are KEY<tab>VALUE.
+
+process_setting() { # FOLDER PROCESS KEY: the values, a line each
+    local line
+    [ -e "$1/processes/$2/settings" ] || return
+    while IFS= read -r line; do
+        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
+    done <"$1/processes/$2/settings"
+}
+
+is_process() { [ -e "$ETC/processes/$1/settings" ]; }
+
+installed_processes() {
+    local path
+    for path in "$ROOT$ETC"/processes/*/settings; do
+        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+    done
+}
+
+process_targets() {
+    local name
+    for name in $PROCESSES; do process_setting "$HERE" "$name" file | cut -f3; done
+}
+
+# Succeeds if a file contains a secret, before or after this run.
+has_secret() { # TARGET
+    grep -qsxF "template$TAB$1" "$HERE"/processes/*/settings "$ROOT$ETC"/processes/*/settings
+}
+
+# Succeeds if the installation restarts or stops a unit. postgresql.service, for example, runs its servers as postgresql@NAME.service.
+is_unit_of_process() { # UNIT
+    cat "$HERE"/processes/*/settings "$ETC"/processes/*/settings 2>/dev/null | grep -qxF -e "unit$TAB$1" -e "unit$TAB${1%%@*}.service"
+}
+
+# A process gets only its own secrets, under the names of its variables.
+secrets_of() { # PROCESS
+    local variable secret
+    while read -r variable secret; do
+        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
+    done < <(process_setting "$HERE" "$1" secret)
+}
+
+variables_with_secrets() { # PROCESS
+    local variable
+    for variable in $(process_setting "$HERE" "$1" variable); do print_variable "$variable" <"$HERE/processes/$1/variables/$variable"; done
+}
+
+values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
+    local secret
+    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
+}
+
+# --- rendered units --------------------------------------------------------------------------------------------------
+# Owns the questions about the text of units, those of this folder and the installed ones.
+
+units() { # TARGETS on standard input: the names of the units among them
+    sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"
+}
+
+setting() { # NAME UNIT: the values of a setting
+    sed -n "s/^$1=//p" "$HERE/systemd/$2"
+}
+
+can_be_enabled() { # UNIT
+    file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
+}
+
+# The stacks that run in the chosen mode. Each has a unit, a compose file and a project of its name.
+started_stacks() {
+    local line unit
+    if [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then return; fi
+    while IFS= read -r line; do
+        [[ $line == Wants=* ]] || continue
+        for unit in ${line#Wants=}; do
+            unit=${unit#rancher-gen-}
+            if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
+        done
+    done <"$HERE/systemd/rancher-gen-$MODE.target"
+}
+
+# The containers of the stacks that run.
+started_containers() {
+    local stack
+    for stack in $(started_stacks); do containers_of "$stack"; done
+}
+
+# The stacks whose images, secrets and files have to be here.
+needed_stacks() {
+    started_stacks
+    [ ! -e "$HERE/jobs.list" ] || sed "s/^/job@/; s/$TAB.*//" "$HERE/jobs.list"
+}
+
+compose_file_of() { # UNIT
+    local line
+    [ -e "$UNITS/$1" ] || return 0
+    while IFS= read -r line; do
+        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then echo "${BASH_REMATCH[1]}" && return; fi
+    done <"$UNITS/$1"
+}
+
+# Such a unit cannot reload its containers: they stop together and start together.
+supervises() { # UNIT
+    ! grep -q '^ExecReload=' "$UNITS/$1"
+}
+
+waiting_unit_of() { echo "rancher-gen-waiting@${1#rancher-gen-}"; } # UNIT of a stack
+
+waiting_containers() { sed -n 's/^    \[.*\]=//p' "$HERE/start.$1.sh" | tr -d "'"; } # STACK
 
 # Owns the format of `docker inspect` that defines a build. Any change of its output voids the builds in the history of each cluster.
 # Versions of Docker differ in the order of keys, and in whether they print empty values. Docker 1.10 lists no layers.
 # Docker before 25 drops StartInterval. The labels that are left out say when and with which program the image was built.
 # `rancher-gen deploy` reads the texts in single quotes too, for the images that it builds.
-# Shares: BUILD_FORMAT
 # shellcheck disable=SC2016 # Docker expands it
 BUILD_FORMAT='{{with index . "RootFS"}}{{or (index . "Layers") (index $ "Id")}}{{else}}{{index . "Id"}}{{end}}{{with index . "Config"}}'\
 '{{with index . "User"}} User={{printf "%+q" .}}{{end}}'\
@@ -2328,6 +1214,403 @@ BUILD_FORMAT='{{with index . "RootFS"}}{{or (index . "Layers") (index $ "Id")}}{
 ' {{$key}}={{printf "%+q" $value}}{{end}}{{end}}{{range $key, $value := index . "Labels"}}'\
 '{{if not (eq $key "org.opencontainers.image.created" "org.label-schema.build-date" "com.docker.compose.version")}}'\
 ' {{printf "%+q=%+q" $key $value}}{{end}}{{end}}{{end}}'
+
+# --- the state of containers -----------------------------------------------------------------------------------------
+# Owns the state of containers as it was last read from Docker.
+
+# A start of `docker` costs as much as thirty small programs, so one call reads many containers.
+# By the name of a container: its state when `look_at` last read it, or nothing if it did not exist.
+declare -A FACTS=()
+
+# The seconds after which an earlier restart is forgotten.
+CRASH_MEMORY=300
+
+# `index` makes Docker use the engine's own JSON, where a key can be missing. Docker before 1.12 has no `Health`.
+# It fails if Docker cannot tell, and then forgets these containers.
+look_at() { # NAMES of containers and processes
+    local name line containers=()
+    for name; do
+        if ! is_process "$name"; then FACTS[$name]='' containers+=("$name"); fi
+    done
+    if [ -z "${containers[*]-}" ]; then return; fi
+    try_docker inspect --type=container -f '{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
+'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
+'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
+'{{.State.OOMKilled}}|{{.State.Error}}' "${containers[@]}" # never empty
+    if [ "$?" = 2 ]; then
+        for name in "${containers[@]}"; do unset "FACTS[$name]"; done # never empty
+        return 1
+    fi
+    while IFS='|' read -r name line; do
+        if [[ $name == /?* ]]; then FACTS[${name#/}]=$line; fi
+    done <<<"$ANSWER"
+}
+
+has_looked_at() { [ -n "${FACTS[$1]+set}" ]; } # CONTAINER
+
+# Sets FACT to the state of a container, and fails if it does not exist. It asks Docker only if `look_at` has not.
+declare -A FACT=()
+
+facts_of() { # CONTAINER
+    has_looked_at "$1" || look_at "$1" || docker_cannot_tell
+    IFS='|' read -r 'FACT[id]' 'FACT[image]' 'FACT[pid]' 'FACT[restarts]' 'FACT[health]' 'FACT[volumes]' 'FACT[running]' \
+        'FACT[restarting]' 'FACT[code]' 'FACT[policy]' 'FACT[started]' 'FACT[out_of_memory]' 'FACT[error]' <<<"${FACTS[$1]-}"
+    FACT[image_id]=${FACT[image]#* } FACT[image]=${FACT[image]% *}
+    [ -n "${FACTS[$1]-}" ]
+}
+
+name_of() { # ID
+    ask_docker inspect -f '{{.Name}}' "$1" && echo "${ANSWER#/}"
+}
+
+in_project() { # PROJECT: the ids of its containers
+    local label
+    # docker-compose before 1.21 leaves out the dashes.
+    for label in "$1" "${1//-/}"; do print_from_docker ps -aq --filter "label=com.docker.compose.project=$label"; done
+}
+
+# Docker keeps only its last 256 events.
+previous_run_of_container() { # ID
+    local now
+    printf -v now '%(%s)T' -1
+    print_from_docker events --since "$((now - 2 * CRASH_MEMORY))" --until "$now" -f "container=$1" -f event=start -f event=die \
+        --format '{{.Time}} {{.Action}}' |
+        awk '$2 == "start" { start = $1 } $2 == "die" && start { seconds = $1 - start } END { print seconds }'
+}
+
+# Prints a line for each client and server that exists: name, id, start time and addresses.
+read_addresses() {
+    # shellcheck disable=SC2048,SC2086 # names of containers
+    print_from_docker inspect --type=container -f '{{.Name}} {{.Id}} {{.State.StartedAt}}{{range .NetworkSettings.Networks}}'\
+'{{with index . "IPAddress"}} {{.}}{{end}}{{with index . "GlobalIPv6Address"}} {{.}}{{end}}{{end}}' ${CLIENTS[*]} |
+        sed -n 's|^/||p' | sort -u
+}
+
+anonymous_volumes() { # CONTAINER
+    local volume
+    facts_of "$1" || return
+    for volume in ${FACT[volumes]}; do
+        if [[ $volume =~ ^[0-9a-f]{64}$ ]]; then echo "$volume"; fi
+    done
+}
+
+container_log() { docker logs --tail 12 "$1" 2>&1; } # CONTAINER
+
+run_in_container() { timeout -k 1 "$1" docker exec "${@:2}"; } # SECONDS CONTAINER COMMAND...
+
+wait_for_end_of() { docker wait "$1"; } # CONTAINER
+
+# Docker asks at intervals, the first time after the first interval. This asks at once, and prints the output.
+run_check_of_image() { # CONTAINER
+    local check
+    try_docker inspect -f '{{range .Config.Healthcheck.Test}}{{println .}}{{end}}' "$1" || { echo "$DOCKER_ERROR" && return 1; }
+    mapfile -t check <<<"$ANSWER"
+    case ${check[0]-} in
+    CMD) check=("${check[@]:1}") ;;
+    CMD-SHELL) check=(sh -c "$(printf '%s\n' "${check[@]:1}")") ;;
+    esac
+    run_in_container 30 "$1" "${check[@]}" 2>&1 # never empty
+}
+
+# --- disks and folders -----------------------------------------------------------------------------------------------
+# Owns the questions about mounts, and about the contents of a folder.
+
+FSTAB=/etc/fstab
+
+# Folders do not count, because Docker creates them for the mounts inside a mount.
+is_empty() { # PATH
+    local found
+    if [ ! -e "$1" ]; then return 0; fi
+    found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
+}
+
+# Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
+missing_mount_of() { # PATH
+    local path source target options
+    if [ -z "$1" ] || [ ! -e "$FSTAB" ]; then return 1; fi
+    path=$(readlink -m "$1")
+    while read -r source target _ options _ || [ -n "$source" ]; do
+        target=${target//\\040/ } target=${target%/}
+        if [[ $source == '#'* || $target != /* || ,$options, == *,noauto,* || $path/ != "$target"/* ]]; then continue; fi
+        if ! mountpoint -q "$target"; then echo "$target" && return; fi
+    done <"$FSTAB"
+    return 1
+}
+
+# It needs no answer from Docker.
+docker_root() { sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' "$DAEMON" 2>/dev/null | grep . || echo /var/lib/docker; }
+
+# Prints the mount point of the disk that Docker's own folder is missing with.
+missing_mount_of_docker() {
+    local root
+    root=$(docker_root)
+    is_empty "$root" && missing_mount_of "$root"
+}
+
+# --- Docker ----------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question has three results: an answer, "there is no such thing", and "cannot tell".
+
+# A call of `docker` would start it again through its socket, although an administrator has stopped it.
+docker_is_stopped() {
+    [ -z "${DOCKER_HOST-}" ] && [ "${DOCKER_STATE-}" != answers ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
+} 2>/dev/null
+
+# After the first question, `answers` or `silent`. DOCKER_ERROR has the message of the last call that has failed.
+DOCKER_STATE='' DOCKER_ERROR=''
+
+# These errors are answers: the object does not exist, or this Docker is too old to know a field or an option.
+DOCKER_LACKS='no such (object|container|image|volume|network)|(:|network .*) not found$|template pars|flag provided but not|unknown (shorthand )?flag'
+# So are these: a power loss has taken the object's files.
+DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer does not exist|devmapper: unknown device'
+
+only_lacks() { # ERRORS
+    local line code=1
+    while IFS= read -r line; do
+        if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
+    done <<<"${1,,}"
+    return "$code"
+}
+
+# Like `try_docker`, for one start of the program.
+call_docker() { # ARGUMENTS
+    local output errors code separator=$'\036'
+    ANSWER=''
+    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
+    if [ "$code" != 0 ]; then
+        DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}
+        if ! only_lacks "$errors"; then DOCKER_STATE=silent && return 2; fi
+    fi
+    DOCKER_STATE=answers ANSWER=${output%"$separator"*}
+    while [[ $ANSWER == *$'\n' ]]; do ANSWER=${ANSWER%$'\n'}; done
+    [ "$code" = 0 ]
+}
+
+# Sets ANSWER. Returns 1 if an object or Docker itself does not exist, with the other objects in ANSWER. Returns 2 if it cannot tell.
+try_docker() { # ARGUMENTS
+    local code=0 argument missing others=()
+    if ! command -v docker >/dev/null; then ANSWER='' && return 1; fi
+    call_docker "$@" || code=$?
+    missing=${DOCKER_ERROR##* }
+    # An old client stops at the first missing object. A new one goes on, and reports each.
+    if [[ $code != 1 || $1 != inspect || $missing == "${*: -1}" || ${DOCKER_ERROR,,} == *'no such '*'no such '* ]]; then return "$code"; fi
+    for argument; do
+        if [ "$argument" != "$missing" ]; then others+=("$argument"); fi
+    done
+    if [ "${#others[@]}" = "$#" ]; then return 1; fi
+    try_docker "${others[@]}" # never empty
+    if [ "$?" = 2 ]; then return 2; else return 1; fi
+}
+
+docker_cannot_tell() { cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works. Docker says: $DOCKER_ERROR"; }
+
+# Like `try_docker`, but a missing answer ends the run.
+ask_docker() { # ARGUMENTS
+    try_docker "$@"
+    case $? in
+    2) docker_cannot_tell ;;
+    1) return 1 ;;
+    esac
+}
+
+# Prints the answer. It prints nothing for an object that does not exist.
+print_from_docker() { # ARGUMENTS
+    ask_docker "$@"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "$ANSWER"; fi
+}
+
+docker_has() { # container|image|volume|network NAMES
+    case $1 in
+    container | image) ask_docker inspect "--type=$1" "${@:2}" ;;
+    *) ask_docker "$1" inspect "${@:2}" ;;
+    esac
+}
+
+container_runs() { ask_docker inspect --type=container -f '{{.State.Running}}' "$1" && [ "$ANSWER" = true ]; } # NAME
+
+# Succeeds if Docker's silence is explained: it does not run, and so no container of it can be asked for.
+docker_is_down() { ! unit_is_active docker.service; }
+
+# --- the engine ------------------------------------------------------------------------------------------------------
+# Owns the questions whether Docker can be asked, and about its settings.
+
+# Fails if Docker is missing or down, which an installation can repair.
+engine_answers() {
+    has_engine || return 1
+    if [ "$DOCKER_STATE" = answers ]; then return 0; fi
+    try_docker ps -q
+    case $? in
+    0) return 0 ;;
+    2) docker_is_down || docker_cannot_tell ;;
+    esac
+    return 1
+}
+
+# Like `engine_answers`. A report also goes on if Docker runs and fails, and it never starts Docker through its socket.
+can_ask_docker() {
+    if ! is_report; then
+        engine_answers
+        return
+    fi
+    has_engine && [ "$DOCKER_STATE" != silent ] && ! docker_is_stopped && { [ "$DOCKER_STATE" = answers ] || try_docker ps -q; }
+}
+
+# Prints nothing if this version of Docker cannot print single fields.
+docker_setting() { print_from_docker info -f "{{.$1}}"; } # FIELD
+
+# --- the contents of folders -----------------------------------------------------------------------------------------
+# Owns their comparison, their archives and their owners.
+
+has_files() { # FOLDER
+    local found
+    [ -d "$1/" ] || return 1
+    found=$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2>&1) || cannot_tell "$1 cannot be read, so nothing more was changed: $found"
+    [ -n "$found" ]
+}
+
+# A volume that cannot be looked into can have some.
+has_contents() { # FOLDER|VOLUME
+    local path
+    path=$(locate_data "$1") || return 0
+    [ -n "$path" ] && has_files "$path"
+}
+
+# Extended attributes include ACLs and capabilities. The label of SELinux follows from the policy of each node.
+ATTRIBUTES=(--xattrs '--xattrs-include=*' --xattrs-exclude=security.selinux)
+
+# Lists the entries that a copy has. tar skips sockets, and lost+found belongs to the file system.
+entries() ( # PATH EXPRESSION of find
+    cd "$1" && find . -path ./lost+found -prune -o ! -type s "${@:2}" | sort -z
+)
+
+# It changes with each write, and needs no file to be read.
+fingerprint() { entries "$1" -printf '%p %s %C@\0' | sha256sum | cut -d' ' -f1; } # PATH
+
+# The users of a package have other numbers on each node, so owners do not count.
+checksum() ( # PATH
+    set -o pipefail
+    { entries "$1" -printf '%p %y %m %l\0' && entries "$1" -type f -print0 | (cd "$1" && xargs -0r sha256sum); } | sha256sum | cut -d' ' -f1
+)
+
+# `sync -f` also reports the errors of delayed writes. Before coreutils 8.24, only `sync` exists.
+sync_disk_of() { if sync --help | grep -qe --file-system; then sync -f "$1"; else sync; fi; } # FOLDER
+
+unpack() { # PATH OWNERS
+    local told
+    # tar only warns if the file system cannot hold an attribute.
+    if ! told=$(mkdir -p "$1" && tar -C "$1" "$2" "${ATTRIBUTES[@]}" -xpf - 2>&1) || [[ $told == *'Cannot set'* ]]; then # never empty
+        head -n 5 <<<"$told" >&2
+        return 1
+    fi
+    sync_disk_of "$1/"
+}
+
+# Gives a folder the contents of its scratch copy. A mount point cannot be renamed, so its contents are copied.
+exchange_folder() { # PATH COPY ASIDE
+    if mountpoint -q "$1"; then
+        is_empty "$1" || { cp -aT "$1" "$3.partial" && sync && mv -T "$3.partial" "$3" && sync; } || { rm -rf "$3.partial" && return 1; }
+        remove_partial_copy "$1" && cp -aT "$2" "$1" && rm -rf "$2"
+    else
+        { [ ! -e "$1" ] || rmdir "$1" 2>/dev/null || mv -T "$1" "$3"; } && mv -T "$2" "$1"
+    fi && sync
+}
+
+# The original of an incomplete copy is on the sending node, and no service has used the copy.
+remove_partial_copy() { change find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +; } # PATH
+
+can_write() { # UID:GID FOLDER
+    local uid gid mode
+    read -r uid gid mode < <(stat -c '%u %g %A' "$2")
+    if [ "$uid" = "${1%:*}" ]; then
+        [[ $mode == ??w* ]]
+    elif [ "$gid" = "${1#*:}" ]; then
+        [[ $mode == ?????w* ]]
+    else
+        [[ $mode == ????????w* ]]
+    fi
+}
+
+id_of() { # passwd|group NAME
+    case $2 in
+    *[!0-9]*) if live; then getent "$1" "$2"; else grep -s "^$2:" "$ROOT/etc/$1"; fi | cut -d: -f3 | grep . ;;
+    *) echo "$2" ;;
+    esac
+}
+
+numeric_owner() { # USER[:GROUP]
+    local user group
+    IFS=: read -r user group <<<"$1"
+    user=$(id_of passwd "$user") && group=$(id_of group "${group:-0}") && echo "$user:$group"
+}
+
+# --- HAProxy ---------------------------------------------------------------------------------------------------------
+# Owns the questions to its socket, and about its processes.
+
+# Source of the commands and their columns: HAProxy Management Guide 2.6, "Unix Socket commands".
+# Shares: HAPROXY_SOCKET
+HAPROXY_SOCKET=/run/haproxy.sock
+
+# Bash cannot open a Unix socket. Debian and Ubuntu always have Perl, and systems with dnf have Python.
+# A command can contain a private key, so it is on no command line.
+ask_haproxy() { # COMMAND
+    if [ -e /etc/debian_version ] || perl -MSocket -e 1 2>/dev/null; then
+        timeout 10 perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, sockaddr_un(shift)) or exit 1;
+            syswrite(S, join("", <STDIN>)); print while <S>' "$HAPROXY_SOCKET"
+    else
+        timeout 10 "$(command -v python3 || echo /usr/libexec/platform-python)" -c 'import socket, sys
+with socket.socket(socket.AF_UNIX) as s:
+    s.connect(sys.argv[1])
+    s.sendall(sys.stdin.buffer.read())
+    print(s.makefile().read())' "$HAPROXY_SOCKET" 2>/dev/null
+    fi <<<"$1"
+}
+
+HAPROXY_CONFIG=/etc/haproxy/haproxy.cfg
+
+# Prints BACKEND/SERVER and the address of each target, then `in` if it gets new clients, and else `out`.
+haproxy_targets() {
+    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 { print $2 "/" $4, $5, ($6 == 2 && $7 == 0 ? "in" : "out") }'
+}
+
+set_target() { # BACKEND/SERVER drain|ready
+    local answer state=$2
+    # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
+    if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
+    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
+}
+
+is_sticky() { # BACKEND
+    awk -v name="$1" '$1 == "backend" { inside = $2 == name } inside && $1 == "cookie" { found = 1 } END { exit !found }' /etc/haproxy/haproxy.cfg 2>/dev/null
+}
+
+# Messages leave out the backend that gets the requests while no target of another backend passes its check.
+is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
+
+# After a reload, the earlier process serves one more request of each idle client. No drain reaches it, and `show stat` lacks its sessions.
+# Once the idle clients have timed out, it has only tunnels, which get no other target.
+has_old_processes() { # SECONDS that a request may take
+    local worker master age idle
+    { read -r worker && read -r age; } < <(ask_haproxy 'show info' | sed -En 's/^(Pid|Uptime_sec): //p')
+    idle=$(sed -n 's/^ *timeout http-keep-alive \([0-9]*\)ms$/\1/p' /etc/haproxy/haproxy.cfg | sort -n | tail -n1)
+    [ "${age:-0}" -le "$((${idle:-0} / 1000 + $1))" ] || return
+    master=$(sed -n "s/^PPid:$TAB//p" "/proc/$worker/status" 2>/dev/null)
+    grep -qsx haproxy "/proc/$master/comm" && grep -lsx "PPid:$TAB$master" /proc/[0-9]*/status | grep -qv "^/proc/$worker/"
+}
+
+haproxy_process() { ask_haproxy 'show info' | sed -n 's/^Pid: //p'; }
+
+has_other_target() { # BACKEND/SERVER TARGETS
+    awk -v own="$1" -v backend="${1%/*}/" '$1 != own && index($1, backend) == 1 && $3 == "in" { found = 1 } END { exit !found }' <<<"$2"
+}
+
+# --- builds of images ------------------------------------------------------------------------------------------------
+# Owns the builds of this node as they were last read from Docker.
+#
+# A build is a digest of an image's layers and of the settings that its containers get. Docker's own id cannot serve:
+# it covers the time of creation, and differs between the classic store and that of containerd.
+
+# By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
+declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
 
 repository_of() { # IMAGE
     local name=${1%@*}
@@ -2371,17 +1654,11 @@ add_tag() { # ID NAME
     ID_BY_NAME[$SHORT_NAME]=$1
 }
 
-installed_images() { defined_in image "$ETC"/compose*.yaml; }
-
-# A folder without units is the bare installer of `rancher-gen status`.
-folder_images() {
-    if [ -d "$HERE/systemd" ]; then printf '%s\n' ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}; else installed_images; fi | sort -u
-}
-
 read_images() { # NAMES or IDS
     local id names contents name build
     local format='{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'
     if [ "$#" = 0 ]; then return; fi
+    ask_docker inspect --type=image -f "$format$BUILD_FORMAT" "$@"
     while IFS='|' read -r id names contents; do
         if [ -z "$contents" ]; then continue; fi
         build=${BUILD_OF[$id]-$(digest_of "$contents")}
@@ -2392,274 +1669,783 @@ read_images() { # NAMES or IDS
             # Of several repositories, other nodes can read the one that the topology names.
             if [[ $name == *@* && (-z ${SOURCE_OF[$build]-} || "${CONTAINERS[*]-} " == *" ${name%@*}"[:@\ ]*) ]]; then SOURCE_OF[$build]=$name; fi
         done
-    done < <(docker inspect --type=image -f "$format$BUILD_FORMAT" "$@" 2>/dev/null)
-}
-
-# Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
-look_at_builds() {
-    local name names unknown='' ids=''
-    BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
-    if ! has_engine || ! command -v docker >/dev/null || { [[ ${FACTS[*]-} != *'|'* && -z ${OWN[*]-} ]] && docker_is_stopped; }; then return 1; fi
-    names=$(present_containers)
-    for name in $names; do [ -n "${FACTS[$name]+set}" ] || unknown+=" $name"; done
-    # shellcheck disable=SC2086
-    look_at $unknown
-    for name in $names; do
-        if facts_of "$name"; then ids+=" ${FACT[image_id]}"; fi
-    done
-    # shellcheck disable=SC2046,SC2086
-    read_images $({ folder_images; installed_images; cat "$KEPT_TAGS" "$STATE/images"; } 2>/dev/null | sort -u) $ids
-    return 0
-}
-
-report_builds() {
-    local name build
-    if [ -z "$WITH_RESULT" ] || ! live || ! look_at_builds; then return 0; fi
-    for name in $(folder_images); do
-        if find_image "$name"; then report_row tags "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
-    done
-    for name in $(present_containers); do
-        if find_image_of "$name"; then report_row running-builds "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
-    done
-    for build in $(printf '%s\n' ${BUILD_OF[@]+"${BUILD_OF[@]}"} | sort -u); do report_row builds "$build" "${SOURCE_OF[$build]-}"; done
-}
-
-# --- images on their way to the disk -------------------------------------------------------------------------------------
-# Owns the record of a load or a pull. Docker lists an image before its files are on the disk, so a power loss can leave empty files.
-
-# During a transfer: the names of its images on the first line, and then the ids of the images that were here before.
-TRANSFER=/var/lib/rancher-gen/transfer
-# A boot removes this file.
-TRANSFER_OF_THIS_BOOT=/run/rancher-gen-transfer
-# It exists from the discovery of a cut transfer until the next healthy installation.
-CUT_TRANSFER=/var/lib/rancher-gen/cut-transfer
-
-begin_transfer() { # NAMES
-    if [ -n "$DRY" ]; then return; fi
-    discard_cut_transfer
-    change touch "$TRANSFER_OF_THIS_BOOT"
-    write_file "$TRANSFER" "$*" "$(docker images -aq --no-trunc 2>/dev/null)"
-}
-
-end_transfer() { # NAMES or IDS
-    local image folder
-    if [ -n "$DRY" ] || [ ! -e "$TRANSFER" ]; then return; fi
-    for folder in "$(docker info -f '{{.DockerRootDir}}' 2>/dev/null)" /var/lib/containerd; do
-        if [ -d "$folder" ]; then change sync_disk_of "$folder" || die "the images cannot be written to $folder, and no service was changed"; fi
-    done
-    # Docker uses a layer again that the cut transfer has left without an image. `docker save` compares its files with their checksums.
-    if [ -e "$CUT_TRANSFER" ]; then
-        for image; do
-            if docker save "$image" >/dev/null 2>&1; then continue; fi
-            attempt docker rmi "$image"
-            die "the image $image has files that a power loss has damaged. It was removed, and no service was changed. Run the same command again"
-        done
-    fi
-    filter_lines "$TRANSFER" true
-}
-
-# An open record would count as a power loss after the next boot.
-fail_transfer() { # MESSAGE
-    end_transfer
-    # On a new node, the record was the only file there.
-    change rmdir "${TRANSFER%/*}" 2>/dev/null
-    die "$1"
-}
-
-# Removes the images that were arriving when the node went down, so that they arrive again.
-discard_cut_transfer() {
-    local names id told
-    if [ -n "$DRY" ] || [ ! -e "$TRANSFER" ]; then return; fi
-    engine_answers || start_engine
-    # Only the installer has ended, so the kernel still has the files.
-    if [ -e "$TRANSFER_OF_THIS_BOOT" ]; then end_transfer && return; fi
-    read -r names <"$TRANSFER"
-    write_file "$CUT_TRANSFER" "cut: $names"
-    for id in $(arrived_images "$names"); do
-        if file_has_line "$TRANSFER" "$id"; then continue; fi
-        # A boot can have started a container on it.
-        if try_to_run docker rmi "$id" || docker save "$id" >/dev/null 2>&1; then continue; fi
-        die "a power loss has damaged an image that is in use, and no service was changed. To remove its containers, run on $NODE: docker rm -f \$(docker ps -aq --filter ancestor=$id)
-Then run the same command again"
-    done
-    filter_lines "$TRANSFER" true
+    done <<<"$ANSWER"
 }
 
 # A loaded image has no name yet.
 arrived_images() { # NAMES
     local name
     {
-        docker images -aq --no-trunc -f dangling=true
-        for name in $1; do docker inspect --type=image -f '{{.Id}}' "$name"; done
-    } 2>/dev/null | sort -u
+        print_from_docker images -aq --no-trunc -f dangling=true
+        for name in $1; do print_from_docker inspect --type=image -f '{{.Id}}' "$name"; done
+    } | sort -u
 }
-
-forget_cut_transfer() { filter_lines "$CUT_TRANSFER" true; }
 
 # From version 29.1.2 on, `docker inspect` describes an image in the store of containerd also if its layers are missing.
 # The archive of such an image has only its manifest.
 has_all_layers() { # ID
     local layers blobs
-    [[ $(docker info -f '{{.DriverStatus}}' 2>/dev/null) == *io.containerd.snapshotter* ]] || return 0
-    layers=$(docker inspect --type=image -f '{{range .RootFS.Layers}}{{println .}}{{end}}' "$1" | sort -u | grep -c .)
+    [[ $(docker_setting DriverStatus) == *io.containerd.snapshotter* ]] || return 0
+    layers=$(print_from_docker inspect --type=image -f '{{range .RootFS.Layers}}{{println .}}{{end}}' "$1" | sort -u | grep -c .)
     blobs=$(docker save "$1" | tar -tf - | grep -c '^blobs/sha256/.')
     # The manifest and the configuration are blobs too.
     [ "$blobs" -ge "$((layers + 2))" ]
 }
 
-# --- images that come and go -----------------------------------------------------------------------------------------
-# Owns the pulls, the tags that keep a build when its own tag moves, and the removal of old images.
-# Shares: KEPT_TAGS
+pull_image() { HOME=/root docker pull "$1" >/dev/null; } # IMAGE
+
+# Prints Docker's id, and fails if the node does not have the image.
+id_of_image() { ask_docker inspect --type=image -f '{{.Id}}' "$1" && echo "$ANSWER"; } # IMAGE
+
+# `docker save` compares the files of an image with their checksums. It also fails with Docker, so that is asked next.
+is_damaged() { ! docker save "$1" >/dev/null 2>&1 && docker_has image "$1"; } # IMAGE
+
+print_image() ( # ID
+    set -o pipefail && docker save "$1" | gzip -1
+)
+
+# Prints a list in JSON for each image.
+layers_of_images() {
+    local ids
+    ids=$(print_from_docker images -q | sort -u)
+    # shellcheck disable=SC2086
+    if [ -n "$ids" ]; then print_from_docker inspect --type=image -f '{{json .RootFS.Layers}}' $ids; fi
+}
+
+# --- the MTU of this node -----------------------------------------------------------------------------------------------
+# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
+
+# Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
+small_mtu() {
+    local device mtu smallest=1500 address
+    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
+    while read -r device; do
+        if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
+    done < <(
+        ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
+        if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
+    )
+    [ "$smallest" -lt 1500 ] && echo "$smallest"
+}
+
+# --- all containers of this host -------------------------------------------------------------------------------------
+# Owns their list with their mounts, ports and networks, as it was last read from Docker.
+
+declare -A NAME_OF=() RUNS=() RETURNS=() POLICY_OF=() PROJECT_OF=() SERVICE_OF=()
+# Ids, in the order in which the containers started.
+OWN=() OTHERS=()
+# ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
+THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
+
+# Fails if Docker is missing or down.
+read_containers() {
+    local ids format kind id a b c d e
+    NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
+    try_docker ps -aq
+    if [ "$?" = 2 ] && ! docker_is_down; then docker_cannot_tell; fi
+    [ "$DOCKER_STATE" = answers ] || return 1
+    ids=$ANSWER
+    if [ -z "$ids" ]; then return; fi
+    # shellcheck disable=SC2016 # Docker expands it
+    format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}/{{.State.ExitCode}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
+{{range .Mounts}}{{if .RW}}mount|{{$id}}|{{or (index . "Name") ""}}|{{.Source}}|{{.Destination}}
+{{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
+{{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
+{{end}}'
+    # shellcheck disable=SC2086
+    ask_docker inspect -f "${format//|/$US}" $ids
+    while IFS=$US read -r kind id a b c d e; do
+        case $kind in
+        mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
+        port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;
+        network) MEMBERS+=("$id $a") ;;
+        [0-9]*)
+            NAME_OF[$id]=${a#/} RUNS[$id]=${b%/*} POLICY_OF[$id]=${c%:0} PROJECT_OF[$id]=$d SERVICE_OF[$id]=$e RETURNS[$id]=''
+            # When Docker starts, it also starts these stopped containers.
+            case $b/$c in false/*/always:* | false/[1-9]*/on-failure:*) RETURNS[$id]=yes ;; esac
+            # docker-compose before 1.21 leaves out the dashes.
+            if [[ $d == rancher-gen-* || $d == ranchergen* ]]; then
+                OWN+=("$id")
+            elif [[ " $STARTED " != *" ${a#/} "* ]]; then
+                OTHERS+=("$id")
+            fi
+            ;;
+        esac
+    done < <(sort <<<"$ANSWER")
+    return 0
+}
+
+members_of() { # NETWORK: the ids of its containers, also of stopped ones
+    printf '%s\n' ${MEMBERS[@]+"${MEMBERS[@]}"} | awk -v name="$1" '$2 == name { printf "%s ", $1 }'
+}
+
+# A network with a running container exists.
+is_in_use() { # NETWORK
+    local row
+    for row in ${MEMBERS[@]+"${MEMBERS[@]}"}; do
+        if [[ ${row#* } == "$1" && ${RUNS[${row%% *}]} == true ]]; then return 0; fi
+    done
+    return 1
+}
+
+is_own() { [[ " ${OWN[*]-} " == *" $1 "* ]]; } # ID
+
+is_running_container() { # NAME
+    local id
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        if [[ ${NAME_OF[$id]} == "$1" && ${RUNS[$id]} == true ]]; then return 0; fi
+    done
+    return 1
+}
+
+described() { echo "the container ${NAME_OF[$1]}${PROJECT_OF[$1]:+ of the Compose project ${PROJECT_OF[$1]}}"; } # ID
+
+entry_of() { # ID: the word that names a container in `takes-over`
+    echo "${PROJECT_OF[$1]:-${NAME_OF[$1]%.taken-over}}"
+}
+
+container_with_port() { # PROTOCOL PORT: prints the id of the running container that publishes it
+    local row id protocol ports
+    for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do
+        IFS=$US read -r id protocol _ ports <<<"$row"
+        if [[ $protocol == "$1" && -n $ports && ${RUNS[$id]} == true && ${ports%-*} -le $2 && ${ports#*-} -ge $2 ]]; then echo "$id" && return; fi
+    done
+    return 1
+}
+
+# Prints the name, the Compose project and the ranges of each network.
+all_networks() {
+    ask_docker network ls -q
+    if [ -z "$ANSWER" ]; then return; fi
+    # shellcheck disable=SC2086
+    print_from_docker network inspect -f "{{.Name}}$US{{index .Labels \"com.docker.compose.project\"}}$US{{range .IPAM.Config}}{{.Subnet}} {{end}}" $ANSWER
+}
+
+# Prints the networks of all containers, also of stopped ones.
+used_networks() {
+    ask_docker ps -aq
+    if [ -z "$ANSWER" ]; then return; fi
+    # shellcheck disable=SC2016,SC2086 # Docker expands it
+    print_from_docker inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{println $name}}{{end}}' $ANSWER
+}
+
+# --- netfilter -------------------------------------------------------------------------------------------------------
+# Owns the questions about rules that are not those of firewall.sh, and the NAT rules of stand-ins.
+
+STAND_IN=rancher-gen-stand-in.
+
+switch_rules() { # CONTAINER/[ID]
+    local rules
+    command -v iptables >/dev/null || return 1
+    rules=$(iptables -w -t nat -S 2>&1) || cannot_tell "the NAT rules cannot be read, so nothing more was changed: $rules"
+    grep -F -- "$STAND_IN$1" <<<"$rules"
+}
+
+remove_switch() { # CONTAINER/[ID]
+    switch_rules "$1" | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
+    ! switch_rules "$1" >/dev/null
+}
+
+ufw_blocks() {
+    local status
+    command -v ufw >/dev/null && status=$(ufw status verbose 2>/dev/null) && [[ $status == 'Status: active'* && $status != *'allow (incoming)'* ]]
+}
+
+# Docker can be told to leave iptables alone, or to use nftables.
+docker_uses_iptables() {
+    local pid settings
+    pid=$(property docker.service MainPID)
+    if [ "${pid:-0}" = 0 ] || ! unit_is_active docker.service || [ ! -e /sys/class/net/docker0 ]; then return 1; fi
+    settings=$(cat "/proc/$pid/cmdline" "$DAEMON" 2>/dev/null | tr -d '"[:space:]\0')
+    [[ ! $settings =~ iptables[:=](false|0)|firewall-backend[:=]?nftables|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
+}
+
+# Containers of this node are left out as in Docker's own rules, because their answers would bypass the translation.
+add_switch() { # CONTAINER, with the FACT of its stand-in, and its ports on standard input
+    local outer inner address target rule
+    target=$(nsenter --target "${FACT[pid]}" --net ip -o route get "$ADDRESSES" 2>/dev/null | sed -n 's/.* src \([0-9.]*\).*/\1/p')
+    while read -r outer inner address; do
+        if [ -n "$address" ]; then rule=(-d "$address"); else rule=('!' -d 127.0.0.0/8 -m addrtype --dst-type LOCAL); fi
+        rule+=(-p tcp --dport "$outer" -m comment --comment "$STAND_IN$1/${FACT[id]}" -j DNAT --to-destination "$target:$inner")
+        [ -n "$target" ] && iptables -w -t nat -I PREROUTING '!' -i br-+ "${rule[@]}" && iptables -w -t nat -I OUTPUT "${rule[@]}" || return # never empty
+    done
+}
+
+# Returns 2 if it cannot tell.
+has_docker_rules() {
+    local nat filter
+    { nat=$(iptables -w -t nat -S PREROUTING) && filter=$(iptables -w -S FORWARD); } 2>/dev/null || return 2
+    [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]]
+}
+
+# --- the containers of one-off commands ------------------------------------------------------------------------------
+# Owns their names, and the functions that run.sh gets.
+
+# The start of each folder's path. It is in memory, because it holds secrets.
+ONE_OFF=/run/rancher-gen-one-off
+
+is_one_off() { # CONTAINER by name or id
+    ask_docker inspect --type=container -f '{{.Name}}' "$1" && [[ $ANSWER == "/${ONE_OFF##*/}"-* ]]
+}
+
+one_off_containers() { print_from_docker ps -a --filter "name=${ONE_OFF##*/}-" --format '{{.Names}}'; }
+
+# Runs until the command or its connection has ended. Without a terminal, sshd sends no signal for a lost connection.
+watch_one_off() { # FOLDER CONTAINER, and the process ids of the SCRIPT and its LOGIN
+    trap '' HUP INT
+    while [ -d "/proc/$3" ] && [ -d "/proc/$4" ]; do sleep 1; done
+    # Compose can still be creating the container.
+    while [ -d "$1" ]; do
+        docker stop "$2"
+        docker rm -fv "$2"
+        if [ ! -d "/proc/$3" ]; then rm -rf "$1"; fi
+        sleep 1
+    done
+}
+
+# The body of run.sh, which has no other function than `watch_one_off`.
+run_one_off() { # FOLDER COMPOSE terminal|pipe COMMAND...
+    local folder=$1 name=${1##*/} login=$PPID options=(--rm) code
+    mv "$folder/prepared" "$folder/started" || return
+    while [ "$(cat "/proc/$login/comm")" = sudo ]; do login=$(awk '$1 == "PPid:" { print $2 }' "/proc/$login/status"); done
+    setsid bash -c "$(declare -f watch_one_off); watch_one_off \"\$@\"" watch "$folder" "$name" "$$" "$login" </dev/null >/dev/null 2>&1 &
+    if [ "$3" != terminal ]; then options+=(-T); fi
+    # A secret can have the name of a variable of this script, so the command is complete before they are read.
+    # shellcheck disable=SC2016,SC2086
+    HOME=/root bash -c 'set -a; . "$0"; exec "$@"' "$folder/secrets.env" \
+        $2 -p "$name" -f "$folder/compose.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
+    code=$?
+    docker rm -fv "$name" >/dev/null 2>&1
+    rm -rf "$folder"
+    return "$code"
+}
+
+# --- the package managers --------------------------------------------------------------------------------------------
+# Owns the questions to apt, dnf and rpm, and their calls.
+
+# Asks nothing, and waits up to five minutes for another apt, such as the system's daily update.
+# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads. dnf and yum wait by themselves.
+apt_get() { # ARGUMENTS
+    local errors status end=$((SECONDS + 300))
+    while :; do
+        status=0
+        { errors=$(LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -y -o DPkg::Lock::Timeout=300 "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+        if [ "$status" = 0 ] || [[ $errors != *'Could not get lock'* ]] || [ "$SECONDS" -ge "$end" ]; then break; fi
+        sleep 2
+    done
+    if [ -n "$errors" ]; then printf '%s\n' "$errors" >&2; fi
+    return "$status"
+}
+
+APT=(apt_get -q)
+
+# The newest package version that is the engine of the topology: for 20.10, 20.10.24+dfsg1-1 or 5:20.10.24~3-0~debian.
+apt_version() { # PACKAGE
+    apt-cache madison "$1" 2>/dev/null | cut -d'|' -f2 | tr -d ' ' | grep -E "^([0-9]+:)?${ENGINE//./\\.}([^0-9]|\$)" | head -n1
+}
+
+download() { # URL FILE
+    if command -v curl >/dev/null 2>&1; then curl -fsSL -o "$2" "$1"; else wget -qO "$2" "$1"; fi
+}
+
+has_package() { # NAME, which another package can provide; DEBIAN_PACKAGES
+    # Not every system has a package of these.
+    if [[ $1 == lego || $1 == restic ]] && command -v "$1" >/dev/null 2>&1; then return; fi
+    if [ -n "$2" ]; then [[ $2 == *" $1 "* ]]; else rpm -q --whatprovides "$1" >/dev/null 2>&1; fi
+}
+
+# Succeeds if a configuration file is as its package brought it. Sources: dpkg-query(1), ucf(1), rpm(8) `--dump`.
+is_package_default() { # TARGET
+    local sum
+    sum=$(md5sum <"$ROOT$1" 2>/dev/null | cut -d' ' -f1)
+    dpkg-query --admindir="$ROOT/var/lib/dpkg" -W -f '${Conffiles}\n' 2>/dev/null | grep -qxF " $1 $sum" ||
+        grep -qsxF "$sum  $1" "$ROOT/var/lib/ucf/hashfile" ||
+        rpm --root "${ROOT:-/}" -qcf --dump "$1" 2>/dev/null | grep -F "$1 " | grep -qF " $(digest "$ROOT$1") "
+}
+
+lacks_kernel_modules() { [ -n "$KERNEL_MODULES" ] && ! modprobe -nq xt_addrtype; }
+
+lacks_nvme_tool() { [ -e "$HERE/disk.sh" ] && [ -e /dev/nvme0 ] && ! command -v nvme >/dev/null 2>&1; }
+
+# --- a look into an image --------------------------------------------------------------------------------------------
+# Owns the container that is created for this.
+
+# This container is created to look into an image, and never starts.
+SAMPLE=rancher-gen-volume-sample
+
+remove_sample() { docker rm -fv "$SAMPLE" >/dev/null 2>&1 || true; }
+
+create_sample() { # IMAGE [OPTIONS of `docker create`]
+    remove_sample
+    docker create --name "$SAMPLE" --net none "${@:2}" "$1" true >/dev/null 2>&1
+}
+
+sample_file() { docker cp -L "$SAMPLE:$1" - 2>/dev/null | tar -xOf - 2>/dev/null; } # PATH
+
+# Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
+ids_in_image() { # IMAGE USER[:GROUP]
+    local user group uid gid
+    IFS=: read -r user group <<<"$2"
+    create_sample "$1" || return
+    read -r uid gid < <(sample_file /etc/passwd | awk -F: -v user="$user" '$1 == user || $3 == user { print $3, $4; exit }')
+    if [[ $user =~ ^[0-9]+$ ]]; then uid=$user; fi
+    if [[ $group =~ ^[0-9]+$ ]]; then
+        gid=$group
+    elif [ -n "$group" ]; then
+        gid=$(sample_file /etc/group | awk -F: -v group="$group" '$1 == group { print $3; exit }')
+    fi
+    remove_sample
+    [[ $uid:${gid:=0} =~ ^[0-9]+:[0-9]+$ ]] && echo "$uid:$gid"
+}
+
+# --- the sockets of this host ----------------------------------------------------------------------------------------
+# Owns their reading from `ss` and /proc.
+
+# Prints the protocol, the address, the port, a process id and its program for each listener. A socket of the kernel has no process.
+open_sockets() {
+    local sockets
+    command -v ss >/dev/null || return 0
+    sockets=$(ss -lntup 2>/dev/null) || cannot_tell "\`ss -lntup\` fails, so the open ports are unknown, and nothing was changed"
+    awk 'NR > 1 {
+        port = address = $5; sub(/.*:/, "", port); sub(/:[^:]*$/, "", address); sub(/%.*/, "", address)
+        gsub(/[][]/, "", address); sub(/^::ffff:/, "", address)
+        if (address == "*" || address == "0.0.0.0" || address == "::") address = "all"
+        pid = program = ""
+        if (match($0, /\(\("[^"]*",pid=[0-9]+/)) { split(substr($0, RSTART + 3, RLENGTH - 3), parts, /",pid=/); program = parts[1]; pid = parts[2] }
+        print $1, address, port, pid, program
+    }' <<<"$sockets"
+}
+
+control_groups_of() { cat "/proc/$1/cgroup" 2>/dev/null; } # PID
+
+# Counts the connections to listeners that are established (01), being accepted (03) or have unsent data (04).
+count_connections() { # FILES in the format of /proc/net/tcp
+    cat "$@" 2>/dev/null | awk '{ split($2, own, ":"); split($3, peer, ":") }
+        $4 == "0A" { listens[own[2]] }
+        $4 ~ /^0[134]$/ && own[1] "" != peer[1] "" { count[own[2]]++ }
+        END { for (port in listens) sum += count[port]; print sum + 0 }'
+}
+
+# The kernel writes ports in hexadecimal, the bytes of an address in reverse order, and 0A for a listener.
+has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
+    local address port
+    while read -r _ address _; do
+        case $2/${address%:*} in
+        outside/??????7F | outside/0000000000000000FFFF0000??????7F | outside/00000000000000000000000001000000) continue ;;
+        esac
+        port=$((16#${address#*:}))
+        if [[ " $3 " == *" $port "* ]]; then return 0; fi
+    done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
+    return 1
+}
+
+# --- systemd ---------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question that it does not answer ends the run.
+
+# Sets ANSWER, and fails if systemd does not answer.
+try_systemd() { # ARGUMENTS
+    local code=0
+    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
+    # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
+    ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
+    [[ $'\n'$ANSWER == *$'\nId='* ]] || return 1
+    if [[ " $* " != *' Id '* ]]; then ANSWER=$(sed /^Id=/d <<<"$ANSWER"); fi
+}
+
+systemd_cannot_tell() { cannot_tell "systemd does not answer \`systemctl $*\`, so nothing more was changed. Run this again when it does"; } # ARGUMENTS
+
+ask_systemd() { try_systemd "$@" || systemd_cannot_tell "$@"; } # ARGUMENTS
+
+property() { # UNIT NAME
+    ask_systemd show -p "$2" "$1"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "${ANSWER#*=}"; fi
+}
+
+# The exit code is 3 for a unit that is not active, and 4 for an unknown one. Source: systemctl(1), "Exit status".
+unit_is_active() { # UNIT
+    systemctl -q is-active "$1" 2>/dev/null
+    case $? in
+    0) return 0 ;;
+    3 | 4) return 1 ;;
+    *) systemd_cannot_tell is-active "$1" ;;
+    esac
+}
+
+# Sets ANSWER to a word such as `active` or `failed` for each unit, a line each.
+read_unit_states() { # UNITS
+    try_systemd is-active "$@"
+    case $? in 0 | 3 | 4) ;; *) systemd_cannot_tell is-active "$@" ;; esac
+}
+
+unit_has_state() { read_unit_states "$1" && [[ $ANSWER =~ ^($2)$ ]]; } # UNIT STATE|STATE...
+
+# Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
+    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
+        set -a
+        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
+        exec "${@:2}" -f "$0/compose.yaml" up "$1"' "$@"
+}
+
+# --- units -----------------------------------------------------------------------------------------------------------
+# Owns the questions about their states and logs.
+
+# The link answers much faster than systemctl.
+unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
+
+unit_is_busy() { # UNIT
+    ask_systemd show -p ActiveState -p Job "$1"
+    [[ $ANSWER =~ ActiveState=(active|(de)?activating)|Job=[1-9] ]]
+}
+
+restarts_of_unit() { property "$1" NRestarts | grep . || echo 0; } # UNIT
+
+# The id is that of "Scheduled restart job". Source: systemd's catalog, SD_MESSAGE_UNIT_RESTART_SCHEDULED.
+previous_run_of_unit() { # UNIT
+    journalctl -q --no-pager -o short-unix --since "-$((2 * CRASH_MEMORY))s" "UNIT=$1" MESSAGE_ID=5eb03494b6584870a536b337290809b3 2>/dev/null |
+        awk '{ if (last) seconds = int($1 - last); last = $1 } END { print seconds }'
+}
+
+job_is_running() { # JOB
+    ask_systemd show -p ActiveState -p Job "$(job_unit "$1")"
+    [[ $ANSWER =~ ActiveState=(de)?activating|Job=[1-9] ]]
+}
+
+has_timed_out() { [ "$(property "$(job_unit "$1")" Result)" = timeout ]; } # JOB
+
+# Prints the failed units that a unit requires, directly or through other inactive ones.
+failed_dependencies() { # UNIT
+    local found=("$1") required next unit
+    for ((next = 0; next < ${#found[@]}; next++)); do
+        # systemctl can quote a name with a backslash, such as a mount's name.
+        ask_systemd show -p Requires -- "${found[next]}"
+        required=$(sed 's/"//g; s/\\\\/\\/g' <<<"$ANSWER")
+        for unit in ${required#Requires=}; do
+            if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
+            found+=("$unit")
+            if try_systemd show -p SubState -- "$unit" && [[ $ANSWER =~ =(failed|auto-restart) ]]; then echo "$unit"; fi
+        done
+    done
+}
+
+show_journal() { # UNIT OPTIONS of journalctl
+    sync_journal
+    read_journal "$@" 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
+}
+
+explain_dependencies() { # UNIT
+    local unit
+    for unit in $(failed_dependencies "$1"); do
+        echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
+        # It can have failed during the boot, before this run.
+        show_journal "$unit" -b -n 20
+    done
+}
+
+explain_unit() { # UNIT
+    echo "install.sh: $1 failed. Its last lines:" >&2
+    show_journal "$1" --since "$BEGAN"
+    explain_dependencies "$1"
+}
+
+# systemd goes on listing a failed unit after its file is gone.
+reset_failed_units() { change systemctl -q reset-failed "$@" 2>/dev/null || true; } # UNITS
+
+enabled_services() {
+    find "$UNITS/multi-user.target.wants" -name '*.service' -printf '%f\n' 2>/dev/null
+}
+
+# A unit can start another copy of the program than the one on PATH.
+started_program() { # UNIT PROGRAM
+    local pattern="path=([^ ]*/$2) "
+    if [[ $(property "$1" ExecStart) =~ $pattern ]]; then echo "${BASH_REMATCH[1]}"; else command -v "$2"; fi
+}
+
+# Docker starts containers before our units, which can still replace them. A unit of another program may never finish its start.
+poll_boot() {
+    local until=$((SECONDS + PATIENCE))
+    while [[ $(systemctl is-system-running 2>/dev/null) =~ ^(initializing|starting)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
+}
+
+read_journal() { journalctl -u "$@" -o cat --no-pager; } # UNIT OPTIONS
+
+sync_journal() { journalctl --sync 2>/dev/null; }
+
+# --- folders and volumes ---------------------------------------------------------------------------------------------
+# Owns their paths and identities.
+
+is_plain_volume() { [[ $1 == *'"Driver": "local"'* && $1 != *'"device":'* ]]; } # OUTPUT of `docker volume inspect`
+
+# Prints the folder of a bind mount or of a named volume. Docker mounts other kinds of volumes only while they are in use.
+path_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    docker_has volume "$1" || die "the volume $1 does not exist"
+    is_plain_volume "$ANSWER" || die "the volume $1 is not a plain folder: copy its data yourself"
+    print_from_docker volume inspect -f '{{.Mountpoint}}' "$1"
+}
+
+# Prints the time of birth, or else the inode. A new folder often gets the inode of a removed one, and overlays renumber theirs at boot.
+identity_of() { # PATH
+    local birth inode
+    read -r birth inode < <(stat -Lc '%.9W %i' "$1" 2>/dev/null) || return
+    # uutils leaves out the fraction here, and has it in the other format.
+    if [[ $birth == [1-9]* && $birth != *.*[1-9]* ]]; then birth=$(date -d "$(stat -Lc %w "$1")" +%s.%N); fi
+    if [[ $birth == [1-9]* ]]; then echo "$birth"; else echo "$inode"; fi
+}
+
+VOLUMES=/var/lib/docker/volumes
+
+# Prints the path of a folder or volume, or nothing for a missing volume.
+# Returns 1 for a volume that has no path, and 2 if Docker cannot tell.
+locate_data() { # FOLDER|VOLUME
+    local pattern='"Mountpoint": "([^"]*)"'
+    if [[ $1 == /* ]]; then echo "$1" && return; fi
+    if ! command -v docker >/dev/null; then echo "$VOLUMES/$1/_data" && return; fi
+    if docker_is_stopped; then return 2; fi
+    try_docker volume inspect "$1"
+    case $? in
+    0) is_plain_volume "$ANSWER" && [[ $ANSWER =~ $pattern ]] && echo "${BASH_REMATCH[1]}" ;;
+    1) return 0 ;;
+    *) return 2 ;;
+    esac
+}
+
+data_exists() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then [ -e "$1" ]; else docker_has volume "$1"; fi
+}
+
+# A container keeps the folder that it started with, also when a disk is mounted over it or the folder is renamed.
+# Prints a line for each folder or volume of which a running container sees another one than the node:
+# NAME<tab>FOLDER<tab>the path at which the node finds the container's.
+hidden_mounts() { # CONTAINERS
+    local name pid folder source target
+    # shellcheck disable=SC2016 # Docker expands it
+    local format='{{$name := .Name}}{{$pid := .State.Pid}}{{range .Mounts}}{{$name}}|{{$pid}}|{{or (index . "Name") .Source}}|{{.Source}}|{{.Destination}}{{println}}{{end}}'
+    if [ "$#" = 0 ] || docker_is_stopped; then return; fi
+    ask_docker inspect --type=container -f "$format" "$@"
+    while IFS='|' read -r name pid folder source target; do
+        if [ "${pid:-0}" = 0 ] || [ ! -d "/proc/$pid/root$target" ] || [ "/proc/$pid/root$target" -ef "$source" ]; then continue; fi
+        # If the target is a symbolic link of the image, it leads somewhere else from here.
+        if grep -qF " $target " "/proc/$pid/mountinfo" 2>/dev/null; then printf '%s\t%s\t%s\n' "${name#/}" "$folder" "/proc/$pid/root$target"; fi
+    done <<<"$ANSWER"
+}
+
+# --- the addresses of servers ----------------------------------------------------------------------------------------
+# Owns the addresses at which clients know their servers.
+
+# While containers change: a line for each address that a server has had, with the server's name and id before it.
+# A server that did not run has the address `-`. The file outlasts a run that fails or is killed.
+KNOWN_ADDRESSES=$STATE/addresses
+# By a client that this run has restarted: the addresses that its servers had then.
+declare -A RESTARTED_FOR=()
+
+# Adds the addresses from `read_addresses` to the known ones. With `only`, a running container loses its earlier ones.
+store_addresses() { # LINES [only]
+    local lines known=''
+    if [ -e "$KNOWN_ADDRESSES" ]; then known=$(<"$KNOWN_ADDRESSES"); fi
+    lines=$(KNOWN=$known awk -v only="${2-}" '
+        NF > 3 { running[$1]; for (i = 4; i <= NF; i++) print $1, $2, $i }
+        NF == 3 { stopped[$1] = $2 }
+        END {
+            for (i = split(ENVIRON["KNOWN"], known, "\n"); i > 0; i--) {
+                split(known[i], field, " ")
+                delete stopped[field[1]]
+                if (!(only && field[1] in running)) print known[i]
+            }
+            for (name in stopped) print name, stopped[name], "-"
+        }' <<<"$1" | sort -u)
+    if [ "$lines" != "$known" ]; then write_file "$KNOWN_ADDRESSES" "$lines"; fi
+}
+
+follows_addresses() { [ -n "${CLIENTS[*]-}" ] && [ -e "$KNOWN_ADDRESSES" ]; }
+
+forget_addresses() { RESTARTED_FOR=() && change rm -f "$KNOWN_ADDRESSES"; }
+
+known_addresses() { print_file "$KNOWN_ADDRESSES"; }
+
+# --- the memory of the watcher ---------------------------------------------------------------------------------------
+# Owns its removal. watch.sh writes it.
+
+WATCHER_MEMORY=/run/rancher-gen-alerts
+
+forget_alerts() {
+    if [ ! -e "$WATCHER_MEMORY" ] && [ ! -e "$STATE/alerts" ]; then return; fi
+    # The timer can have started a last round.
+    change systemctl stop rancher-gen-alerts.service 2>/dev/null
+    change rm -rf "$WATCHER_MEMORY" "$STATE/alerts"
+}
+
+# Prints KIND<tab>NAME<tab>TEXT for each problem that only the watcher can see.
+findings_of_watcher() { print_file "$WATCHER_MEMORY/findings"; }
+
+# --- all records -----------------------------------------------------------------------------------------------------
+# Owns their removal. records.txt has the table.
+
+# Generated from records.txt: the records that --uninstall removes once the services are gone.
+RECORDS_TO_FORGET=(
+    'unfinished'
+    'node'
+    'environment'
+    'record'
+    'cluster.json'
+    'history'
+    'data'
+    'left'
+    'identities'
+    'expected-data'
+    'held-back'
+    'stopped-for-move'
+    'paused-for-move'
+    'held'
+    'jobs'
+    'former-secrets'
+    'images'
+    'builds'
+    'running-builds'
+    'cut-transfer'
+    'addresses'
+    'restart'
+    'assets'
+    'backups/*/cache'
+)
+
+forget_records() {
+    local name paths=()
+    # shellcheck disable=SC2206 # a name can have a pattern
+    for name in "${RECORDS_TO_FORGET[@]}"; do paths+=("$ROOT$STATE"/$name); done # never empty
+    change rm -rf "${paths[@]}" # never empty
+}
+
+# The playbook and update.py bring their folders here.
+forget_updates() { change rm -rf "$STATE/update"; }
+
+# --- the assets of neighbouring versions -----------------------------------------------------------------------------
+# Owns the removal of their folder. assets.sh fills it.
+
+ASSETS=$STATE/assets
+
+has_assets() { [ -e "$ASSETS" ]; }
+
+forget_assets() { change rm -rf "$ASSETS"; }
+
+# --- backups and restores --------------------------------------------------------------------------------------------
+# Owns the records of restores, and reads those of backup.sh.
+
+# A folder for each service. Beside the records of backup.sh, it has these files:
+#   staged      the choice that the scratch copy has
+#   chosen      that choice, until a deployment has ended. So a repeated restore continues with it
+#   restoring   exists while the data must not serve
+#   aside       FOLDER<tab>PATH<tab>IMAGE for the data before the last restore, with the path `-` for an empty folder.
+#               It is `aside.next` until a deployment has ended, so that a repeated restore does not replace it
+#   migrated    the holder of the last deployment that has run a job against the service
+BACKUPS=$STATE/backups
+
+# A repeated restore sets the half-restored data aside too. `--undo` needs the data from before the first attempt.
+# shellcheck disable=SC2016 # awk expands it
+record_aside() { # SERVICE FOLDER PATH
+    local file=$BACKUPS/$1/aside.next folder path
+    if [ -e "$file" ]; then
+        while IFS=$TAB read -r folder path _; do
+            if [[ $folder == "$2" && ($path == - || -e $path) ]]; then return; fi
+        done <"$file"
+    fi
+    folder=$2 filter_lines "$file" awk -F"$TAB" '$1 != ENVIRON["folder"]'
+    append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
+}
+
+# An undo that is repeated has to take the same folders again.
+aside_to_undo() { # SERVICE
+    if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi
+}
+
+begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
+
+end_restore() { filter_lines "$BACKUPS/$1/restoring" true; } # SERVICE
+
+unfinished_restores() { services_with restoring; }
+
+# Comes after a deployment, which has finished these restores or accepted their data.
+forget_restores() {
+    local service path
+    if [ ! -d "$BACKUPS" ]; then return; fi
+    for service in $(unfinished_restores); do end_restore "$service"; done
+    for path in "$BACKUPS"/*/chosen; do
+        [ -e "$path" ] || continue
+        path=${path%/*}
+        [ ! -e "$path/aside.next" ] || change mv -f "$path/aside.next" "$path/aside"
+        change rm -f "$path"/{chosen,undone}
+    done
+}
+
+# Sets AGE to the seconds, which are negative for a time in the future, or to null.
+backup_age() { # SERVICE last|oldest|proven REPOSITORY
+    local time repository now
+    AGE=null
+    read -r time repository 2>/dev/null <"$BACKUPS/$1/$2" && [[ $time =~ ^[1-9][0-9]*$ && $repository == "$3" ]] || return
+    printf -v now '%(%s)T' -1
+    AGE=$((now - time))
+    if [ "$AGE" -lt 0 ] && ! is_ahead "$time"; then AGE=0; fi
+}
+
+# backup.sh writes `folders` before a dump or a copy, and `facts` after a dump.
+is_being_saved() { [[ -e $BACKUPS/$1/new/folders && ! -e $BACKUPS/$1/new/facts ]] && job_is_running "backup-$1"; } # SERVICE
+
+has_backup_records() { [ -d "$BACKUPS" ]; }
+
+# Prints the services that have one of the files above, or of backup.sh.
+services_with() { # FILE
+    local path
+    for path in "$BACKUPS"/*/"$1"; do
+        if [ -e "$path" ]; then path=${path#"$BACKUPS"/} && echo "${path%%/*}"; fi
+    done
+}
+
+chosen_backup() { print_file "$BACKUPS/$1/chosen"; } # SERVICE
+
+# An undo takes the folders of the last restore, also if that has not ended. Any other choice allows a new undo.
+prepare_choice() { # SERVICE CHOICE
+    if [ "$2" != undo ]; then
+        change rm -f "$BACKUPS/$1/undone"
+    elif [ "$(aside_to_undo "$1")" != "$BACKUPS/$1/aside" ]; then
+        change mv -f "$BACKUPS/$1/aside.next" "$BACKUPS/$1/aside"
+    fi
+}
+
+record_choice() { write_file "$BACKUPS/$1/chosen" "$2"; } # SERVICE CHOICE
+
+is_staged() { file_has_line "$BACKUPS/$1/staged" "$2"; } # SERVICE CHOICE
+
+forget_staged() { change rm "$BACKUPS/$1/staged"; } # SERVICE
+
+scratch_folder() { readlink "$BACKUPS/$1/scratch/data/$2"; } # SERVICE POSITION
+
+forget_scratch() { change rm -rf "$BACKUPS/$1/scratch"; } # SERVICE
+
+# After a power loss, the folder is either complete or gone.
+forget_last_dump() { # SERVICE
+    local path=$BACKUPS/$1
+    [ -e "$path/final" ] || return 0
+    { change rm -rf "$path/used" && change mv -T "$path/final" "$path/used" && change sync "$path"; } || cannot_write "$path/final"
+    change rm -rf "$path/used"
+}
+
+record_terms() { put_setting "$BACKUPS/$1/terms" "$2"; } # SERVICE TERMS
+
+record_migration() { write_file "$BACKUPS/$1/migrated" "$HOLDER"; } # SERVICE
+
+# A backup with `copy: stopped` starts the timer again, and makes up for its run.
+is_paused_for_backup() { grep -qsF -- "$1 " "$BACKUPS"/*/paused; } # TIMER
+
+# --- builds that are kept, pinned or running -------------------------------------------------------------------------
+# Owns their records.
 
 # Our tags: REPOSITORY:rancher-gen-BUILD. In the image's own repository, a tag also keeps the registry's digest, and takes it along when it goes.
 KEPT_TAGS=$STATE/builds
 
-pull_image() { HOME=/root docker pull "$1" >/dev/null; } # IMAGE
-
-cannot_pull() { # IMAGE
-    fail_transfer "the image $1 cannot be pulled, and no service was changed. Check its name, and whether this host reaches the registry and may read there"
-}
-
-# An image that cannot be had is found out while the old containers still run.
-images_are_there() {
-    local row image stacks images=() absent=()
-    # A stopped engine starts with the containers, and pulls their images then.
-    if ! engine_answers; then return; fi
-    stacks=$(needed_stacks)
-    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
-        if find_image "${row##* }"; then continue; fi
-        if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
-    done
-    if [ -n "${images[*]-}" ] && ! docker inspect --type=image "${images[@]}" >/dev/null 2>&1; then # never empty
-        for image in "${images[@]}"; do # never empty
-            docker inspect --type=image "$image" >/dev/null 2>&1 || absent+=("$image")
-        done
-    fi
-    if [ -n "${absent[*]-}" ]; then begin_transfer "${absent[@]}"; fi # never empty
-    pull_private_images
-    for image in ${absent[@]+"${absent[@]}"}; do
-        if docker inspect --type=image "$image" >/dev/null 2>&1; then continue; fi
-        say "  docker pull $image"
-        report pull true
-        waiting_for "the image $image" '' change pull_image "$image" || cannot_pull "$image"
-    done
-    if [ -z "${absent[*]-}" ]; then return; fi
-    end_transfer "${absent[@]}" # never empty
-    append_lines "$STATE/images" "${absent[@]}" # never empty
-}
-
-# Pulls a tag or a digest with the login and the platform of an image of this folder.
-pull_like() { # IMAGE REFERENCE
-    local row told
-    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
-        if [ "${row##* }" != "$1" ] || [ ! -e "$HERE/prepare.${row%% *}.sh" ]; then continue; fi
-        told=$(prepare_images "${row%% *}" "$1" "$2") || return
-        # The script prints nothing for an image that needs neither.
-        if [ -n "$told" ]; then return; fi
-    done
-    pull_image "$2"
-}
-
-keep_build() { # IMAGE ID
-    local tag IMAGE_ID
-    tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
-    file_has_line "$KEPT_TAGS" "$tag" || append_lines "$KEPT_TAGS" "$tag"
-    if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
-}
-
-# Succeeds if this run has read the images of all containers and jobs.
-knows_running_builds() {
-    local name
-    [ -n "${BUILD_OF[*]-}" ] || return
-    for name in $(installed_jobs); do find_image "$(image_of_job "$name")" || return; done
-    for name in $(present_containers); do find_image_of "$name" || return; done
-}
-
-# A job has no container between its runs, so its tag counts.
-keep_running_builds() {
-    local name
-    if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
-    for name in $(installed_jobs); do
-        name=$(image_of_job "$name")
-        if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
-    done
-    for name in $(present_containers); do
-        if find_image_of "$name"; then keep_build "${FACT[image]}" "$IMAGE_ID"; fi
-    done
-}
-
-# Docker cannot pull a tag without moving it, so the tag moves back at once.
-fetch_image() { # IMAGE
-    local tagged='' fetched told
-    if ! live || [ -n "$DRY" ]; then die "--fetch is for the running host, without --root and --dry-run"; fi
-    right_host
-    [[ "${CONTAINERS[*]-} " == *" $1 "* ]] || die "no container of $NODE has the image $1"
-    engine_answers || die "Docker does not answer on $NODE, so $1 cannot be fetched"
-    load_secrets
-    begin_transfer "$1"
-    keep_running_builds
-    if find_image "$1"; then tagged=$IMAGE_ID && keep_build "$1" "$tagged"; fi
-    say "  docker pull $1"
-    # A lost connection must not end this run while the tag is moved.
-    trap '' HUP PIPE
-    waiting_for "the image $1" '' change pull_like "$1" "$1" || cannot_pull "$1"
-    end_transfer "$1"
-    read_images "$1"
-    find_image "$1" || cannot_pull "$1"
-    fetched=$IMAGE_ID
-    keep_build "$1" "$fetched"
-    if [ -z "$tagged" ]; then
-        [[ $1 == *@* ]] || change_quietly docker rmi "$1"
-    elif [ "$tagged" != "$fetched" ]; then
-        add_tag "$tagged" "$1"
-    fi
-    report fetched "\"${BUILD_OF[$fetched]}\""
-    say "$NODE: the registry has the build ${BUILD_OF[$fetched]:0:12} of $1"
-    report_builds
-}
-
-# Docker removes an image with its last tag. The builds of containers always stay.
-drop_builds() { # BUILDS that stay
-    local name tag told staying=" $1 " kept=()
-    if [ ! -e "$KEPT_TAGS" ] || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
-    for name in $(present_containers); do
-        if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
-    done
-    while read -r tag; do
-        find_image "$tag" || continue
-        if [[ $staying == *" ${tag##*-} "* ]] || ! change_quietly docker rmi "$tag"; then
-            kept+=("$tag")
-        elif [[ $told == *Deleted:* ]]; then
-            name=${tag##*-}
-            report_text removed-images "${tag%:*} (build ${name:0:12})"
-        fi
-    done <"$KEPT_TAGS"
-    if [ -n "${kept[*]-}" ]; then put_setting "$KEPT_TAGS" "$(printf '%s\n' "${kept[@]}")"; else change rm -f "$KEPT_TAGS"; fi # never empty
-}
-
-# Only images that this script has pulled are removed, and Docker keeps those that a container uses.
-remove_old_images() { # NAMES of the images that stay
-    local image kept=()
-    if [ ! -e "$STATE/images" ]; then return; fi
-    while read -r image; do
-        if [[ " $1 " != *" $image "* ]] && [ -z "$DRY" ] && change docker rmi "$image" >/dev/null 2>&1; then
-            report_text removed-images "$image"
-        elif docker inspect --type=image "$image" >/dev/null 2>&1; then
-            kept+=("$image")
-        fi
-    done < <(sort -u "$STATE/images")
-    if [ -n "${kept[*]-}" ]; then write_private "$STATE/images" "${kept[@]}"; else change rm -f "$STATE/images"; fi # never empty
-}
-
-# --- the builds that a deployment has chosen -------------------------------------------------------------------------
-# Owns the list of them, and moves each tag to its build. Compose then replaces the containers that have another image.
-
 # IMAGE BUILD [REGISTRY_DIGEST], a line for each image.
 PINS=$HERE/pins
-# The containers that this run replaces because of their build.
-REBUILT=''
-# The id and the tag that a job has moved away from running containers.
-BORROWED_TAG=()
 
 record_pin() { # "IMAGE BUILD [REGISTRY_DIGEST]"
     local pattern='^[[:alnum:]][^ ]* [0-9a-f]+( [[:alnum:]][^ ]*@[^ ]+)?$'
@@ -2679,34 +2465,1201 @@ pinned_containers() {
     done <"$PINS"
 }
 
-pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
-    local problem="$NODE does not have the build ${2:0:12} of $1, and no service was changed"
-    local remedy="If another machine has it, copy it with \`docker save\` and \`docker load\`. Otherwise deploy another version, or the present build of the tag with --pull"
-    [ -n "$3" ] || die "$problem. No registry is known to have that build. $remedy"
-    say "  docker pull $3"
-    begin_transfer "$3"
-    waiting_for "the image $1" '' change pull_like "$1" "$3" || fail_transfer "$problem. $3 cannot be pulled. $remedy"
-    end_transfer "$3"
-    read_images "$3"
-    # With our tag, a wrong build is removed later too.
-    if find_image "$3"; then keep_build "$1" "$IMAGE_ID"; fi
-    find_build "$2" || die "$problem. $3 is another build here, for example because of another processor"
+# NAME, Docker's id of the image, and its build, for each container. It is missing while an installation changes them.
+RUNNING_BUILDS=$STATE/running-builds
+
+forget_running_builds() { filter_lines "$RUNNING_BUILDS" true; }
+
+kept_tags() { print_file "$KEPT_TAGS"; }
+
+has_kept_tags() { [ -e "$KEPT_TAGS" ]; }
+
+add_kept_tag() { file_has_line "$KEPT_TAGS" "$1" || append_lines "$KEPT_TAGS" "$1"; } # TAG
+
+write_kept_tags() { if [ "$#" -gt 0 ]; then put_setting "$KEPT_TAGS" "$(printf '%s\n' "$@")"; else change rm -f "$KEPT_TAGS"; fi; } # TAGS
+
+# The names of the images that this script has pulled or created, and so may remove.
+PULLED_IMAGES=$STATE/images
+
+pulled_images() { print_file "$PULLED_IMAGES"; }
+
+has_pulled_images() { [ -e "$PULLED_IMAGES" ]; }
+
+add_pulled_images() { append_lines "$PULLED_IMAGES" "$@"; } # NAMES
+
+write_pulled_images() { if [ "$#" -gt 0 ]; then write_private "$PULLED_IMAGES" "$@"; else change rm -f "$PULLED_IMAGES"; fi; } # NAMES
+
+has_pins() { [ -e "$PINS" ]; }
+
+has_running_builds() { [ -e "$RUNNING_BUILDS" ]; }
+
+running_builds() { print_file "$RUNNING_BUILDS"; }
+
+write_running_builds() { if [ -n "$1" ]; then put_setting "$RUNNING_BUILDS" "$1"; else forget_running_builds; fi; } # LINES
+
+# --- installed certificates ------------------------------------------------------------------------------------------
+# Owns their folder.
+
+# A folder for each container or process. A container mounts its folder, and a process gets a symbolic link to it.
+CERTIFICATES=$ETC/certificates
+
+# --- the claims to data ----------------------------------------------------------------------------------------------
+# Owns the lists of the folders that services use or have left. Their lines are SERVICE<tab>FOLDER.
+
+# The data of the installed services. Version 0.1.0 has no such record.
+USED_DATA=$STATE/data
+# The data that earlier services have left, until a deployment has reached all nodes.
+LEFT_DATA=$STATE/left
+
+# This text replaces the folder for a service that has no other data.
+ANONYMOUS='an anonymous volume'
+
+claims() { used_data && left_data; }
+
+is_claimed() { has_line "$(claims | cut -f2)" "$1"; } # FOLDER
+
+claimed_folders() { claims | cut -f2 | grep -vxF "$ANONYMOUS" | sort -u; }
+
+# shellcheck disable=SC2016 # awk expands it
+drop_claims() { # FOLDER [SERVICE]
+    local record
+    forget_identity "$1"
+    for record in "$LEFT_DATA" "$USED_DATA"; do
+        folder=$1 service=${2-} filter_lines "$record" awk -F"$TAB" '$2 != ENVIRON["folder"] || ENVIRON["service"] != "" && $1 != ENVIRON["service"]'
+    done
 }
 
-# Gets the builds while the old containers still run. It creates missing tags, so that nothing pulls them, and moves none.
-provide_pinned_builds() {
-    local image build source id
-    if [ ! -e "$PINS" ] || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
-    engine_answers || start_engine
-    keep_running_builds
-    while read -r image build source; do
-        find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null
-        id=$IMAGE_ID
-        keep_build "$image" "$id"
-        if find_image "$image"; then continue; fi
-        append_lines "$STATE/images" "$image"
-        add_tag "$id" "$image"
-    done < <(pinned_containers | cut -d' ' -f3- | sort -u)
+has_used_data() { [ -e "$USED_DATA" ]; }
+
+used_data() { print_file "$USED_DATA"; }
+
+left_data() { print_file "$LEFT_DATA"; }
+
+write_used_data() { if [ -n "$1" ]; then put_setting "$USED_DATA" "$1"; else change rm -f "$USED_DATA"; fi; } # LINES
+
+add_left_data() { file_has_line "$LEFT_DATA" "$1$TAB$2" || append_lines "$LEFT_DATA" "$1$TAB$2"; } # SERVICE FOLDER
+
+forget_left_data() { change rm -f "$LEFT_DATA"; }
+
+# --- the records of `rancher-gen deploy` -----------------------------------------------------------------------------
+# Owns the topology that this node runs, the cluster's record, and its history.
+
+# The topology that this node runs, as `rancher-gen deploy` describes it. The first line is a digest of the list of installed
+# files, so the record is void after any other installation.
+RECORD=$STATE/record
+# JSON about the whole cluster, for the nodes that cannot report.
+CLUSTER_RECORD=$STATE/cluster.json
+# JSON with the versions and the deployments.
+HISTORY=$STATE/history
+
+keep_record() {
+    local text
+    if [ ! -e "$HERE/record.json" ]; then return; fi
+    text=$(digest_of_list)$'\n'$(<"$HERE/record.json")
+    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
+}
+
+# Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
+cluster_data() {
+    grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$CLUSTER_RECORD" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
+        awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
+}
+
+# Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
+last_deployment() { # number|result|version
+    local fields
+    # The maps of images can have a service with the name of a field.
+    fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
+    [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+}
+
+record_is_valid() {
+    local first_line
+    [ -s "$RECORD" ] && IFS= read -r first_line <"$RECORD" && [ "$first_line" = "$(digest_of_list)" ]
+}
+
+# For a change of the installed files after which the services of the record still run.
+renew_record() { write_private "$RECORD" "$(digest_of_list)" "$(tail -n1 "$RECORD")"; }
+
+has_cluster_record() { [ -e "$CLUSTER_RECORD" ]; }
+
+write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" ]] || write_private "$CLUSTER_RECORD" "$1"; } # JSON
+
+write_history() { write_private "$HISTORY" "$1"; } # JSON
+
+report_cluster_record() { if [ -s "$CLUSTER_RECORD" ]; then report cluster "$(tr -d '\n' <"$CLUSTER_RECORD")"; fi; }
+
+report_history() {
+    report_file history "$HISTORY"
+    if record_is_valid; then report_file record "$RECORD"; fi
+}
+
+# The files hold JSON. They are reported as text, so that a damaged one spoils nothing else.
+report_file() { # KEY FILE
+    if [ -s "$2" ]; then report "$1" "$(json "$(tail -n1 "$2")")"; fi
+}
+
+# --- the copies of a move --------------------------------------------------------------------------------------------
+# Owns their record.
+
+# STATE<tab>FOLDER, and the id of --copy if there is one, for each folder of a move, until a service of this node uses it:
+#   partial    a copy is arriving, or was interrupted
+#   complete   a copy has arrived
+#   stale      another node has newer data
+COPIES=$STATE/copies
+
+state_of_copy() { # FOLDER
+    [ ! -e "$COPIES" ] || folder=$1 awk -F"$TAB" '$2 == ENVIRON["folder"] { print $1 }' "$COPIES"
+}
+
+# shellcheck disable=SC2016 # awk expands it
+record_copy() { # FOLDER [STATE]: without a state, the folder leaves the record
+    local line=${2:+$2$TAB$1${COPY:+$TAB$COPY}}
+    if [ ! -e "$COPIES" ] && [ -n "$line" ]; then write_file "$COPIES" "$line" && return; fi
+    folder=$1 line=$line filter_lines "$COPIES" awk -F"$TAB" '$2 != ENVIRON["folder"]; END { if (ENVIRON["line"] != "") print ENVIRON["line"] }'
+}
+
+has_copies() { [ -e "$COPIES" ]; }
+
+copies() { print_file "$COPIES"; }
+
+mark_copies_stale() { filter_lines "$COPIES" sed -E "s/^(complete|partial)$TAB([^$TAB]*).*/stale$TAB\\2/"; }
+
+# --- drained targets -------------------------------------------------------------------------------------------------
+# Owns their record.
+
+# A file for each drained address. Its lines are the holder of the lock, the seconds to wait for sessions, and each BACKEND/SERVER.
+DRAINED=/run/rancher-gen-drained
+
+drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
+
+count_sessions() { # ADDRESS
+    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
+}
+
+# Prints the process id of HAProxy if it has drained targets.
+draining_process() {
+    if compgen -G "$DRAINED/*" >/dev/null; then haproxy_process; fi
+}
+
+record_drain() { write_file "$DRAINED/$1" "$HOLDER" "${@:2}"; } # ADDRESS SECONDS TARGETS
+
+is_drained() { [ -e "$DRAINED/$1" ]; } # ADDRESS
+
+drained_addresses() {
+    local file
+    for file in "$DRAINED"/*; do
+        if [ -e "$file" ]; then echo "${file##*/}"; fi
+    done
+}
+
+holder_of_drain() { head -n1 "$DRAINED/$1"; } # ADDRESS
+
+seconds_of_drain() { sed -n 2p "$DRAINED/$1"; } # ADDRESS
+
+forget_drain() { change rm -f "$DRAINED/$1"; } # ADDRESS
+
+# The lock keeps a repeated drain from undoing the return of a target.
+with_drains_locked() { { flock 6 && "$@"; } 6<"$DRAINED"; } # COMMAND...
+
+# --- data that the predecessor of this machine had -------------------------------------------------------------------
+# Owns the list of these folders, and of the services that wait for them.
+
+# A folder or volume on each line, until a service claims it.
+EXPECTED=$STATE/expected-data
+# NAME<tab>SERVICE for each container, process or job that waits for the data of a service.
+HELD_BACK=$STATE/held-back
+
+record_expected() { # FOLDER|VOLUME
+    is_claimed "$1" || grep -qsxF -- "$1" "$EXPECTED" || append_lines "$EXPECTED" "$1"
+}
+
+is_held_back() { [ -e "$HELD_BACK" ] && has_line "$(cut -f1 "$HELD_BACK")" "$1"; } # NAME
+
+expects_data() { [ -e "$EXPECTED" ]; }
+
+is_expected() { file_has_line "$EXPECTED" "$1"; } # FOLDER|VOLUME
+
+holds_back() { [ -e "$HELD_BACK" ]; }
+
+# Prints NAME<tab>SERVICE, with one service for each name.
+held_back() { sort -u -k1,1 "$HELD_BACK"; }
+
+# A folder stays expected as long as any service that has it is held back.
+write_held_back() { # LINES
+    if [ -z "$1" ]; then change rm -f "$HELD_BACK" "$EXPECTED" && return; fi
+    put_setting "$HELD_BACK" "$1"
+    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/data" | grep -xFf "$EXPECTED")"
+}
+
+# --- fences ----------------------------------------------------------------------------------------------------------
+# Owns the drop-ins that keep a service from starting until the next installation.
+
+# Later names override earlier ones.
+FENCE=zz-rancher-gen-moved.conf
+
+write_fence() { # UNIT LINES
+    write_file "$UNITS/$1.d/$FENCE" '# Data has moved from this node to another one. The next installation removes this file.' "${@:2}"
+}
+
+# --- the records of firewall.sh and guard.sh -------------------------------------------------------------------------
+# Owns their reading.
+
+FIREWALL_REPAIRED=/run/rancher-gen-firewall/repaired
+
+waits_for_confirmation() { live && [ -e "$STATE/firewall/unconfirmed" ]; }
+
+GUARD_WAITING=/run/rancher-gen-waiting-for-data
+
+# Succeeds if guard.sh has kept a container or a process from starting.
+waits_for_guard() { [ -e "$GUARD_WAITING/$1" ]; } # NAME
+
+# It says that the firewall is open for an update, or unconfirmed.
+print_firewall_notice() { print_file "$STATE/firewall/notice"; }
+
+# Prints the seconds since 1970, and fails if there was no repair since the boot.
+time_of_firewall_repair() {
+    local time
+    read -r time 2>/dev/null <"$FIREWALL_REPAIRED" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
+}
+
+# --- the last healthy folder -----------------------------------------------------------------------------------------
+# Owns the copy of it.
+
+# It has the empty file `healthy`, unless it is the folder of a first installation that has not ended.
+KEPT_FOLDER=$STATE/folder
+# People run it to go back or to uninstall.
+KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+
+was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
+
+is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }
+
+forget_folder() { change rm -rf "$KEPT_FOLDER"; }
+
+# Releases up to 0.1.3 have no such list.
+has_kept_ports() { [ -e "$KEPT_FOLDER/ports.list" ]; }
+
+is_kept_port() { file_has_line "$KEPT_FOLDER/ports.list" "$1"; } # LINE of ports.list
+
+# The folder can be of a release without this option.
+way_back_command() {
+    if [ -e "$KEPT_FOLDER" ] && ! grep -qse --hand-back "$KEPT_INSTALLER"; then
+        echo "$HERE/install.sh --hand-back"
+    else
+        echo "$KEPT_INSTALLER --hand-back"
+    fi
+}
+
+# The installer of 0.1.2 knows no fence. It would start a service on data that has moved, or hand the node back.
+renew_kept_installer() {
+    if grep -qse --hand-back "$KEPT_INSTALLER" && ! grep -qe --checksum "$KEPT_INSTALLER"; then
+        copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
+    fi
+}
+
+copy_this_folder() { # TO healthy|first
+    local name
+    rm -rf "$1" && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
+    # These belong to one deployment.
+    rm -f "$1/pins" "$1/salt"
+    for name in $SETS; do
+        [ -e "$1/iptables/$name.ipset" ] || cp "$HERE/../../cluster/iptables/$name.ipset" "$1/iptables/" || return
+    done
+    if [ "$2" = healthy ]; then : >"$1/healthy" || return; fi
+    find "$1" ! -type l -exec sync {} +
+}
+
+# A copy of this folder stays on the node: the last one whose containers were healthy, to go back to and to uninstall with.
+keep_folder() { # healthy|first
+    local new=$KEPT_FOLDER.new
+    if ! live || is_kept_folder; then return; fi
+    if [ "$1" = first ] && [ -e "$KEPT_FOLDER" ]; then return; fi
+    if change copy_this_folder "$new" "$1" 2>/dev/null; then
+        change rm -rf "$KEPT_FOLDER" && change mv "$new" "$KEPT_FOLDER"
+    else
+        change rm -rf "$new"
+        say "  $KEPT_FOLDER keeps the version before, because the disk is full"
+    fi
+}
+
+# This folder no longer names a server that moves away.
+with_installed_clients() { # COMMAND
+    local CLIENTS=()
+    # shellcheck source=/dev/null
+    mapfile -t CLIENTS < <(. "$KEPT_FOLDER/node.conf" 2>/dev/null && printf '%s\n' ${CLIENTS[@]+"${CLIENTS[@]}"})
+    "$@" # never empty
+}
+
+# The kept folder is the last healthy one, so it counts only on a node without a firewall.
+installed_address() {
+    sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf" 2>/dev/null | grep -m1 .
+}
+
+# --- gates -----------------------------------------------------------------------------------------------------------
+# Owns their folder.
+
+# `rows` has FRONTEND<tab>first|last<tab>LINE. The subfolders have copies of the pages and passwords in these lines.
+GATES=/etc/haproxy/gates
+
+has_gates() { [ -e "$GATES/rows" ]; }
+
+gate_rows() { print_file "$GATES/rows"; }
+
+write_gate_rows() { write_file "$GATES/rows" "$1"; } # ROWS
+
+forget_gates() { if [ -e "$ROOT$GATES" ]; then change rm -rf "${ROOT}${GATES:?}"; fi; }
+
+# A proxy that is in only one of the versions can lack a file. With an empty one, it refuses everybody.
+copy_gate_files() { # ROWS
+    local copy path source
+    while read -r copy; do
+        path=/etc/haproxy${copy#"$GATES"}
+        for source in ${FILLED_FILES:+"$FILLED_FILES$path"} "$HERE"/processes/*/files"$path" "$path" "$copy" /dev/null; do
+            if [ -e "$source" ]; then break; fi
+        done
+        if [ "$source" != "$copy" ]; then { change install -D -m 600 "$source" "$copy" && change sync "$copy"; } || cannot_write "$copy"; fi
+    done < <(grep -o "$GATES/[a-z]*/[0-9a-z.]*" <<<"$1")
+}
+
+# --- services that wait ----------------------------------------------------------------------------------------------
+# Owns the list of the services that stay as they are.
+
+# The services that stay as they are until their job has succeeded, a name on each line. job.sh keeps Compose from changing them.
+HOLD=$STATE/held
+
+# systemd runs each job as a unit. So a job outlives a lost connection, and never runs twice at the same time.
+# The services that this run leaves as they are.
+HELD=''
+
+on_hold() { [ ! -e "$ROOT$HOLD" ] || paste -sd' ' "$ROOT$HOLD"; }
+
+is_held() { [[ " $HELD " == *" $1 "* ]]; }
+
+write_hold() { write_file "$ROOT$HOLD" "$(printf '%s\n' "$@" | sort -u)"; } # NAMES
+
+has_hold() { [ -e "$ROOT$HOLD" ]; }
+
+is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
+
+forget_hold() { change rm -f "$ROOT$HOLD"; }
+
+# --- the identities of data ------------------------------------------------------------------------------------------
+# Owns their record, and its comparison with the folders that are in its place.
+
+# IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
+IDENTITIES=/var/lib/rancher-gen/identities
+
+recorded_identity() { # FOLDER|VOLUME
+    local identity folder
+    [ -e "$IDENTITIES" ] || return
+    while IFS=$TAB read -r identity folder; do
+        if [ "$folder" = "$1" ]; then echo "$identity" && return; fi
+    done <"$IDENTITIES"
+    return 1
+}
+
+# Prints one of these words:
+#   recorded    the path has the recorded folder, or nothing tells otherwise
+#   unmounted   it has another folder, and its disk is not mounted
+#   empty       it has no folder, or another one without files
+#   replaced    it has another folder with files, such as a copy, or a database that has started anew
+state_of_data() { # FOLDER|VOLUME PATH
+    local recorded present
+    recorded=$(recorded_identity "$1")
+    if [ -n "$recorded" ]; then present=$(identity_of "$2"); else present=''; fi
+    # With uutils, version 0.1.3 recorded whole seconds.
+    if [[ $present == "$recorded" || ${present%.*} == "${recorded%.000000000}" ]]; then
+        echo recorded
+    elif missing_mount_of "$2" >/dev/null; then
+        echo unmounted
+    elif is_empty "$2"; then
+        echo empty
+    # An inode can change with each mount, and an editor replaces a single file whenever it saves.
+    elif [[ $recorded == *.* && $present == *.* && -d $2 ]]; then
+        echo replaced
+    else
+        echo recorded
+    fi
+}
+
+# shellcheck disable=SC2016 # awk expands it
+forget_identity() { folder=$1 filter_lines "$IDENTITIES" awk -F"$TAB" '$2 != ENVIRON["folder"]'; } # FOLDER|VOLUME
+
+has_identities() { [ -e "$IDENTITIES" ]; }
+
+identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
+
+write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else filter_lines "$IDENTITIES" true; fi; } # LINES
+
+# --- the list of installed files -------------------------------------------------------------------------------------
+# Owns the record `installed`, and the question whether a file is ours.
+
+# DIGEST, two spaces and PATH for each installed file, and `folder`, two spaces and PATH for each folder that was created for them.
+# With earlier releases, a full disk could leave it empty.
+LIST=$STATE/installed
+
+has_list() { [ -e "$ROOT$LIST" ]; }
+
+has_empty_list() { has_list && [ ! -s "$ROOT$LIST" ]; }
+
+list_lines() { print_file "$ROOT$LIST"; }
+
+listed_folders() { list_lines | grep '^folder '; }
+
+digest_of_list() { digest "$ROOT$LIST"; }
+
+forget_list() { change rm -f "$ROOT$LIST"; }
+
+listed() { # all targets of earlier runs
+    if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
+}
+
+write_list() { # LINES
+    local lines
+    if [ -n "$DRY" ]; then return; fi
+    lines=$(printf '%s\n' "$@" | grep . | sort -u)
+    [ -n "$lines" ] || cannot_write "$ROOT$LIST"
+    # With the digest of a file, other users could test guesses of its secret.
+    if [ -n "$FILLED_FILES" ]; then write_private "$ROOT$LIST" "$lines"; else write_file "$ROOT$LIST" "$lines"; fi
+}
+
+# Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
+ours() { # TARGET
+    if is_original "$1"; then return; fi
+    [ -e "$ROOT$LIST" ] && file_has_line "$ROOT$LIST" "$(digest "$ROOT$1")  $1"
+}
+
+# --- the lock of the installer ---------------------------------------------------------------------------------------
+# Owns the file that allows one change at a time.
+
+LOCK=/run/rancher-gen-install.lock
+
+announce_other_run() {
+    local name process
+    for name in $(installed_jobs); do
+        if [ -e "$UNITS/rancher-gen-job@$name.timer" ] || ! job_is_running "$name"; then continue; fi
+        announce_wait "the job $name, which an earlier run has started" "$(job_remedy "$name")"
+        return
+    done
+    read -r process <"$LOCK"
+    announce_wait 'another install.sh on this host' "${process:+To end it, run on $NODE: kill $process}"
+}
+
+# Descriptor 8 is the lock. Its file has the id of the process that holds it.
+lock_installer() {
+    exec 8>>"$LOCK" || exit 1
+    if ! flock -n 8; then
+        # The standard output of --send is an archive.
+        if [ "$ACTION" = send ]; then announce_other_run >&2; else announce_other_run; fi
+        flock 8 || die "$LOCK cannot be locked"
+    fi
+    change_lock tee "$LOCK" <<<"$$" >/dev/null
+}
+
+# --- the runs of jobs ------------------------------------------------------------------------------------------------
+# Owns their records. job.sh writes some of them.
+
+# A folder for each job, with these files:
+#   secrets.env             its own copy, so that it gets new secrets before the services do
+#   last, previous          the version, the start in seconds since 1970, and at the end the exit code, of its last two runs
+#   succeeded, elsewhere    the versions that have succeeded here, and on other nodes
+#   before-rerun            the successes that a rerun has set aside
+#   borrowed                the image and the id of its build, while the tag names that of the running containers
+JOBS=$STATE/jobs
+
+is_due() { # JOB
+    [ "$(job_field "$1" 3)" = once ] || return
+    [ ! -s "$ROOT$JOBS/$1/succeeded" ] || ! grep -qsxF "$(job_field "$1" 2)" "$ROOT$JOBS/$1/succeeded" "$ROOT$JOBS/$1/before-rerun"
+}
+
+# Sets the successes of a job aside. They count again when job.sh has recorded a new one.
+record_rerun() { # JOB
+    [[ $1 =~ ^[[:alnum:]][[:alnum:]_.-]*$ ]] || die "expected \`rerun JOB\`, and not: rerun $1"
+    if [ ! -s "$ROOT$JOBS/$1/succeeded" ]; then return; fi
+    append_lines "$ROOT$JOBS/$1/before-rerun" "$(<"$ROOT$JOBS/$1/succeeded")"
+    write_file "$ROOT$JOBS/$1/succeeded"
+}
+
+# A deployment names the jobs that have succeeded on all their nodes. Without one, the records of this node decide.
+has_succeeded() { # JOB VERSION NODE
+    if [ "$3" = "$NODE" ] && is_due "$1"; then return 1; fi
+    if [[ " $SUCCEEDED " == *" $1 "* ]]; then return 0; fi
+    [ "$JOB_OPTION" != hold ] && { [ "$3" = "$NODE" ] || grep -qsxF "$2" "$ROOT$JOBS/$1/elsewhere"; }
+}
+
+record_successes_elsewhere() {
+    local job version node
+    while IFS=$TAB read -r _ job version node; do
+        if [ "$node" = "$NODE" ] || [[ " $SUCCEEDED " != *" $job "* ]] || grep -qsxF "$version" "$ROOT$JOBS/$job/elsewhere"; then continue; fi
+        append_lines "$ROOT$JOBS/$job/elsewhere" "$version"
+    done < <(wait_list)
+}
+
+forget_borrowed_tag() { if [ -e "$ROOT$JOBS/$1/borrowed" ]; then change rm -f "$ROOT$JOBS/$1/borrowed"; fi; } # JOB
+
+# Prints when the last run began, in seconds since 1970, and its exit code if it has one.
+last_run() { # JOB
+    local began code
+    read -r _ began code 2>/dev/null <"$ROOT$JOBS/$1/last" || return
+    # Old versions of systemd skip the last command of a unit that has failed.
+    if [ -z "$code" ] && unit_has_state "$(job_unit "$1")" failed; then code=$(property "$(job_unit "$1")" ExecMainStatus | grep -vx 0); fi
+    echo "$began $code"
+}
+
+secrets_file_of_job() { echo "$JOBS/$1/secrets.env"; } # JOB
+
+write_job_secrets() { if [ -z "$2" ]; then change rm -f "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$2"; fi; } # JOB TEXT
+
+# The other records of a removed job stay, because a rollback can bring it back.
+forget_secrets_of_removed_jobs() {
+    local path
+    for path in "$JOBS"/*/secrets.env; do
+        if [ ! -e "$path" ]; then continue; fi
+        path=${path%/*}
+        if [ -z "$(job_field "${path##*/}" 1)" ]; then change rm -f "$path/secrets.env"; fi
+    done
+}
+
+record_borrowed_tag() { write_file "$JOBS/$1/borrowed" "$2 $3"; } # JOB IMAGE ID
+
+borrowed_build() { print_file "$JOBS/$1/borrowed" | awk -v image="$2" '$1 == image { print $2 }'; } # JOB IMAGE
+
+version_of_last_run() { # JOB
+    local version
+    read -r version _ <"$JOBS/$1/last" && echo "$version"
+}
+
+# Fails if that run has no exit code.
+code_of_previous_run() { # JOB
+    local code
+    read -r _ _ code 2>/dev/null <"$JOBS/$1/previous" && [ -n "$code" ] && echo "$code"
+}
+
+# --- the lock of a deployment -------------------------------------------------------------------------------------
+# Owns the file that tells which deployment may change this node.
+
+# Its lines are the holder, the uptime at which it expires, the holder's folder, and `planning` until the steps begin.
+# A change of the clock does not affect it.
+DEPLOYMENT=/run/rancher-gen-deployment
+
+# Descriptor 7 makes reading and writing the lock one step.
+read_lock() { # sets LOCK_HOLDER, LOCK_FOLDER, LOCK_STATE and UPTIME; succeeds if the lock has not expired
+    local expiry=0
+    LOCK_HOLDER='' LOCK_FOLDER='' LOCK_STATE=''
+    IFS=. read -r UPTIME _ </proc/uptime
+    if [ -e "$DEPLOYMENT" ]; then { IFS= read -r LOCK_HOLDER && read -r expiry && read -r LOCK_FOLDER && read -r LOCK_STATE; } <"$DEPLOYMENT"; fi
+    LOCK_SECONDS=$((expiry - UPTIME))
+    [ "$LOCK_SECONDS" -gt 0 ]
+}
+
+report_lock() { report lock "{\"holder\":$(json "$LOCK_HOLDER"),\"seconds\":$LOCK_SECONDS}"; }
+
+refuse_if_locked() {
+    if ! read_lock || [ "$LOCK_HOLDER" = "$HOLDER" ]; then return; fi
+    report_lock
+    die "a deployment by $LOCK_HOLDER holds the lock of this node, and nothing was changed. Wait until it has ended. If it was interrupted, the lock expires in $LOCK_SECONDS s"
+}
+
+# `rancher-gen deploy` keeps its files and the new secrets in a folder that has the lock's name and a suffix.
+remove_holder_folder() {
+    if [[ $LOCK_FOLDER == "$DEPLOYMENT".*/nodes/* ]]; then rm -rf "${LOCK_FOLDER%/nodes/*}"; fi
+}
+
+# Only the first call takes the lock. If another deployment had it meanwhile, the holder's plan is out of date.
+hold_lock() { # take|renew
+    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
+    refuse_if_locked
+    if [ "$LOCK_HOLDER" != "$HOLDER" ]; then
+        [ "$1" = take ] || die "this deployment has lost the lock of this node. Run it again"
+        if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
+        remove_holder_folder
+    fi
+    if [[ $1 == take || $ACTION/$JOB_OPTION == lock/hold ]]; then write_lock planning; else write_lock changing; fi
+    exec 7>&-
+}
+
+# An interrupted command releases no lock, and would leave the secrets of another environment here.
+# The lock can also lapse for a while during the survey, when a package is installed.
+forget_other_storage() {
+    trap '' HUP
+    while { read_lock || [ "$LOCK_SECONDS" -gt -240 ]; } && [ "$LOCK_HOLDER" = "$HOLDER" ]; do sleep 5; done
+    rm -f "${HERE%/nodes/*}/other-storage.env"
+}
+
+write_lock() { # STATE
+    { printf '%s\n' "$HOLDER" "$((UPTIME + LEASE))" "$HERE" "$1" >"$DEPLOYMENT.new" && mv -f "$DEPLOYMENT.new" "$DEPLOYMENT"; } ||
+        die "$DEPLOYMENT cannot be written"
+}
+
+overwrite_lock() {
+    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
+    read_lock
+    write_lock planning
+    exec 7>&-
+}
+
+# The former holder can be in the middle of a step, which needs its files. Afterwards a script refuses each of its calls,
+# also when this deployment has ended.
+take_lock_over() {
+    local folder reply
+    read_lock
+    folder=$LOCK_FOLDER
+    overwrite_lock
+    exec 8>>"$LOCK" || exit 1
+    flock -n 8 || announce_other_run
+    until flock --timeout 10 8; do overwrite_lock; done
+    if [[ $folder != "$DEPLOYMENT".*/nodes/* || $folder == "$HERE" ]]; then return; fi
+    reply="result {\"lock\":{\"holder\":$(json "$HOLDER"),\"seconds\":0}}"
+    rm -rf "${folder%/nodes/*}" && mkdir -p "$folder" &&
+        printf 'echo %q >&2; echo %q; exit 1\n' "$HOLDER has taken the lock over, so this deployment changes nothing more" "$reply" >"$folder/install.sh"
+}
+
+release_lock() {
+    { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
+    read_lock
+    if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
+        rm -f "$DEPLOYMENT"
+        remove_holder_folder
+    fi
+    exec 7>&-
+}
+
+respect_lock() {
+    case $ACTION/${HOLDER:+holder}/$DRY in
+    unlock/* | take-lock/*) ;;
+    inspect/holder/* | status/holder/*)
+        change_lock hold_lock take
+        if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then change_lock forget_other_storage </dev/null >/dev/null 2>&1 4>&- 5>&- & fi
+        ;;
+    */holder/*) change_lock hold_lock renew ;;
+    */yes) if read_lock; then report_lock; fi ;;
+    # A timer could start the job too.
+    run/*) { read_lock && [ "$LOCK_STATE" = planning ]; } || refuse_if_locked ;;
+    *) refuse_if_locked ;;
+    esac
+}
+
+unlock() { change_lock release_lock; }
+
+take_lock() { if [ -n "$HOLDER" ]; then change_lock take_lock_over; else usage; fi; }
+
+# --- the stops for a copy of data ------------------------------------------------------------------------------------
+# Owns the lists of what has to start again.
+
+# USER<tab>FOLDER for each container or unit that is stopped during a copy.
+STOPPED=$STATE/stopped-for-move
+# The jobs whose timers are stopped during a copy.
+PAUSED=$STATE/paused-for-move
+# FINGERPRINT<tab>FOLDER for each folder at the start of its copy. A reboot can start its users, and removes this file.
+SENT=/run/rancher-gen-sent
+
+add_stopped_user() { append_lines "$STOPPED" "$1$TAB$2"; } # USER FOLDER
+
+has_stopped_users() { [ -e "$STOPPED" ]; }
+
+stopped_users() { cut -f1 "$STOPPED" | sort -u; }
+
+was_stopped_for_copy() { grep -qswF "$1" "$STOPPED"; } # USER
+
+# A line of an earlier release has no folder.
+# shellcheck disable=SC2016 # awk expands it
+forget_users_of() { folder=$1 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'; } # FOLDER
+
+forget_stopped_users() { change rm -f "$STOPPED"; }
+
+add_sent() { append_lines "$SENT" "$1$TAB$2"; } # FINGERPRINT FOLDER
+
+sent_fingerprint() { folder=$1 awk -F"$TAB" '$2 == ENVIRON["folder"] { sum = $1 } END { print sum }' "$SENT" 2>/dev/null; } # FOLDER
+
+has_restarted_since_copy() { [ ! -e "$SENT" ] && grep -qs . "$STOPPED"; }
+
+forget_sent() { change rm -f "$SENT"; }
+
+add_paused_job() { append_lines "$PAUSED" "$1"; } # JOB
+
+has_paused_jobs() { [ -e "$ROOT$PAUSED" ]; }
+
+paused_jobs() { print_file "$PAUSED"; }
+
+is_paused() { file_has_line "$PAUSED" "$1"; } # JOB
+
+forget_paused_job() { filter_lines "$PAUSED" sed "/^$1\$/d"; } # JOB
+
+forget_paused_jobs() { change rm -f "$PAUSED"; }
+
+# --- the identity of this node ---------------------------------------------------------------------------------------
+# Owns its recorded name and environment.
+
+# One line each. Version 0.1.0 has neither, and a topology without environments has no second one.
+NODE_RECORD=$STATE/node
+ENVIRONMENT_RECORD=$STATE/environment
+
+has_node_record() { [ -e "$NODE_RECORD" ]; }
+
+recorded_node() { [ -s "$NODE_RECORD" ] && echo "$(<"$NODE_RECORD")"; }
+
+record_environment() { if live && [ -n "$ENVIRONMENT" ]; then write_private "$ENVIRONMENT_RECORD" "$ENVIRONMENT"; fi; }
+
+# The next version and programs on other hosts read this.
+record_node() {
+    if live && ! file_has_line "$NODE_RECORD" "$NODE"; then write_file "$NODE_RECORD" "$NODE"; fi
+}
+
+# Separate networks can have the same addresses, so an address does not tell staging from production.
+right_environment() {
+    if [ ! -s "$ENVIRONMENT_RECORD" ] || [ "$(<"$ENVIRONMENT_RECORD")" = "$ENVIRONMENT" ]; then return; fi
+    die "this host belongs to the environment $(<"$ENVIRONMENT_RECORD"), and these files are for ${ENVIRONMENT:-a topology without environments}. Nothing was changed. To reassign the host on purpose, remove $ENVIRONMENT_RECORD"
+}
+
+# --- the options that wait for --confirm -----------------------------------------------------------------------------
+# Owns their file.
+
+OPTIONS=/run/rancher-gen-install.options
+# The lines of that file.
+STORED_OPTIONS='MODE FORCE ANY_HOST NEW_SECRETS JOB_OPTION SUCCEEDED KEPT START SNAPSHOT RESTORING LEFT ACCEPTED'
+
+store_options() {
+    local name values=()
+    for name in $STORED_OPTIONS; do values+=("${!name}"); done
+    write_file "$OPTIONS" "${values[@]}" # never empty
+}
+
+# --confirm goes on with the options of the run that loaded the firewall, unless it has its own.
+recall_options() {
+    local name value
+    if [ ! -e "$OPTIONS" ]; then return; fi
+    for name in $STORED_OPTIONS; do
+        IFS= read -r value
+        if [ -z "${!name}" ] || [ "$name" = ACCEPTED ]; then printf -v "$name" %s "${!name}$value"; fi
+    done <"$OPTIONS"
+    change rm -f "$OPTIONS"
+}
+
+# --- the files that ours have replaced -------------------------------------------------------------------------------
+# Owns their copies.
+
+# It has each such file at its own path.
+ORIGINALS=$STATE/originals
+
+has_original() { [ -f "$ROOT$ORIGINALS$1" ] || [ -L "$ROOT$ORIGINALS$1" ]; }
+
+is_original() { [ -f "$ROOT$ORIGINALS$1" ] && [ "$(digest "$ROOT$ORIGINALS$1")" = "$(digest "$ROOT$1")" ]; }
+
+keep_original() { # TARGET
+    if [ ! -f "$ROOT$1" ]; then return; fi
+    say "  keep a copy of $1 in $ORIGINALS"
+    { change mkdir -p "$ROOT$ORIGINALS${1%/*}" && change chmod 700 "$ROOT$ORIGINALS" && copy_whole "$ROOT$1" "$ROOT$ORIGINALS$1"; } || cannot_write "$ROOT$ORIGINALS"
+}
+
+# The copy stays until the list of installed files is written, so that an interrupted run does not remove the restored file.
+restore_original() { # TARGET
+    say "  put back the original $1"
+    { change mkdir -p "$ROOT${1%/*}/" && copy_whole "$ROOT$ORIGINALS$1" "$ROOT$1"; } || cannot_write "$ROOT$1"
+    RESTORED+=("$ROOT$ORIGINALS$1")
+}
+
+RESTORED=()
+
+forget_originals() {
+    if [ -z "${RESTORED[*]-}" ]; then return; fi
+    change rm -f "${RESTORED[@]}" # never empty
+    change find "$ROOT$ORIGINALS" -type d -empty -delete
+}
+
+# --- an installation of packages -------------------------------------------------------------------------------------
+# Owns the record of the units that were enabled before it.
+
+# The units that were enabled before the packages came. The file exists while packages are being installed.
+ENABLED_BEFORE=$STATE/enabled-before-packages
+
+record_enabled_services() { write_file "$ENABLED_BEFORE" "$(echo none && enabled_services)"; }
+
+is_installing_packages() { [ -e "$ENABLED_BEFORE" ]; }
+
+newly_enabled_services() { enabled_services | grep -vxFf "$ENABLED_BEFORE"; }
+
+forget_enabled_services() { change rm -f "$ENABLED_BEFORE"; }
+
+# --- the settings that host processes run with -----------------------------------------------------------------------
+# Owns their records.
+
+# For each process: its secrets, digests of the settings that it runs with, and whether it was healthy once.
+APPLIED=$STATE/processes
+
+applied() { # PROCESS RECORD
+    local text=''
+    IFS= read -r -d '' text 2>/dev/null <"$APPLIED/$1/$2"
+    printf %s "$text"
+}
+
+record_applied() { # PROCESS RECORD TEXT
+    if [ ! -e "$APPLIED/$1/$2" ] || [ "$(applied "$1" "$2")" != "$3" ]; then write_private "$APPLIED/$1/$2" "$3"; fi
+}
+
+has_applied() { [ -e "$APPLIED/$1/$2" ]; } # PROCESS RECORD
+
+forget_process() { # PROCESS
+    change rm -rf "${ROOT}${APPLIED:?}/$1"
+    change rmdir "$ROOT$APPLIED" 2>/dev/null || true
+}
+
+# --- reboots ---------------------------------------------------------------------------------------------------------
+# Owns the marks of a reboot that is due or under way.
+
+# A reboot removes both files. The first marks a node whose turn is still to come, the second one whose reboot is under way.
+REBOOT_DUE=/run/rancher-gen-reboot-due
+REBOOTING=/run/rancher-gen-rebooting
+
+is_rebooting() { [ -e "$REBOOTING" ]; }
+
+is_reboot_due() { [ -e "$REBOOT_DUE" ]; }
+
+mark_reboot_due() { change touch "$REBOOT_DUE" || die "$REBOOT_DUE cannot be written"; }
+
+# The delay lets the answer leave the node. A unit of its own outlasts the connection.
+# shellcheck disable=SC2016 # the inner shell expands it
+reboot_after() { # SECONDS
+    local told
+    say "  systemctl reboot"
+    change_quietly systemd-run --description='Reboot for rancher-gen' /bin/sh -c 'touch "$0"; sleep "$1"; systemctl reboot || unlink "$0"' "$REBOOTING" "$1" ||
+        die "the reboot cannot be started: $told"
+    # The unit may not have begun yet.
+    change touch "$REBOOTING"
+}
+
+# --- containers that wait for a restart ------------------------------------------------------------------------------
+# Owns the record `restart`, which the playbook and update.py read too.
+
+# The containers that have started before their configuration files changed, a name on each line.
+RESTART_LIST=$STATE/restart
+
+write_restarts() { if [[ $# -gt 0 || -s $RESTART_LIST || ! -e $RESTART_LIST ]]; then write_file "$RESTART_LIST" "$@"; fi; } # NAMES
+
+has_restarts() { [ -s "$RESTART_LIST" ]; }
+
+# --- secrets ---------------------------------------------------------------------------------------------------------
+# Owns secrets.env, and the digests of its former values.
+
+# The files of host processes with their secrets, in memory until this script ends.
+FILLED_FILES=''
+
+# The node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
+MERGED_SECRETS=''
+# By the name of a secret that --secrets changes: the node's value.
+declare -A REPLACED_VALUES=()
+
+load_secrets() {
+    local at name own=0
+    local -A is_given=() earlier=()
+    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
+    for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
+    if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
+    for name in "${!earlier[@]}"; do
+        if [ "${earlier[$name]}" != "${SECRET_VALUES[$name]}" ]; then REPLACED_VALUES[$name]=${earlier[$name]} && report_text changed-secrets "$name"; fi
+    done
+    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, and nothing was changed:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
+    for ((at = own; at < ${#ENTRY_NAMES[@]}; at++)); do is_given[-${ENTRY_NAMES[at]}]=new; done
+    for ((at = 0; at < ${#ENTRY_NAMES[@]}; at++)); do
+        name=${ENTRY_NAMES[at]}
+        if [ -n "$name" ] && [ "${is_given[-$name]-}" = new ]; then
+            MERGED_SECRETS+=${SECRET_LINES[$name]}$'\n' is_given[-$name]=merged
+        elif [ "$at" -lt "$own" ] && { [ -z "$name" ] || [ -z "${is_given[-$name]-}" ]; }; then
+            MERGED_SECRETS+=${ENTRY_LINES[at]}$'\n'
+        fi
+    done
+}
+
+# The file also changes if systemd and shells would read one of its lines differently.
+secrets_change() {
+    [ -n "$MERGED_SECRETS" ] && [ "$(printf %s "$MERGED_SECRETS")" != "$(cat "$SECRETS_FILE" 2>/dev/null)" ]
+}
+
+install_secrets() {
+    if ! secrets_change; then return; fi
+    say "  put $SECRETS_FILE"
+    report_text put "$SECRETS_FILE"
+    record_former_secrets
+    write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
+}
+
+# NAME SALT DIGEST for each replaced value, newest first.
+FORMER_SECRETS=$STATE/former-secrets
+FORMER_VALUES=5
+
+is_former_value() { # NAME
+    local name salt sum
+    [ -e "$FORMER_SECRETS" ] || return
+    while read -r name salt sum; do
+        if [ "$name" = "$1" ] && [ "$sum" = "$(digest_of "$salt" "$1" "${SECRET_VALUES[$1]}")" ]; then return 0; fi
+    done <"$FORMER_SECRETS"
+    return 1
+}
+
+record_former_secrets() {
+    local name salt lines=''
+    for name in "${!REPLACED_VALUES[@]}"; do
+        read -r salt </proc/sys/kernel/random/uuid
+        lines+="$name $salt $(digest_of "$salt" "$name" "${REPLACED_VALUES[$name]}")"$'\n'
+    done
+    if [ -z "$lines" ]; then return; fi
+    write_private "$FORMER_SECRETS" "$(printf %s "$lines" | cat - "$FORMER_SECRETS" 2>/dev/null | awk -v most="$FORMER_VALUES" '++count[$1] <= most')"
+}
+
+# Removes the secret files of stacks that use none any more. They are copies of values in secrets.env.
+remove_secret_files() {
+    local folder mounts
+    if ! live || [ -n "$HELD" ] || [ ! -d "$STATE/secrets" ]; then return; fi
+    mounts=$(defined_in mount "$ETC"/compose*.yaml)
+    for folder in "$STATE"/secrets/*; do
+        [[ $mounts == *"$folder/"* ]] || grep -qsF "$folder/" "$ETC"/prepare.*.sh || change rm -rf "$folder"
+    done
+    change rmdir --ignore-fail-on-non-empty "$STATE/secrets"
+}
+
+provide_filled_files() { [ -n "$FILLED_FILES" ] || FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; }
+
+# --- stand-ins -------------------------------------------------------------------------------------------------------
+# Owns their folders.
+
+# A folder for each container that has a stand-in, from before its start until after its removal.
+STAND_INS=$STATE/stand-ins
+
+stand_ins() {
+    local folder
+    for folder in "$STAND_INS"/*; do
+        if [ -d "$folder" ]; then echo "${folder##*/}"; fi
+    done
+}
+
+stand_in_setting() { sed -n "s/^$2 //p" "$STAND_INS/$1/settings" 2>/dev/null; } # CONTAINER KEY
+
+folder_of_stand_in() { echo "$STAND_INS/$1"; } # CONTAINER
+
+has_stand_in() { [ -e "$STAND_INS/$1" ]; } # CONTAINER
+
+forget_stand_in() { # CONTAINER
+    change rm -rf "${STAND_INS:?}/$1"
+    change rmdir --ignore-fail-on-non-empty "$STAND_INS"
+}
+
+copy_stand_in_files() { # CONTAINER
+    local folder=$STAND_INS/$1 mode owner path image build
+    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
+    printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
+    while IFS=$TAB read -r mode owner path; do
+        install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
+    done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
+    # The tag stays with the running build, because a reboot would follow it.
+    read -r _ _ image build _ < <(pinned_containers | awk -v name="$1" '$2 == name') || return 0
+    replace_image "$folder/compose.yaml" "$(repository_of "$image"):rancher-gen-$build"
+}
+
+# --- the way back from a take-over -----------------------------------------------------------------------------------
+# Owns its record.
+
+# The way back, with $US between the fields of a line. Each line is written before its change, except for those of the last row.
+#   container ID NAME POLICY RUNNING     network NAME OPTIONS     member NETWORK ID OPTIONS     copying TARGET
+#   copied TARGET VOLUME CONTAINER (`former` after --uninstall)     project NAME     absent NAME
+TAKEN=$STATE/taken-over
+
+is_recorded() { # FIELDS: the first fields of a line
+    local IFS=$US
+    [ -e "$TAKEN" ] && start="$*$US" awk 'index($0 FS, ENVIRON["start"]) == 1 { found = 1 } END { exit !found }' FS="$US" "$TAKEN"
+}
+
+add_record() { # FIELDS
+    local IFS=$US
+    append_lines "$TAKEN" "$*"
+}
+
+edit_records() { filter_lines "$TAKEN" awk -F"$US" -v OFS="$US" "$1"; } # AWK_PROGRAM
+
+copy_state() { # TARGET: `copying`, `copied`, or nothing
+    target=$1 awk -F"$US" '$1 ~ /^cop/ && $2 == ENVIRON["target"] { state = $1 } END { print state }' "$TAKEN" 2>/dev/null
+}
+
+# With Docker 29, version 0.1.2 recorded these words for an absent address.
+valid_records() { sed -E "s/$US--(gateway|ip-range|ip6?)=invalid (IP|Prefix)//g" "$TAKEN"; }
+
+has_take_over() { [ -e "$TAKEN" ]; }
+
+take_over_records() { print_file "$TAKEN"; }
+
+# Prints each folder or volume that has replaced an anonymous volume.
+copied_targets() { awk -F"$US" '$1 == "copied" || $1 == "former" { print $2 }' "$TAKEN"; }
+
+forget_way_back() { change rm -f "$TAKEN"; }
+
+# --- images on their way to the disk ---------------------------------------------------------------------------------
+# Owns the record of a load or a pull.
+
+# During a transfer: the names of its images on the first line, and then the ids of the images that were here before.
+TRANSFER=$STATE/transfer
+# A boot removes this file.
+TRANSFER_OF_THIS_BOOT=/run/rancher-gen-transfer
+# It exists from the discovery of a cut transfer until the next healthy installation.
+CUT_TRANSFER=$STATE/cut-transfer
+
+forget_cut_transfer() { filter_lines "$CUT_TRANSFER" true; }
+
+record_transfer() { # NAMES, and the IDS of the present images
+    change touch "$TRANSFER_OF_THIS_BOOT"
+    write_file "$TRANSFER" "$1" "$2"
+}
+
+has_transfer() { [ -e "$TRANSFER" ]; }
+
+is_transfer_of_this_boot() { [ -e "$TRANSFER_OF_THIS_BOOT" ]; }
+
+transferred_names() { head -n1 "$TRANSFER"; }
+
+was_here_before_transfer() { file_has_line "$TRANSFER" "$1"; } # ID
+
+forget_transfer() { filter_lines "$TRANSFER" true; }
+
+record_cut_transfer() { write_file "$CUT_TRANSFER" "cut: $1"; } # NAMES
+
+has_cut_transfer() { [ -e "$CUT_TRANSFER" ]; }
+
+# --- an unfinished installation --------------------------------------------------------------------------------------
+# Owns the record `unfinished`.
+
+# It exists from the first changed file until all containers have their new definitions. It is empty while rules wait to be loaded.
+UNFINISHED=$STATE/unfinished
+FIREWALL_IS_LOADED='firewall loaded'
+# Set if an earlier installation has not finished.
+INTERRUPTED=''
+
+note_interruption() { if [ -e "$ROOT$UNFINISHED" ]; then INTERRUPTED=yes; fi; }
+
+mark_rules_unloaded() { write_file "$ROOT$UNFINISHED"; }
+
+mark_rules_loaded() { write_file "$ROOT$UNFINISHED" "$FIREWALL_IS_LOADED"; }
+
+has_unloaded_rules() { [ -n "$INTERRUPTED" ] && ! file_has_line "$ROOT$UNFINISHED" "$FIREWALL_IS_LOADED"; }
+
+mark_unfinished() { [ -e "$ROOT$UNFINISHED" ] || mark_rules_loaded; }
+
+mark_finished() { change rm -f "$ROOT$UNFINISHED"; }
+
+# --- active members --------------------------------------------------------------------------------------------------
+# Owns the question which member of a service is the active one, and which targets HAProxy has.
+
+# Prints the status of an HTTP request. A server with TLS can demand a client certificate, so it gets its own if it has one.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+http_status() { # NAME PORT PATH [HOST]
+    local status='' client=() request="GET $3 HTTP/1.0"$'\r\n'"Host: ${4:-$ADDRESSES}"$'\r\n\r\n'
+    read -r _ status _ < <(timeout 3 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$ADDRESSES" "$2" "$request" 2>/dev/null)
+    if [[ $status != [2-5][0-9][0-9]* || $status == 400* ]]; then
+        if [ -e "$CERTIFICATES/$1/tls.key" ]; then client=(-cert "$CERTIFICATES/$1/tls.crt" -key "$CERTIFICATES/$1/tls.key"); fi
+        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 3 openssl s_client -quiet -connect "$ADDRESSES:$2" ${client[@]+"${client[@]}"} 2>/dev/null)
+    fi
+    echo "${status%$'\r'}"
+}
+
+# Reports the containers and processes that are the active member of their service. A row of ACTIVE has the name, and then
+# a virtual address, a port, a port with a path and perhaps a host, or `command` and a command for the shell.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+report_active() {
+    local row name place path host
+    for row in ${ACTIVE[@]+"${ACTIVE[@]}"}; do
+        read -r name place path <<<"$row"
+        if [[ $place == *.* ]]; then
+            [ -n "$(ip -o address show to "$place/32")" ]
+        elif [ "$place" = command ]; then
+            if is_process "$name"; then timeout 10 sh -c "$path"; else ! docker_is_stopped && run_in_container 10 "$name" sh -c "$path"; fi </dev/null >/dev/null 2>&1
+        elif [ -z "$path" ]; then
+            timeout 3 bash -c ': 3<>"/dev/tcp/$1/$2"' - "$ADDRESSES" "$place" 2>/dev/null
+        else
+            read -r path host <<<"$path"
+            [ "$(http_status "$name" "$place" "$path" "$host")" = 200 ]
+        fi && report_text active "$name"
+    done
+}
+
+report_targets() {
+    local address
+    if [ ! -S "$HAPROXY_SOCKET" ]; then return; fi
+    for address in $(haproxy_targets | cut -d' ' -f2 | sort -u); do
+        report_text targets "$address"
+        if is_drained "$address"; then report_text drained "$address"; fi
+    done
+}
+
+# --- restores --------------------------------------------------------------------------------------------------------
+# Owns the report of restores, and of the age of the oldest backup.
+
+report_aside() { # SERVICE
+    local file path image
+    file=$(aside_to_undo "$1")
+    [ -e "$file" ] || return 0
+    while IFS=$TAB read -r _ path image; do
+        if [[ $path == /* && -d $path ]]; then report_row set-aside "$path" "$image"; fi
+    done <"$file"
+}
+
+report_restores() {
+    local service
+    if ! has_backup_records; then return; fi
+    for service in $(unfinished_restores); do report_text restoring "$service"; done
+    for service in $(services_with chosen); do report_row unfinished-choices "$service" "$(chosen_backup "$service")"; done
+}
+
+# Reports the installed `keep`, and the age of the oldest backup. 0.1.3 has not recorded that age.
+report_retention() {
+    local path service repository fields AGE
+    for path in "$ETC"/backups/*/backup.conf; do
+        [ -e "$path" ] || continue
+        service=${path%/*} service=${service##*/}
+        repository=$(backup_setting "$ETC" "$service" REPOSITORY)
+        fields="\"service\":\"$service\",\"days\":$(backup_setting "$ETC" "$service" KEEP_DAYS)"
+        if backup_age "$service" last "$repository"; then fields+=',"has-backups":true'; fi
+        backup_age "$service" oldest "$repository"
+        report_item retention "{$fields,\"oldest\":${AGE/#-*/null}}"
+    done
+}
+
+# --- the builds of this node -----------------------------------------------------------------------------------------
+# Owns their reading and their report.
+
+# Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
+look_at_builds() {
+    local name names unknown='' ids=''
+    BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
+    if ! has_engine || docker_is_stopped; then return 1; fi
+    names=$(present_containers)
+    for name in $names; do has_looked_at "$name" || unknown+=" $name"; done
+    # shellcheck disable=SC2086
+    if [ "$DOCKER_STATE" != silent ]; then look_at $unknown; fi
+    can_ask_docker || return 1
+    for name in $names; do
+        if facts_of "$name"; then ids+=" ${FACT[image_id]}"; fi
+    done
+    # shellcheck disable=SC2046,SC2086
+    read_images $({ folder_images; installed_images; kept_tags; pulled_images; } 2>/dev/null | sort -u) $ids
+    return 0
+}
+
+report_builds() {
+    local name build
+    if [ -z "$WITH_RESULT" ] || ! live || ! look_at_builds; then return 0; fi
+    for name in $(folder_images); do
+        if find_image "$name"; then report_row tags "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
+    done
+    for name in $(present_containers); do
+        if find_image_of "$name"; then report_row running-builds "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
+    done
+    for build in $(printf '%s\n' ${BUILD_OF[@]+"${BUILD_OF[@]}"} | sort -u); do report_row builds "$build" "${SOURCE_OF[$build]-}"; done
+}
+
+# Succeeds if this run has read the images of all containers and jobs.
+knows_running_builds() {
+    local name
+    [ -n "${BUILD_OF[*]-}" ] || return
+    for name in $(installed_jobs); do find_image "$(image_of_job "$name")" || return; done
+    for name in $(present_containers); do find_image_of "$name" || return; done
 }
 
 # Sets IMAGE_ID to the image of a container that has this name and build.
@@ -2724,596 +3677,449 @@ find_pinned() { # IMAGE BUILD
     find_running "$1" "$2" || { find_image "$1" && [ "${BUILD_OF[$IMAGE_ID]}" = "$2" ]; } || find_build "$2"
 }
 
-point_tag() { # IMAGE BUILD
-    local id
-    find_pinned "$1" "$2" || return 0
-    id=$IMAGE_ID
-    if find_image "$1" && [ "$IMAGE_ID" = "$id" ]; then return; fi
-    if [ -n "$IMAGE_ID" ] && [ "${BUILD_OF[$IMAGE_ID]}" != "$2" ]; then
-        keep_build "$1" "$IMAGE_ID"
-        say "  point $1 at the build ${2:0:12}"
-        mark_changed
-    fi
-    add_tag "$id" "$1"
-}
-
 runs_other_build() { facts_of "$1" && [ "${BUILD_OF[${FACT[image_id]:-none}]-}" != "$2" ]; } # CONTAINER BUILD
 
-use_pinned_builds() {
-    local stack name image build
-    if [ -n "$DRY" ]; then return; fi
-    while read -r stack name image build _; do
-        if is_held "$name"; then continue; fi
-        point_tag "$image" "$build"
-        if [[ $stack == job@* ]]; then forget_borrowed_tag "${stack#job@}"; fi
-        if [[ $stack != job@* ]] && runs_other_build "$name" "$build"; then REBUILT+=" $name" && mark_changed; fi
-    done < <(pinned_containers)
-}
-
-has_rebuilt_container() { # STACK
-    local name
-    for name in $REBUILT; do
-        if has_line "$(containers_of "$1")" "$name"; then return 0; fi
+# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
+next_image_of() { # CONTAINER
+    local row stack name image build
+    for row in "${CONTAINERS[@]}"; do # never empty
+        read -r stack name image <<<"$row"
+        if [ "$name" != "$1" ] || ! has_line "$(needed_stacks)" "$stack"; then continue; fi
+        # The tag can still name the running build.
+        build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
+        if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
+        id_of_image "$image"
+        return
     done
     return 1
 }
 
-# Somebody can move a tag during the installation.
-check_pinned_builds() {
-    local stack name image build
-    while read -r stack name image build _; do
-        if [[ $stack == job@* ]] || is_held "$name" || ! runs_other_build "$name" "$build"; then continue; fi
-        die "$name does not run the build ${build:0:12} of $image. If the tag was moved meanwhile, run this again"
-    done < <(pinned_containers)
-}
+# --- busy servers ---------------------------------------------------------------------------------------------------
+# Owns the patience with a health check that times out.
 
-forget_borrowed_tag() { if [ -e "$JOBS/$1/borrowed" ]; then change rm -f "$JOBS/$1/borrowed"; fi; } # JOB
+# `health_of` sets it if a check has timed out.
+IS_BUSY=''
 
-borrow_tag() { # JOB
-    local image build
-    forget_borrowed_tag "$1"
-    read -r _ _ image build _ < <(pinned_containers | awk -v stack="job@$1" '$1 == stack') || return 0
-    if find_image "$image" && find_running "$image" "${BUILD_OF[$IMAGE_ID]}"; then BORROWED_TAG=("$IMAGE_ID" "$image"); fi
-    point_tag "$image" "$build"
-    # Once the tag is back, only this tells a one-off command which build the job has.
-    if [ -n "${BORROWED_TAG[*]-}" ] && find_image "$image" && [ "$IMAGE_ID" != "${BORROWED_TAG[0]}" ]; then
-        write_file "$JOBS/$1/borrowed" "$image $IMAGE_ID"
-    fi
-}
-
-# Otherwise a reboot would give the services the new build before their turn, even after a failed migration.
-return_tag() {
-    if [ -n "${BORROWED_TAG[*]-}" ]; then add_tag "${BORROWED_TAG[@]}"; fi # never empty
-}
-
-# --- images that `rancher-gen deploy` builds ---------------------------------------------------------------------------
-# Owns their way into and out of Docker. They travel without a name, so no tag moves before its containers change.
-
-# A registry can have anything under the name of such an image, so the name is never pulled.
-built_images_are_there() {
-    local row image stacks IMAGE_ID
-    if [ -z "$BUILT" ] || ! engine_answers; then return 0; fi
-    stacks=$(needed_stacks)
-    for row in "${CONTAINERS[@]}"; do # never empty
-        image=${row##* }
-        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$stacks" "${row%% *}"; then continue; fi
-        if find_image "$image" || docker inspect --type=image "$image" >/dev/null 2>&1; then continue; fi
-        [ "$ACTION" = inspect ] ||
-            die "$NODE lacks the image $image, which is built from source, and no service was changed. Run \`rancher-gen deploy\`, or bring the image here with \`docker save\` and \`docker load\`"
-        report pull true
-        report changed true
+# A server whose workers are all occupied answers its probe late. Before it is given up or restarted, it gets time to finish its requests.
+unless_busy() { # CHECK...: repeats the check while it only times out
+    local until=$((SECONDS + PATIENCE))
+    while true; do
+        IS_BUSY=''
+        if "$@"; then return 0; fi
+        if [ -z "$IS_BUSY" ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
     done
 }
 
-# A new node gets Docker first.
-report_layers() {
-    local layers
-    right_host
-    if ! engine_answers; then
-        install_kernel_modules
-        mount_disk
-        install_engine
-        start_engine
-    fi
-    discard_cut_transfer
-    while read -r layers; do
-        if [[ $layers == '['* ]]; then report_item layers "$layers"; fi
-    done < <(docker images -q | sort -u | xargs -r docker inspect --type=image -f '{{json .RootFS.Layers}}' 2>/dev/null)
+# --- services that crash again and again ----------------------------------------------------------------------------
+# Owns the rule for a service that runs between its crashes, and the report of recent restarts.
+
+# After so many seconds without a crash, any service counts as healthy again.
+SETTLED=120
+# `rancher-gen status` shows a restart for so many seconds.
+RECENT=86400
+# A restart is a problem for so many seconds, so that at least one round of the watcher sees it.
+JUST_NOW=75
+
+# Prints for how many seconds a service has to run: twice as long as its previous run.
+settling_time() { # RESTARTS PREVIOUS_SECONDS|''
+    local previous=$2
+    # Without a history, only the count tells a habit from an accident.
+    if [ -z "$previous" ] && [ "$1" -ge 3 ]; then previous=$SETTLED; fi
+    if [ "$1" -lt 2 ] || [ -z "$previous" ] || [ "$previous" -gt "$CRASH_MEMORY" ]; then echo 0 && return; fi
+    echo "$((2 * previous < SETTLED ? 2 * previous : SETTLED))"
 }
 
-# With the image store of containerd, `docker load` succeeds although layers are missing.
-load_build() { # IMAGE BUILD
-    local told id
-    # The standard input is the archive.
-    begin_transfer </dev/null
-    change_quietly docker load -q || fail_transfer "the image $1 cannot be loaded, and no service was changed: $told"
-    if [ -n "$DRY" ]; then return; fi
-    id=$(sed -n 's/^Loaded image ID: //p' <<<"$told" | head -n1)
-    [ -n "$id" ] || fail_transfer "the image $1 cannot be loaded, and no service was changed: $told"
-    read_images "$id"
-    if [[ $told == *'Error unpacking'* ]] || ! find_build "$2" || ! has_all_layers "$id"; then
-        change docker rmi "$id" >/dev/null 2>&1
-        fail_transfer "the image $1 has not arrived as the build ${2:0:12}, and no service was changed. Docker said: $told"
-    fi
-    end_transfer "$id"
-    keep_build "$1" "$IMAGE_ID"
+# Succeeds if a service has run long enough since its last crash. COMMAND prints the length of the previous run.
+outlasts_crashes() { # RESTARTS START COMMAND...
+    local seconds
+    if [ "$1" -lt 2 ] || is_older "$2" "$SETTLED"; then return 0; fi
+    seconds=$(settling_time "$1" "$("${@:3}")")
+    if is_older "$2" "$seconds"; then return 0; fi
+    # Up to the comma, the reason changes only with the next crash.
+    WHY="it keeps crashing: after $1 restarts, it has to run for $seconds s"
+    return 1
 }
 
-save_build() { # BUILD
-    local IMAGE_ID
-    { look_at_builds && find_build "$1"; } || die "$NODE does not have the build ${1:0:12}"
-    (set -o pipefail && docker save "$IMAGE_ID" | gzip -1) || die "the build ${1:0:12} cannot be sent from $NODE"
-}
-
-# --- assets of neighbouring versions ---------------------------------------------------------------------------------
-# Owns the calls of assets.sh around an installation. The unit of the containers points their mounts at the files.
-
-# An image that is still missing gets its assets from the unit, which pulls it.
-add_assets() { # add|stand-in CONTAINER
-    local image told
-    if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
-    image=$(next_image_of "$2") || return 0
-    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
-        die "no service was changed, because $told"
-}
-
-# A deployment does this on all nodes before it replaces a container, so each replica can answer for the pages of the others.
-provide_assets() {
-    local name
-    if [ ! -e "$HERE/assets.list" ] || ! live || [ -n "$DRY" ] || ! engine_answers; then return 0; fi
-    while read -r name; do add_assets add "$name" </dev/null; done < <(cut -f1 "$HERE/assets.list" | uniq)
-}
-
-# Comes after the stand-ins have ended. A held container still has the mounts of the earlier version.
-remove_old_assets() {
-    if [ ! -e "$STATE/assets" ] || [ -n "$HELD" ] || [ -n "$STILL" ]; then return; fi
-    if [ -e "$HERE/assets.list" ]; then
-        change bash "$HERE/assets.sh" prune || say "  note: the old assets in $STATE/assets cannot be removed"
+container_outlasts_crashes() { # CONTAINER, with its FACT
+    local unit=''
+    if [ "${FACT[policy]}" = no ] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
+    if [ -n "$unit" ]; then
+        outlasts_crashes "$(restarts_of_unit "$unit")" "${FACT[started]}" previous_run_of_unit "$unit"
     else
-        change rm -rf "$STATE/assets"
+        outlasts_crashes "${FACT[restarts]}" "${FACT[started]}" previous_run_of_container "${FACT[id]}"
     fi
 }
 
-# --- TLS certificates -----------------------------------------------------------------------------------------------
-# Owns the folders with certificates, and the checks of new ones.
-# Shares: CERTIFICATES
+is_settling() { [[ $1 == 'it keeps crashing'* ]]; } # REASON
 
-# A folder for each container or process. A container mounts its folder, and a process gets a symbolic link to it.
-CERTIFICATES=$ETC/certificates
-
-# OpenSSL 3 reads all authorities of the system first, which takes five times as long as the rest.
-x509() { SSL_CERT_FILE=/dev/null openssl x509 "$@"; }
-
-# Prints the names that a certificate does not cover.
-missing_names() { # CERTIFICATE DNS:NAME,IP:ADDRESS,…
-    local name option
-    tr , '\n' <<<"$2" | while read -r name; do
-        case $name in IP:*) option=-checkip ;; *) option=-checkhost ;; esac
-        name=${name#*:}
-        [[ $(x509 -noout "$option" "${name/\*/any}" <<<"$1") == *'does match'* ]] || echo "$name"
-    done
-}
-
-certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
-
-certificate_part() { # SECRET 1|2|3: the authority, the certificate or the key
-    value_of_secret "$1" | cut -s -d: -f"$2" | base64 -d 2>/dev/null
-}
-
-# Prints why a certificate cannot be installed. Without OpenSSL, it checks only the form.
-certificate_problem() { # NAME SECRET NAMES
-    local text missing
-    if [ -z "$(value_of_secret "$2")" ]; then echo "the secret $2 has no value" && return; fi
-    if [[ $(certificate_part "$2" 3) != *'PRIVATE KEY'* ]]; then echo "$2 is not a value from certificates.sh" && return; fi
-    command -v openssl >/dev/null || return
-    text=$(certificate_part "$2" 2)
-    missing=$(missing_names "$text" "$3" | paste -sd' ')
-    if ! x509 -noout -checkend 0 <<<"$text" >/dev/null; then
-        echo "it has expired"
-    elif [ -n "$missing" ]; then
-        echo "it does not cover $missing"
-    fi
-}
-
-has_other_authority() { # NAME SECRET
-    local text
-    { [ -e "$CERTIFICATES/$1/ca.crt" ] && command -v openssl >/dev/null; } || return
-    text=$(certificate_part "$2" 2)
-    ! openssl verify -CAfile "$CERTIFICATES/$1/ca.crt" -untrusted <(echo "$text") <<<"$text" >/dev/null 2>&1
-}
-
-certificates_are_valid() {
-    local name secret owner names link problem problems=''
-    while IFS=$TAB read -r name secret owner names link; do
-        if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
-            die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"
-        fi
-        problem=$(certificate_problem "$name" "$secret" "$names")
-        if [ -z "$problem" ] && has_other_authority "$name" "$secret"; then
-            if refuses other-authority; then
-                problem='running members would not trust it: it has another authority, or this clock is behind. --accept other-authority installs it anyway'
-            else
-                say "  note: the certificate of $name has another authority, so members do not trust each other until all have their new one"
-            fi
-        fi
-        if [ -n "$problem" ]; then
-            problems+=$'\n'"  $name: $problem"
-        elif [[ $(certificate_part "$secret" 2 | x509 -noout -checkend $((30 * 86400)) 2>/dev/null) == *'will expire'* ]]; then
-            say "  note: the certificate of $name expires within 30 days. Renew it with certificates.sh"
-        fi
-    done < <(certificate_list)
-    [ -z "$problems" ] || die "these certificates cannot be used, and nothing was changed:$problems
-Run \`certificates.sh FOLDER\` of the rendered tree with this cluster's folder, and pass FOLDER/certificates.yaml: with --secrets to \`rancher-gen deploy\`, or with -e @ to the playbook"
-}
-
-stage_certificate() ( # FOLDER SECRET OWNER
-    umask 077
-    certificate_part "$2" 1 >"$1/ca.crt.new" && certificate_part "$2" 2 >"$1/tls.crt.new" && certificate_part "$2" 3 >"$1/tls.key.new" &&
-        chmod 644 "$1"/*.crt.new && chown "$3" "$1"/*.new && sync "$1"/*.new
-)
-
-write_certificate() { # NAME SECRET OWNER LINK
-    local folder=$CERTIFICATES/$1 owner file
-    owner=$(numeric_owner "$3") || die "the certificate of $1 needs the user or group ${3%:0}, which does not exist here"
-    change rm -f "$folder/.digest"
-    write_file "$folder/.link" "$4"
-    change stage_certificate "$folder" "$2" "$owner" || cannot_write "$folder/tls.key"
-    for file in "$folder"/*.new; do change mv -f "$file" "${file%.new}"; done
-}
-
-# The digest is written last, so that the next run finishes an interrupted one.
-install_certificates() {
-    local name secret owner names link folder sum
-    if [ ! -e "$HERE/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
-    if [ -z "$HELD$ONLY_JOB" ]; then remove_certificates "$(certificate_list | cut -f1,5)"; fi
-    while IFS=$TAB read -r name secret owner names link; do
-        if leaves_alone "$name"; then continue; fi
-        folder=$CERTIFICATES/$name
-        sum=$({ echo "$owner" && value_of_secret "$secret"; } | sha256sum)
-        if [ "$sum" = "$(cat "$folder/.digest" 2>/dev/null)" ] && [ -s "${link:-$folder}/tls.key" ]; then continue; fi
-        say "  put $folder"
-        report_text put "$folder"
-        report_text restarts "$name"
-        mark_changed
-        # In a dry run, the package with the owner can still be missing.
-        if [ -n "$DRY" ]; then continue; fi
-        write_certificate "$name" "$secret" "$owner" "$link"
-        # The next steps restart the process, or start the container again.
-        if [ -n "$link" ]; then
-            { change mkdir -p "${link%/*}/" && change ln -sfnT "$folder" "$link"; } || cannot_write "$link"
-            record_applied "$name" definition unknown
-        elif docker inspect --type=container "$name" >/dev/null 2>&1; then
-            run docker stop "$name"
-        fi
-        write_file "$folder/.digest" "$sum"
-    done < <(certificate_list)
-}
-
-# The removed files are copies of values in secrets.env.
-remove_certificates() { # LINES with the name and the link of each certificate that stays
-    local record folder link
-    if ! live; then return; fi
-    for record in "$CERTIFICATES"/*/.link; do
-        [ -e "$record" ] || continue
-        folder=${record%/*} link=$(cat "$record")
-        if grep -qxF "${folder##*/}$TAB$link" <<<"$1"; then continue; fi
-        if [ "$(readlink "$link")" = "$folder" ]; then change rm "$link"; fi
-        change rm -r "$folder"
-    done
-    change rmdir "$CERTIFICATES" 2>/dev/null || true
-}
-
-# --- Docker, where there is none ----------------------------------------------------------------------------------
-# Owns the installation of Docker and of the kernel modules that it needs.
-# Shares: APT
-
-# Asks nothing, and waits up to five minutes for another apt, such as the system's daily update.
-# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads. dnf and yum wait by themselves.
-apt_get() { # ARGUMENTS
-    local errors status end=$((SECONDS + 300))
-    while :; do
-        status=0
-        { errors=$(LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -y -o DPkg::Lock::Timeout=300 "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
-        if [ "$status" = 0 ] || [[ $errors != *'Could not get lock'* ]] || [ "$SECONDS" -ge "$end" ]; then break; fi
-        sleep 2
-    done
-    if [ -n "$errors" ]; then printf '%s\n' "$errors" >&2; fi
-    return "$status"
-}
-APT=(apt_get -q)
-
-# The newest package version that is the engine of the topology: for 20.10, 20.10.24+dfsg1-1 or 5:20.10.24~3-0~debian.
-apt_version() { # PACKAGE
-    apt-cache madison "$1" 2>/dev/null | cut -d'|' -f2 | tr -d ' ' | grep -E "^([0-9]+:)?${ENGINE//./\\.}([^0-9]|\$)" | head -n1
-}
-
-download() { # URL FILE
-    if command -v curl >/dev/null 2>&1; then curl -fsSL -o "$2" "$1"; else wget -qO "$2" "$1"; fi
-}
-
-add_apt_repository() {
-    local release
-    release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-    if [ -n "$(apt-cache madison docker-ce)" ]; then return; fi
-    say "  add the package repository $ENGINE_REPOSITORY"
-    run "${APT[@]}" install ca-certificates # never empty
-    change mkdir -p /etc/apt/keyrings
-    waiting_for "$ENGINE_REPOSITORY" '' change download "$ENGINE_REPOSITORY/gpg" /etc/apt/keyrings/docker.asc ||
-        die "$ENGINE_REPOSITORY cannot be reached, and nothing was changed. Install Docker $ENGINE and its Compose plugin, then run this again"
-    write_file /etc/apt/sources.list.d/docker.list "deb [signed-by=/etc/apt/keyrings/docker.asc] $ENGINE_REPOSITORY $release stable"
-    run "${APT[@]}" update # never empty
-}
-
-install_with_apt() {
-    local version packages
-    run "${APT[@]}" update # never empty
-    version=$(apt_version docker.io)
-    if [ -n "$version" ]; then
-        packages=("docker.io=$version" ${ENGINE_PACKAGES[@]+"${ENGINE_PACKAGES[@]}"})
-        case " ${packages[*]} " in *" docker-compose-plugin "*) add_apt_repository ;; esac
-    else
-        add_apt_repository
-        version=$(apt_version docker-ce)
-        [ -n "$version" ] || die "no package has Docker $ENGINE. Write one of these as \`engine\`: $(apt-cache madison docker-ce | sed 's/.*| *5:\([0-9.]*\).*/\1/' | tr '\n' ' ')"
-        packages=("docker-ce=$version" "docker-ce-cli=$version" containerd.io docker-compose-plugin)
-    fi
-    run "${APT[@]}" install --no-install-recommends "${packages[@]}" # never empty
-}
-
-install_with_yum() {
-    local yum=yum
-    if command -v dnf >/dev/null 2>&1; then yum=dnf; fi
-    say "  add the package repository $ENGINE_REPOSITORY"
-    waiting_for "$ENGINE_REPOSITORY" '' change download "$ENGINE_REPOSITORY/docker-ce.repo" /etc/yum.repos.d/docker-ce.repo ||
-        die "$ENGINE_REPOSITORY cannot be reached, and nothing was changed. Install Docker $ENGINE and its Compose plugin, then run this again"
-    run "$yum" -y install "docker-ce-${ENGINE}[-.]*" "docker-ce-cli-${ENGINE}[-.]*" containerd.io docker-compose-plugin
-}
-
-lacks_kernel_modules() { [ -n "$KERNEL_MODULES" ] && ! modprobe -nq xt_addrtype; }
-
-# Without a version, dnf installs the modules of the newest kernel, which may not be the running one.
-install_kernel_modules() {
-    local package
-    if ! lacks_kernel_modules; then return; fi
-    package=$KERNEL_MODULES-$(uname -r)
-    say "$NODE: the kernel has no addrtype match for iptables. Install $package"
-    waiting_for dnf '' change dnf -qy install "$package" ||
-        die "$package cannot be installed, and nothing was changed. Run \`dnf install kernel $KERNEL_MODULES\`, reboot, then run this again"
-}
-
-compose_package() { # what to install where only Compose is missing
-    local name
-    case $COMPOSE in
-    */docker-compose) echo "Install docker-compose 1 as $COMPOSE" ;;
-    *)
-        name=$(printf '%s\n' ${ENGINE_PACKAGES[@]+"${ENGINE_PACKAGES[@]}"} docker-compose-plugin | grep -m1 compose)
-        echo "Install the package $name${ENGINE_REPOSITORY:+; docker-compose-plugin is in $ENGINE_REPOSITORY}"
-        ;;
-    esac
-}
-
-# An engine that is there stays as it is, whatever its version.
-install_engine() {
-    if [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; then return; fi
-    [ -n "$ENGINE_REPOSITORY" ] ||
-        die "Docker is not installed here, and no package repository has version $ENGINE for this system. Install it and Compose, then run this again"
-    say "$NODE: Docker is not installed here. Install version $ENGINE"
-    if [ -n "$DRY" ]; then return; fi
-    if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
-    run systemctl enable docker
-    start_engine
-}
-
-start_engine() {
-    local told
-    try_to_run systemctl start docker && return
-    explain_unit docker.service
-    die "$told"
-}
-
-# --- kernel parameters ----------------------------------------------------------------------------------------------
-# Owns the values of the running kernel.
-
-sysctls() { # NAME and VALUE, a line each
-    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
-}
-
-# systemd skips an unknown name at boot without an error.
-sysctls_exist() {
-    local name
-    while read -r name _; do
-        [ -e "/proc/sys/${name//.//}" ] ||
-            die "this kernel has no parameter $name, and no service was changed. Correct \`sysctls\`, or load its module, also in /etc/modules-load.d"
-    done < <(sysctls)
-}
-
-has_sysctl() { # NAME VALUE
-    [ "$(tr -s '\t' ' ' <"/proc/sys/${1//.//}")" = "$(tr -s ' ' <<<"$2")" ]
-}
-
-# systemd's own program reads all files in their order, so the node gets the value that it has after the next boot.
-set_sysctls() {
-    local name value
-    while read -r name value; do
-        if has_sysctl "$name" "$value"; then continue; fi
-        run /lib/systemd/systemd-sysctl "--prefix=/${name//.//}"
-        if [ -n "$DRY" ] || has_sysctl "$name" "$value"; then
-            mark_changed
+# Reports how often each service was restarted after a crash, if the last time is recent.
+report_crashes() {
+    local name unit count started
+    for name in $(installed_processes) $(installed_containers names); do
+        if is_process "$name"; then
+            unit=$(process_setting "$ETC" "$name" unit)
+        elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
+            unit=$(supervisor_of "$name") count=${FACT[restarts]} started=${FACT[started]}
         else
-            say "  note: $name is $(cat "/proc/sys/${name//.//}"), and not $value. A later file can set it: grep -rF $name /etc/sysctl.conf /etc/sysctl.d"
+            continue
         fi
-    done < <(sysctls)
-}
-
-# --- host processes -----------------------------------------------------------------------------------------------
-# Owns their start, restart and health, and the record of the settings that they run with.
-# Shares: APPLIED
-
-# For each process: its secrets, digests of the settings that it runs with, and whether it was healthy once.
-APPLIED=$STATE/processes
-
-process_setting() { # FOLDER PROCESS KEY: the values, a line each
-    local line
-    [ -e "$1/processes/$2/settings" ] || return
-    while IFS= read -r line; do
-        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
-    done <"$1/processes/$2/settings"
-}
-
-is_process() { [ -e "$ETC/processes/$1/settings" ]; }
-
-installed_processes() {
-    local path
-    for path in "$ROOT$ETC"/processes/*/settings; do
-        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+        if [ -n "$unit" ]; then count=$(restarts_of_unit "$unit"); fi
+        if [ "$count" = 0 ]; then continue; fi
+        if [ -n "$unit" ]; then started=$(property "$unit" InactiveExitTimestamp); fi
+        is_older "$started" "$RECENT" || report_item crashes "[\"$name\",$count]"
+        is_older "$started" "$JUST_NOW" || service_problem "$name" 'it was restarted after a crash'
     done
 }
 
-property() { # UNIT NAME
-    local line
-    line=$(TZ=UTC systemctl show -p "$2" "$1" 2>/dev/null)
-    if [ -n "$line" ]; then printf '%s\n' "${line#*=}"; fi
+# --- the users of data -----------------------------------------------------------------------------------------------
+# Owns the question which containers, processes and jobs use a folder.
+
+# Reads lines of NAME SOURCE. Prints each name whose source is the folder, a part of it, or one of the given folders around it.
+names_with_data() { # FOLDER [FOLDERS, a line each]
+    folder=$1 around=$'\n'${2-}$'\n' awk '{ source = substr($0, index($0, " ") + 1) }
+        index(source "/", ENVIRON["folder"] "/") == 1 || index(ENVIRON["folder"], source "/") == 1 && index(ENVIRON["around"], "\n" source "\n") {
+            if (NF && !seen[$1]++) print $1
+        }'
 }
 
-# Units and users come with packages, so this runs after their installation.
-processes_can_start() {
-    local name unit owner
-    for name in $PROCESSES; do
-        while read -r owner; do
-            numeric_owner "$owner" >/dev/null ||
-                die "$name needs the user or group ${owner%:0}, which does not exist here. Add its package to \`packages\`, or create it, then run this again"
-        done < <(
-            process_setting "$HERE" "$name" user
-            process_setting "$HERE" "$name" file | cut -f2
-            certificate_list | awk -F"$TAB" -v name="$name" '$1 == name { print $3 }'
-        )
-        unit=$(process_setting "$HERE" "$name" unit)
-        if ! live || is_planned "$UNITS/$unit" || is_planned "$UNITS/${unit%@*}@.service"; then continue; fi
-        case $(property "$unit" LoadState) in
-        not-found) die "$name needs the unit $unit, which does not exist here. Add its package to \`packages\`, or correct \`unit\`" ;;
-        masked) die "$name needs the unit $unit, which is masked. If it may run here: systemctl unmask $unit" ;;
-        esac
-        # systemd does not enable a unit by an alias.
-        [ "$(property "$unit" Id)" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: $(property "$unit" Id)\`"
-        # The firewall starts after these targets, and systemd breaks an ordering cycle by leaving out any of its units.
-        if [[ " $(property "$unit" Before) " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
-            die "$unit starts before ${BASH_REMATCH[1]}, so it cannot wait for the firewall: the next boot could leave out the network or the firewall. Remove $name from the topology, or start its program with \`run\`"
-        fi
-        if ! is_process "$name" && systemctl -q is-active "$unit"; then
-            say "  note: $unit runs already. It restarts with the settings of $name and keeps its data, which can be that of a cluster of one"
-        fi
-    done
-}
-
-# Stops the installed processes that this folder does not have. Their packages and their data stay.
-retire_processes() { # [all]
-    local name unit units=() member=''
+# Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
+users_of() { # FOLDER [FOLDERS around it whose users count too]
+    local name unit ids
     for name in $(installed_processes); do
-        unit=$(process_setting "$ROOT$ETC" "$name" unit)
-        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
-        member+=$(process_setting "$ROOT$ETC" "$name" quorum)
-        attempt "${SYSTEMCTL[@]}" disable "$unit"
-        if live && [ "$(property "$unit" LoadState)" != not-found ]; then units+=("$unit"); fi
-        change rm -rf "${ROOT}${APPLIED:?}/$name"
-        if [ "$unit" = haproxy.service ] && [ -e "$ROOT$GATES" ]; then change rm -rf "${ROOT}${GATES:?}"; fi
+        [ -n "$(process_setting "$ETC" "$name" data | sed 's/^/- /' | names_with_data "$@")" ] || continue
+        unit=$(process_setting "$ETC" "$name" unit)
+        unit_has_state "$unit" 'inactive|failed' || echo "$unit"
     done
-    # A new name can belong to the running quorum of a removed one, so `awaits_quorum` must not excuse it in any later run.
-    if live && [ -z "${1-}" ] && [ -n "$member" ]; then
-        for name in $PROCESSES; do record_applied "$name" healthy once; done
-    fi
-    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
-    if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
-    change rmdir "$ROOT$APPLIED" 2>/dev/null || true
+    # On a full disk, the states in this list can be out of date.
+    ask_docker ps -aq
+    ids=$ANSWER
+    if [ -z "$ids" ]; then return 0; fi
+    # shellcheck disable=SC2016,SC2086 # Docker expands it
+    print_from_docker inspect -f '{{$id := .Id}}{{if .State.Running}}{{range .Mounts}}{{$id}} {{.Source}}{{println}}{{end}}{{end}}' $ids |
+        names_with_data "$@"
 }
 
-enable_processes() {
-    local name unit
-    # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
-        unit=$(process_setting "$HERE" "$name" unit)
-        if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
-    done
-    read_links
+# Prints the installed containers that can write to a folder.
+writers_of() { # FOLDER|VOLUME
+    local path names
+    path=$(path_of "$1") || exit 1
+    names=$(present_containers)
+    if [ -z "$names" ]; then return; fi
+    # shellcheck disable=SC2016,SC2086 # Docker expands it
+    print_from_docker inspect --type=container -f '{{$name := .Name}}{{range .Mounts}}{{if .RW}}{{$name}} {{.Source}}{{println}}{{end}}{{end}}' $names |
+        names_with_data "$path" | cut -c2-
 }
 
-# A process gets only its own secrets, under the names of its variables.
-secrets_of() { # PROCESS
-    local variable secret
-    while read -r variable secret; do
-        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
-    done < <(process_setting "$HERE" "$1" secret)
-}
-
-variables_with_secrets() { # PROCESS
-    local variable
-    for variable in $(process_setting "$HERE" "$1" variable); do print_variable "$variable" <"$HERE/processes/$1/variables/$variable"; done
-}
-
-values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
-    local secret
-    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
-}
-
-applied() { # PROCESS RECORD
-    local text=''
-    IFS= read -r -d '' text 2>/dev/null <"$APPLIED/$1/$2"
-    printf %s "$text"
-}
-
-record_applied() { # PROCESS RECORD TEXT
-    if [ ! -e "$APPLIED/$1/$2" ] || [ "$(applied "$1" "$2")" != "$3" ]; then write_private "$APPLIED/$1/$2" "$3"; fi
-}
-
-# Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
-change_process() { # PROCESS
-    local unit secrets definition contents line action='' draining=''
-    unit=$(process_setting "$HERE" "$1" unit)
-    if [ "$1" = "$KUBERNETES" ]; then set_up_kubernetes; fi
-    secrets=$(secrets_of "$1")
-    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
-    contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
-    if [[ $(property "$unit" ActiveState) =~ ^(inactive|failed|)$ ]]; then
-        action=start
-    elif [ "$definition" != "$(applied "$1" definition)" ]; then
-        action=restart
-    elif [ "$contents" = "$(applied "$1" contents)" ]; then
-        return
-    elif ! systemctl -q is-active "$unit"; then
-        action=restart
-    elif [ -z "$(process_setting "$HERE" "$1" reloads)" ]; then
-        say "  note: $1 is not restarted for the new values of its references. It reads them at its next start: systemctl restart $unit"
-    elif [ "$(property "$unit" CanReload)" = yes ]; then
-        action=reload
-    else
-        say "  note: $unit cannot reload, so it restarts"
-        action=restart
-    fi
-    mark_changed
-    if [ -n "$action" ]; then report_text "${action}s" "$1"; fi
-    record_applied "$1" secrets.env "$(secrets_of "$1" && variables_with_secrets "$1")"
-    if [[ $1 == haproxy && -n $action && -z $DRY ]]; then draining=$(draining_process); fi
-    case $action in
-    reload)
-        record_applied "$1" contents unknown
-        control reload "$unit"
-        ;;
-    *start)
-        record_applied "$1" definition unknown
-        # The start of etcd, for example, ends only when a majority of its members runs.
-        run systemctl "$action" --no-block "$unit"
-        ;;
-    esac
-    if [ -n "$draining" ]; then keep_drains "$draining"; fi
-    record_applied "$1" definition "$definition"
-    record_applied "$1" contents "$contents"
-}
-
-change_processes() { # early|late: before or after the containers
+# Prints the units of the installed host processes and jobs that use a folder.
+units_with() { # FOLDER|VOLUME
     local name
-    # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
-        if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
+    for name in $(installed_processes); do
+        if has_line "$(process_setting "$ETC" "$name" data)" "$1"; then process_setting "$ETC" "$name" unit; fi
     done
+    for name in $(installed_jobs); do
+        if is_mounted_by "$1" "$ETC/compose.job@$name.yaml"; then job_unit "$name"; fi
+    done
+}
+
+# --- stored data -----------------------------------------------------------------------------------------------------
+# Owns the lists of the folders that services use or have left, and their report. A line is SERVICE<tab>FOLDER.
+
+# Like `locate_data`. While Docker is down no container starts, and guard.sh checks the data before any does.
+path_if_known() { # FOLDER|VOLUME
+    locate_data "$1"
+    case $? in
+    0) return 0 ;;
+    2) is_report || docker_is_down || docker_cannot_tell ;;
+    esac
+    return 1
+}
+
+used_folders() {
+    local name folder
+    if has_node_record || has_used_data; then
+        used_data
+        return
+    fi
+    # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
+    can_ask_docker || return 0
+    for name in $(installed_containers names); do
+        print_from_docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" |
+            while IFS= read -r folder; do
+                if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
+            done
+    done
+}
+
+anonymous_data() { # CONTAINERS
+    local name service with_folder
+    if [ "$#" = 0 ] || ! can_ask_docker; then return; fi
+    with_folder=$'\n'$(used_folders)
+    for name; do
+        service=$(service_of "$name")
+        if [[ $with_folder == *$'\n'"$service$TAB"* ]]; then continue; fi
+        if [ -n "$(anonymous_volumes "$name")" ]; then echo "$service$TAB$ANONYMOUS"; fi
+    done
+}
+
+# Prints the data of the installed services, and the data that earlier services left on this node.
+list_data() { # [LINES of `unfinished_moves`, if the caller has them]
+    set -- "${1-$(unfinished_moves)}"
+    if ! live; then die "--data is for the running host, without --root"; fi
+    # shellcheck disable=SC2046
+    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | prefixed "used$TAB"
+    left_data | prefixed "left$TAB"
+}
+
+# Prints the data that the installed version uses and this folder does not.
+leaving_data() {
+    local name
+    used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
+    for name in $(installed_containers names); do
+        case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
+    done
+}
+
+holds_service() { # SERVICE
+    local name
+    # A job without a schedule is never among the held services.
+    if expects_data && has_line "$(waits_for_data)" "$1$TAB$1"; then return 0; fi
+    for name in $HELD; do
+        if [ "$(service_of "$name")" = "$1" ]; then return 0; fi
+    done
+    return 1
+}
+
+# Prints the data of the services that this run starts. A held service can still be waiting for its copy.
+starting_data() {
+    local line
+    if [ ! -e "$HERE/data" ]; then return; fi
+    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/data"
+}
+
+held_data() {
+    local line
+    if [ -z "$HELD" ]; then return; fi
+    while IFS= read -r line; do
+        if holds_service "${line%%"$TAB"*}"; then echo "$line"; fi
+    done < <(used_folders)
+}
+
+# Prints the record, without the old and incomplete copies that have no files any more.
+present_copies() {
+    local state folder id
+    if ! has_copies; then return; fi
+    while IFS=$TAB read -r state folder id; do
+        if [ "$state" = complete ] || has_contents "$folder"; then echo "$state$TAB$folder$TAB$id"; fi
+    done < <(copies)
+}
+
+# Prints SERVICE<tab>FOLDER for the data that version 0.1.2 gave away while its service stayed installed, and so could start again.
+unfinished_moves() {
+    local service folder known mounts HELD
+    if ! has_node_record || ! has_cluster_record; then return; fi
+    mounts=$(
+        defined_in writable "$ETC"/compose*.yaml
+        sed -n "s/^data$TAB//p" "$ETC"/processes/*/settings 2>/dev/null
+    )
+    known=$({ claims && copies; } | cut -sf2) HELD=$(on_hold)
+    while IFS=$TAB read -r _ service folder; do
+        has_line "$mounts" "$folder" || has_line "$mounts" "$folder/" || continue
+        has_line "$known" "$folder" || holds_service "$service" || echo "$service$TAB$folder"
+    done < <(cluster_data)
+}
+
+report_data() {
+    local state service folder id unfinished
+    unfinished=$(unfinished_moves)
+    while IFS=$TAB read -r state service folder; do report_row data "$state" "$service" "$folder"; done < <(list_data "$unfinished")
+    while IFS=$TAB read -r state folder id; do report_row copies "$state" "$folder" "$id"; done < <(
+        present_copies
+        sed -n "s/^[^$TAB]*$TAB/unfinished$TAB/p" <<<"$unfinished"
+    )
+}
+
+has_no_data() { # FOLDER|VOLUME
+    local path
+    path=$(path_if_known "$1") && is_empty "$path"
+}
+
+is_lost() { # FOLDER|VOLUME
+    local path
+    recorded_identity "$1" >/dev/null && path=$(path_if_known "$1") &&
+        [[ $(state_of_data "$1" "$path") =~ ^(empty|unmounted)$ ]] && is_claimed "$1"
+}
+
+report_lost_data() {
+    local folder mount
+    if ! has_identities; then return; fi
+    while IFS= read -r folder; do
+        is_lost "$folder" || continue
+        report_text lost-data "$folder"
+        if mount=$(missing_mount_of "$(path_if_known "$folder")"); then report_row missing-mounts "$folder" "$mount"; fi
+    done < <(identified_folders)
+}
+
+report_empty_data() {
+    local folder
+    if [ ! -e "$HERE/data" ]; then return; fi
+    while IFS= read -r folder; do
+        if has_no_data "$folder"; then report_text empty-data "$folder"; fi
+    done < <(cut -f2 "$HERE/data" | sort -u)
+}
+
+# Prints NAME<tab>SERVICE for each container, process or job that waits for the data of a service.
+waits_for_data() {
+    local service folder path
+    if ! live || ! expects_data || [ ! -e "$HERE/needs.list" ]; then return; fi
+    while IFS=$TAB read -r service folder; do
+        if is_left "$service" || ! is_expected "$folder"; then continue; fi
+        if path=$(path_if_known "$folder") && ! is_empty "$path"; then continue; fi
+        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/needs.list"
+    done <"$HERE/data" | sort -u
+}
+
+# Prints a service whose missing data keeps a job or one of its servers from starting.
+data_missing_for() { # JOB
+    waits_for_data | awk -F"$TAB" -v names=" $1 $(job_field "$1" 4) " 'index(names, " " $1 " ") { print $2 }' | grep -m1 .
+}
+
+# --- health ----------------------------------------------------------------------------------------------------------
+# Owns the judgement of one service, and its report.
+
+# A container counts as started when it has run so many seconds: one that crashes at start is started again at once.
+STEADY=5
+# The reason why the service that was checked last is not healthy.
+WHY=''
+
+# Succeeds if a container may end. Containers that a unit supervises have the policy `no` too, and one with a health check is a server.
+is_task() { # CONTAINER POLICY, with its FACT
+    [[ $2 == on-failure || $2 == no && -z $(supervisor_of "$1") ]] || return
+    if [ -e "$ETC/health.sh" ]; then RANCHER_GEN_PID=0 bash "$ETC/health.sh" "$1" >/dev/null 2>&1 || [ "$?" = 2 ]; fi
+}
+
+# Succeeds if a container runs and its health check succeeds. WHY says what is wrong.
+is_well() { # CONTAINER
+    look_at "$1" || docker_cannot_tell
+    looked_well "$1"
+}
+
+# Like `is_well`, with the state that `look_at` has read.
+looked_well() { # CONTAINER
+    local running restarting code policy IS_CHECKED=''
+    if is_process "$1"; then
+        process_is_well "$1"
+        return
+    fi
+    if ! has_looked_at "$1" && ! look_at "$1"; then
+        WHY='Docker does not answer'
+        return 1
+    fi
+    if ! facts_of "$1"; then
+        if command -v docker >/dev/null; then WHY='it was not created'; else WHY='Docker is not installed'; fi
+        return 1
+    fi
+    running=${FACT[running]} restarting=${FACT[restarting]} code=${FACT[code]} policy=${FACT[policy]}
+    # While Docker waits to start it again, it also counts as running.
+    if [ "$restarting" = true ]; then running=false policy=again; fi
+    if [ "$running" = true ] && is_older "${FACT[started]}" "$STEADY"; then
+        health_of "$1" && container_outlasts_crashes "$1"
+        return
+    fi
+    # `rancher-gen deploy` checks a replica again before it stops the next one, so a passed health check is enough for it.
+    if [[ $running/${FACT[restarts]} == true/0 && (-n $HOLDER || $ACTION == status || $ACTION == inspect) ]]; then
+        health_of "$1" || return
+        if [ -n "$IS_CHECKED" ]; then return; fi
+    fi
+    if [[ $running/${FACT[started]} == false/0001-* && -z ${FACT[error]} ]]; then
+        WHY='it was not started'
+        return 1
+    fi
+    if [ "$running" = false ] && was_stopped_for_copy "${FACT[id]}"; then
+        WHY='it was stopped for a copy of its data'
+        return 1
+    fi
+    if [ "$running/$code" = false/0 ] && is_task "$1" "$policy"; then return 0; fi
+    if [ "$running" = true ]; then
+        # The reason why it ended before is worth more.
+        case $WHY in "it ended"*) ;; *) WHY="it runs for less than $STEADY s" ;; esac
+    else
+        WHY="it ended with exit code $code"
+        if [ "$restarting" = true ]; then WHY="$WHY, and Docker starts it again and again"; fi
+        if [ "${FACT[out_of_memory]}" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
+        if [ -n "${FACT[error]}" ]; then WHY="$WHY: $(printf %s "${FACT[error]}" | without_secrets)"; fi
+    fi
+    return 1
+}
+
+health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
+    local told code status='' pid=$$ timed_out=3
+    if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
+    if [ -e "$ETC/health.sh" ]; then
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out bash "$ETC/health.sh" "$1" 2>&1)
+        code=$?
+        case $code in
+        0) IS_CHECKED=yes && return 0 ;;
+        # The topology has no check for it; its image can have one.
+        2) ;;
+        *)
+            if [ "$code" = "$timed_out" ]; then IS_BUSY=yes; fi
+            # health.sh says: unhealthy: web (port 80 refuses connections)
+            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
+            return 1
+            ;;
+        esac
+    fi
+    IS_CHECKED=$status
+    case $status in starting | unhealthy) ;; *) return 0 ;; esac
+    told=$(run_check_of_image "$1") && return
+    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1 | without_secrets)}"
+    return 1
+}
+
+# A client can crash while a deployment replaces its server. It is healthy if it does not crash again. WHY stays otherwise.
+wait_until_settled() { # NAME
+    local reason=$WHY
+    if ! is_settling "$reason"; then return; fi
+    announce_wait "$1: $reason"
+    while [ "${WHY%%,*}" = "${reason%%,*}" ]; do
+        sleep 2
+        if is_well "$1"; then WHY=''; fi
+    done
+}
+
+# Checks the installed services. Programs read the lines `healthy: CONTAINER` and `not healthy: CONTAINER: REASON`.
+# Before a program decides on an update, a service that has just started gets a few seconds.
+report_health() {
+    local name names failed='' stopped='' pauses=2
+    if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
+    if has_engine && docker_is_stopped; then stopped=yes; fi
+    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
+    # shellcheck disable=SC2086
+    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
+    # shellcheck disable=SC2086
+    for name in $(installed_servers_among $names); do
+        WHY=''
+        if is_rebooting; then
+            WHY='its node is about to reboot'
+        elif [ -n "$stopped" ] && ! is_process "$name"; then
+            WHY='Docker is stopped. To start it: systemctl start docker'
+            if missing_mount_of_docker >/dev/null; then WHY='Docker waits for its disk'; fi
+        else
+            until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
+            if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
+            if [ -z "$WHY" ]; then
+                say "healthy: $name"
+                report_item health "[\"$name\",null]"
+                continue
+            fi
+            if waits_for_guard "$name" && [ "$DOCKER_STATE" != silent ]; then WHY='it waits for its data, and starts within 20 s of its return'; fi
+        fi
+        say "not healthy: $name: $WHY"
+        report_row health "$name" "$WHY"
+        service_problem "$name" "$WHY"
+        failed=yes
+    done
+    report_held_back && [ -z "$failed" ]
 }
 
 # Succeeds if a process runs and its health check succeeds. WHY says what is wrong.
@@ -3321,8 +4127,11 @@ process_is_well() { # PROCESS
     local unit key value why
     local -A is=([ActiveState]=unknown [SubState]=unknown [Job]='')
     unit=$(process_setting "$ETC" "$1" unit)
-    while IFS='=' read -r key value; do is[$key]=$value; done < <(TZ=UTC systemctl show "$unit" \
-        -p ActiveState -p SubState -p Job -p Result -p ExecMainStatus -p ActiveEnterTimestamp -p NRestarts 2>/dev/null)
+    if ! try_systemd show "$unit" -p ActiveState -p SubState -p Job -p Result -p ExecMainStatus -p ActiveEnterTimestamp -p NRestarts; then
+        WHY='systemd does not answer'
+        return 1
+    fi
+    while IFS='=' read -r key value; do is[${key:-none}]=$value; done <<<"$ANSWER"
     case ${is[ActiveState]}/${is[SubState]}/${is[Job]#0} in
     active/*/)
         if is_older "${is[ActiveEnterTimestamp]}" "$STEADY"; then
@@ -3350,630 +4159,375 @@ process_is_well() { # PROCESS
     return 1
 }
 
-# The first members of a new quorum, and their clients, cannot be healthy before other nodes are installed.
-awaits_quorum() { # NAME, with its WHY
-    # Nodes of Kubernetes join one after another.
-    if [ -n "$KUBERNETES" ] && [ -n "$NO_WAIT" ]; then return; fi
-    if [ -n "$KUBERNETES" ] && [[ $1 == "$KUBERNETES" || $1 == keepalived ]]; then return 1; fi
-    [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
-        [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
+why_held_back() { # SERVICE
+    local remedy='Restore the data and deploy'
+    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
+    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
 }
 
-# --- the system below Kubernetes --------------------------------------------------------------------------------------
-# Owns the checks of its network and its security modules, and their preparation.
-
-UNMANAGED=/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf
-
-# The topology knows neither the MTU nor the routes of a machine, so a new node checks what the pod network assumes.
-# Sources: the issues rancher/rke2#4777, rancher/rke2#3875 and rancher/rancher#13984.
-suits_the_pod_network() {
-    local own mtu
-    if ufw_blocks && refuses ufw; then
-        die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\` just before you try again: the node is open until the rendered firewall is loaded. If ufw allows the pod network, add --accept ufw"
-    fi
-    read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
-    if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
-        say "  note: the pod network follows the default route through ${BASH_REMATCH[1]}, but the node's address is on $own. Name $own in \`flannel-iface\` for K3s, or in a HelmChartConfig for RKE2"
-    fi
-    [[ $(ip -o link show dev "$own") =~ \ mtu\ ([0-9]+) ]] && mtu=${BASH_REMATCH[1]}
-    if [ "${mtu:-1500}" -lt 1500 ]; then
-        say "  note: $own has the MTU $mtu. Large packets between pods are lost if the network plug-in uses more than $((mtu - 50))"
-    fi
-}
-
-# Since 0.28, flannel prefers a permanent address to a leased one, and the virtual address is permanent.
-# Source: flannel-io/flannel, pkg/ip/iface.go. K3s has no setting for the address.
-keeps_its_own_address() {
-    local own=${ADDRESSES%% *} problem
-    if [[ ! $K8S_CNI =~ canal|flannel || " $PROCESSES " != *' keepalived '* || $(ip -o addr show to "$own") != *' dynamic '* ]]; then return; fi
-    problem="$own is leased from DHCP, so flannel can take the virtual address instead, which cuts the pods of $NODE off. Configure $own as a static address"
-    if has_joined; then
-        say "  note: $problem"
-    elif refuses leased-address; then
-        die "$problem. Nothing was changed. If a HelmChartConfig gives flannel the address, add --accept leased-address"
-    fi
-}
-
-lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-selinux" >/dev/null 2>&1; } # PROGRAM
-
-# Sources: the documentation of RKE2, "Air-Gap Install", "Known Issues" and "SELinux", and its install.sh.
-host_suits_kubernetes() {
-    keeps_its_own_address
-    if [ -n "$K8S_AIR_GAP" ] && [ -z "$(ip route show default)" ]; then
-        die "Kubernetes needs a default route, and nothing was changed. Add one; it may lead nowhere"
-    elif [ "$(systemctl is-enabled nm-cloud-setup.service 2>/dev/null)" = enabled ]; then
-        die "nm-cloud-setup breaks the routes of pods, and nothing was changed. Run \`systemctl disable nm-cloud-setup.service nm-cloud-setup.timer\`, and reboot"
-    fi
-    if has_joined; then return; fi
-    suits_the_pod_network
-    if [ "$K8S_CNI" = calico ] && lacks_policy calico; then
-        die "SELinux is enforcing, and Calico needs a policy of its own. Nothing was changed. Install calico-selinux, as docs.rke2.io/security/selinux describes"
-    elif [ "$(systemctl is-active fapolicyd 2>/dev/null)" = active ] && [[ $(fapolicyd-cli --list) != *'dir='/var/lib/rancher* ]]; then
-        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $K8S_STATE/. Then restart fapolicyd"
-    fi
-}
-
-# The repository serves only this call, so the system's updates do not depend on it.
-install_policy() {
-    local release package=$K8S_PROGRAM-selinux site=https://rpm.rancher.io
-    if ! lacks_policy "$K8S_PROGRAM"; then return; fi
-    release=$(rpm -E %rhel 2>/dev/null)
-    if [[ -n $K8S_AIR_GAP || ! $release =~ ^(8|9|10)$ ]]; then
-        die "SELinux is enforcing, and nothing was changed. Install $package from $site, then run this again"
-    fi
-    # The policy of K3s for version 9 also serves version 10.
-    if [ "$K8S_PROGRAM/$release" = k3s/10 ]; then release=9; fi
-    report pull true
-    (
-        export_proxy
-        run dnf -qy "--repofrompath=rancher-gen,$site/$K8S_PROGRAM/stable/common/centos/$release/noarch" \
-            --setopt=rancher-gen.gpgcheck=1 "--setopt=rancher-gen.gpgkey=$site/public.key" install "$package"
-    ) </dev/null || exit
-}
-
-# A reload leaves the connections as they are.
-reload_network_manager() {
-    local record=$K8S_STATE/network-manager
-    if [ ! -e "$UNMANAGED" ] || [ "$(cat "$record" 2>/dev/null)" = "$(digest "$UNMANAGED")" ]; then return; fi
-    if [ "$(systemctl is-active NetworkManager 2>/dev/null)" = active ]; then run systemctl reload NetworkManager; fi
-    write_file "$record" "$(digest "$UNMANAGED")"
-}
-
-# --- a server or an agent of Kubernetes -----------------------------------------------------------------------------
-# Owns the decision to found, join or restore a cluster, and the health of the member.
-
-wants_kubernetes() { live && [ -e "$HERE/kubernetes.conf" ]; }
-
-kubernetes_unit() { process_setting "$ETC" "$KUBERNETES" unit; }
-
-installed_setting() ( # NAME: its values in the installed kubernetes.conf, a line each
-    local name="$1[@]"
-    # shellcheck source=/dev/null
-    . "$ETC/kubernetes.conf" 2>/dev/null && printf '%s\n' "${!name}"
-)
-
-kube() { # ARGUMENTS of kubectl. An agent may only read its own node
-    local program=("$K8S_DATA/bin/kubectl") config=$K8S_ETC/$K8S_PROGRAM.yaml
-    if [ "$K8S_PROGRAM" = k3s ]; then program=("$K8S_BINARY" kubectl); fi
-    if [ "$K8S_ROLE" = agent ]; then config=$K8S_DATA/agent/kubelet.kubeconfig; fi
-    "${program[@]}" --kubeconfig "$config" --cache-dir /run/rancher-gen-kubectl "$@" 8>&- # never empty
-}
-
-ask_api() { kube --request-timeout=10s "$@"; }
-
-# Succeeds if this machine was a member of a cluster. A server ignores the address to join as soon as it has this data.
-has_joined() {
-    if [ -n "$K8S_ETCD" ]; then [ -d "$K8S_DATA/server/db/etcd/member/wal" ]; else [ -s "$K8S_DATA/agent/client-kubelet.crt" ]; fi
-}
-
-minor_of() { cut -d. -f2 <<<"$1"; } # VERSION
-
-# The token that encrypts the cluster's keys, as far as this server knows it.
-present_token() {
-    cat "$K8S_STATE/new-token" "$K8S_DATA/server/token" 2>/dev/null | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
-}
-
-token_changes() {
-    local present wanted=${SECRET_VALUES[KUBERNETES_TOKEN]-}
-    [ "$K8S_ROLE" = server ] && has_joined && present=$(present_token) && [ -n "$present" ] && [ "$present" != "${wanted#K10*::server:}" ]
-}
-
-# RKE2 and K3s read such a value as a bootstrap token of Kubernetes, and not as the password of the cluster.
-check_token_form() { # SECRET
-    if [[ ${SECRET_VALUES[$1]-} =~ ^(K10[0-9a-f]*::)?[a-z0-9]{6}\.[a-z0-9]{16}$ ]]; then
-        die "$1 has the form of a bootstrap token (6 characters, a dot and 16 characters), so $K8S_PROGRAM would not start. Nothing was changed. Use another value, such as the output of \`openssl rand -hex 32\`"
-    fi
-}
-
-# A server accepts another agent token once, and does not start again after that. Source: rancher/rke2, issue 5785.
-agent_token_changes() (
-    local wanted=${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}
-    [ "$K8S_ROLE" = server ] && [ -n "$wanted" ] && [ -e "$SECRETS_FILE" ] && read_secrets "$SECRETS_FILE" &&
-        [ "${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}" != "$wanted" ]
-)
-
-# Refuses the changes that a member would not survive.
-member_can_change() {
-    local old line
-    if [ -e "$ETC/kubernetes.conf" ] && [ -s "$(installed_setting K8S_IDENTITY)" ]; then
-        while IFS= read -r old; do
-            for line in "${K8S_FIXED[@]}"; do # never empty
-                if [ "${line%%: *}" != "${old%%: *}" ] || [ "$line" = "$old" ]; then continue; fi
-                die "the ${old%%: *} of a running node cannot change from ${old#*: } to ${line#*: }, and nothing was changed. That needs a new machine"
-            done
-        done < <(installed_setting K8S_FIXED)
-    fi
-    if ! has_joined || [ -n "$RESTORING" ]; then return; fi
-    old=$(version_of "$K8S_BINARY")
-    if [ "$(printf '%s\n' "$old" "$K8S_VERSION" | sort -V | tail -n1)" != "$K8S_VERSION" ]; then
-        die "it runs $old, and Kubernetes cannot go back to $K8S_VERSION. Nothing was changed. To undo an upgrade, restore the snapshot from before it: rancher-gen kubernetes restore"
-    elif [ -n "$old" ] && [ "$(minor_of "$K8S_VERSION")" -gt "$(($(minor_of "$old") + 1))" ]; then
-        die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
-    elif agent_token_changes; then
-        die "KUBERNETES_AGENT_TOKEN cannot change in a running cluster, because the servers would fail at a later restart. Nothing was changed. Pass the earlier value"
-    elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
-        die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
-    fi
-    # A deployment orders these steps itself.
-    if [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
-    if token_changes && refuses other-token; then
-        die "KUBERNETES_TOKEN differs from the cluster's token, so this server would not start. Nothing was changed. \`rancher-gen deploy\` rotates the token"
-    elif [ -e "$K8S_STATE/stopped" ] && refuses stopped-server; then
-        die "this server was stopped for a restore, and its data can be older than the cluster's. If another server is restored, add --rejoin; otherwise add --accept stopped-server"
-    fi
-}
-
-# An empty server that starts without an address to join becomes a second cluster.
-may_found() {
-    local peer
-    [ -n "$K8S_ETCD" ] || die "--found, --rejoin and --restore are for servers with embedded etcd"
-    if [ "$START" != found ] || has_joined; then return; fi
-    for peer in $K8S_PEERS; do
-        # shellcheck disable=SC2016 # the inner shell expands it
-        timeout 3 bash -c ': <"/dev/tcp/$0/2379"' "$peer" 2>/dev/null 8>&- || continue
-        die "the server $peer runs etcd, so a cluster exists, and $NODE does not start a second one. Nothing was changed. \`rancher-gen deploy\` lets it join"
-    done
-}
-
-kubernetes_can_start() {
-    if ! wants_kubernetes; then return; fi
-    if [ "$K8S_ROLE" = server ]; then check_token_form KUBERNETES_TOKEN; fi
-    # The servers of a running cluster have to keep their agent token.
-    if ! has_joined && [[ $K8S_ROLE == agent || $START == found ]]; then check_token_form KUBERNETES_AGENT_TOKEN; fi
-    member_can_change
-    if [ -n "$START" ]; then may_found; fi
-    host_suits_kubernetes
-    install_policy
-    if [ "$K8S_CIS/$K8S_ROLE" = yes/server ] && ! id etcd >/dev/null 2>&1; then
-        run useradd --system --user-group --no-create-home --shell /usr/sbin/nologin etcd
-    fi
-}
-
-# Every server has an address to join, except while it founds or restores the cluster.
-set_join() { # [alone]
-    if [ -z "$K8S_JOIN" ]; then return; fi
-    if [ -z "${1-}" ]; then
-        put_setting "$K8S_JOIN_FILE" "server: $K8S_JOIN"
-    elif [ "$K8S_PROGRAM" = k3s ]; then
-        put_setting "$K8S_JOIN_FILE" 'cluster-init: true'
-    else
-        change rm -f "$K8S_JOIN_FILE" || die "$K8S_JOIN_FILE cannot be removed"
-    fi
-}
-
-is_founding() { [ -n "$K8S_ETCD" ] && [ -e "$APPLIED/$KUBERNETES/definition" ] && ! grep -qs '^server:' "$K8S_JOIN_FILE"; }
-
-descendants() { # PID
-    local child
-    grep -lsx "PPid:$TAB$1" /proc/[0-9]*/status | cut -d/ -f3 | while read -r child; do echo "$child" && descendants "$child"; done
-}
-
-pod_processes() { # [shims]
-    local pid
-    grep -lsx containerd-shim /proc/[0-9]*/comm | cut -d/ -f3 | while read -r pid; do
-        grep -qsa /run/k3s/containerd/ "/proc/$pid/cmdline" || continue
-        if [ -n "${1-}" ]; then echo "$pid"; fi
-        descendants "$pid"
-    done
-}
-
-# The pods outlive the unit. With RKE2, etcd and the API server are among them.
-stop_pods() {
-    say "  stop the pods"
-    # shellcheck disable=SC2046
-    if change kill $(pod_processes) 2>/dev/null; then change sleep 3; fi
-    # shellcheck disable=SC2046
-    change kill -KILL $(pod_processes shims) 2>/dev/null || true
-}
-
-# The snapshots stay where they are.
-set_members_data_aside() {
-    local part aside
-    aside=$K8S_DATA/server/before-$(date -u +%Y%m%d-%H%M%S)
-    if [ -z "$K8S_ETCD" ] || ! has_joined; then return; fi
-    say "  note: the earlier data of this server is in $aside"
-    change mkdir -m 700 "$aside" || cannot_write "$aside"
-    for part in tls cred db/etcd; do
-        if [ -e "$K8S_DATA/server/$part" ]; then run mv "$K8S_DATA/server/$part" "$aside/"; fi
-    done
-}
-
-# Gives a command the tokens and the keys of the bucket, which the unit has too.
-export_secrets() {
-    local variable secret
-    while read -r variable secret; do export "$variable=${SECRET_VALUES[$secret]-}"; done < <(process_setting "$ETC" "$KUBERNETES" secret)
-}
-
-# Gives a command the proxy that the user has set for the unit.
-export_proxy() {
-    local name value
-    while IFS='=' read -r name value; do export "$name=${value//[\"\']/}"; done < <(
-        grep -hsiE '^(https?|no)_proxy=' /etc/default/"$K8S_PROGRAM"{,-server,-agent}
-    )
-}
-
-etcd_inode() { stat -c %i "$K8S_DATA/server/db/etcd" 2>/dev/null; }
-
-reset_cluster() ( # LOG OPTIONS
-    export_secrets
-    export_proxy
-    exec timeout 1800 "$K8S_BINARY" server --cluster-reset "${@:2}" >"$1" 2>&1 </dev/null
-)
-
-# gzip reads a ZIP archive with one file, and a node may have no unzip.
-unzip_snapshot() ( # ARCHIVE FILE
-    umask 077 && gzip -dc <"$1" >"$2"
-)
-
-restore_snapshot() {
-    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0 before
-    local file=$K8S_SNAPSHOTS/$SNAPSHOT unzipped=$K8S_DATA/server/db/unzipped-snapshot
-    before=$(etcd_inode)
-    # Some releases cannot restore a compressed snapshot. Source: k3s-io/k3s, issue 14526.
-    if [[ -f $file && $file == *.zip ]] && change unzip_snapshot "$file" "$unzipped"; then file=$unzipped; fi
-    if [ -f "$file" ]; then words=("--cluster-reset-restore-path=$file" --etcd-s3=false); fi
-    say "  $K8S_PROGRAM server --cluster-reset ${words[*]}"
-    # A reset refuses an address to join, and the flag of an earlier reset.
-    set_join alone
-    change rm -f "$K8S_DATA/server/db/reset-flag"
-    waiting_for "the restore, whose output is in $log" '' change reset_cluster "$log" "${words[@]}" || code=$? # never empty
-    stop_pods
-    change rm -f "$unzipped"
-    if [ "$code" = 0 ]; then return; fi
-    # Those releases fail only after their download from the bucket.
-    if [[ ${#words[@]} == 1 && -f $file && $file == *.zip && $(etcd_inode) == "$before" ]]; then restore_snapshot && return; fi
-    set_join
-    # A reset that fails late has replaced the data. This server must then not start beside the others, as a cluster of its own.
-    if [ "$(etcd_inode)" = "$before" ]; then write_file "$K8S_STATE/stopped"; fi
-    tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
-    die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
-}
-
-# Prepares the start of the unit. Its files are installed by now.
-set_up_kubernetes() {
-    if [ -n "$START" ] || [ -e "$K8S_STATE/stopped" ] || [ -e "$K8S_STATE/leaving" ] || is_founding; then mark_changed; fi
-    if [ -n "$DRY" ]; then return; fi
-    change mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"
-    activate_release
-    reload_network_manager
-    if [ -e "$K8S_STATE/leaving" ]; then stay_in_cluster; fi
-    if selinuxenabled 2>/dev/null && rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
-        put_setting "$K8S_ETC/config.yaml.d/40-selinux.yaml" 'selinux: true'
-    fi
-    case $START in rejoin | restore) run systemctl stop "$(kubernetes_unit)" && stop_pods ;; esac
-    if [ "$START" = rejoin ]; then set_members_data_aside; fi
-    change rm -f "$K8S_STATE/stopped"
-    if [ "$START" = restore ]; then
-        restore_snapshot
-    elif has_joined; then
-        set_join
-    elif [ "$START" = found ]; then
-        is_founding || run systemctl stop "$(kubernetes_unit)"
-        set_join alone
-    else
-        if is_founding; then run systemctl stop "$(kubernetes_unit)"; fi
-        set_join
-        if [ -n "$K8S_ETCD" ] && [ -z "$HOLDER$NO_WAIT" ]; then say "  note: $NODE joins the cluster at $K8S_JOIN. Only --found starts a new one"; fi
-    fi
-}
-
-finish_kubernetes() {
-    if ! wants_kubernetes || ! has_joined; then return; fi
-    set_join
-    change rm -f "$K8S_STATE/new-token"
-}
-
-# Completes the health check of the unit. The programs of the earlier version can still answer after an upgrade.
-kubernetes_is_well() {
-    local told wanted version ready
-    wanted=$(installed_setting K8S_VERSION)
-    if [ "$K8S_ROLE" = server ]; then
-        told=$(ask_api get --raw=/readyz 2>&1) || { WHY="its API server is not ready: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
-        [[ $(ask_api get --raw=/version 2>&1) == *\""${wanted%+*}"[+\"]* ]] || { WHY="its API server is not $wanted yet" && return 1; }
-    fi
-    told=$(ask_api get node "$(installed_setting K8S_NODE)" \
-        -o 'jsonpath={.status.nodeInfo.kubeletVersion} {range .status.conditions[?(@.type=="Ready")]}{.status} {.message}{end}' 2>&1) ||
-        { WHY="its node cannot be read: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
-    read -r version ready told <<<"$told"
-    if [ "${version%+*}" != "${wanted%+*}" ]; then
-        WHY="its kubelet is $version, and not $wanted yet"
-    elif [ "$ready" != True ]; then
-        WHY="its node is not Ready: $told"
-    else
-        return 0
-    fi
+# Fails if a service is held back.
+report_held_back() {
+    local name service
+    if ! holds_back; then return 0; fi
+    while IFS=$TAB read -r name service; do
+        say "not healthy: $name: $(why_held_back "$service")"
+        report_row health "$name" "$(why_held_back "$service")"
+        service_problem "$name" "$(why_held_back "$service")"
+    done < <(held_back)
     return 1
 }
 
-# The program ends and starts again until the cluster accepts it, so an end is no failure yet.
-why_it_retries() { # UNIT
-    local line
-    line=$(journalctl -u "$1" -n 30 -o cat --no-pager 2>/dev/null | grep -i fatal | tail -n1 | without_secrets)
-    WHY="it stops and tries again${line:+: ${line#*msg=}}"
-}
-
-report_kubernetes() {
-    local facts file names=() snapshots=() name address ready version drained
-    if [ -z "$KUBERNETES" ] || [ -z "$WITH_RESULT" ]; then return; fi
-    facts="\"version\":$(json "$(version_of "$K8S_BINARY")")"
-    if has_joined; then facts+=',"has-joined":true'; fi
-    if is_founding; then facts+=',"is-founding":true'; fi
-    if [ -e "$K8S_STATE/stopped" ]; then facts+=',"is-stopped":true'; fi
-    if has_joined && [ -s "$K8S_IDENTITY" ]; then facts+=",\"cluster\":\"$(digest "$K8S_IDENTITY" | cut -c-12)\""; fi
-    if [ "$ACTION/$K8S_ROLE" = inspect/server ]; then
-        if token_changes; then facts+=',"token-changes":true'; fi
-        for file in "$K8S_SNAPSHOTS"/*; do
-            if [ -f "$file" ]; then snapshots+=("${file##*/}"); fi
-        done
-        facts+=",\"snapshots\":$(json_list ${snapshots[@]+"${snapshots[@]}"})"
-        if has_joined && file=$(list_nodes 2>/dev/null); then
-            while IFS='|' read -r name address ready version drained; do
-                if [ -z "$name" ]; then continue; fi
-                [ "$ready" = True ] && ready=true || ready=false
-                names+=("{\"name\":\"$name\",\"address\":\"${address%% *}\",\"is-ready\":$ready,\"version\":$(json "$version"),\"is-drained\":${drained:-false}}")
-            done <<<"$file"
-            facts+=",\"nodes\":[$(IFS=, && echo "${names[*]-}")]"
-            if charts_are_applied; then facts+=',"has-charts":true'; fi
-        fi
+health_all() {
+    if ! live; then die "--health is for the running host, without --root"; fi
+    if [ -n "$KUBERNETES" ]; then report_kubernetes; fi
+    if ! is_installed; then
+        say "$NODE: nothing is installed here"
+        exit 3
     fi
-    report kubernetes "{$facts}"
+    report installed true
+    report_health || exit 1
+    say "$NODE: all $KIND are healthy"
 }
 
-# Reports the version and the certificate under the keys that containers use.
-report_kubernetes_details() {
-    local started expiry file=$K8S_DATA/agent/client-kubelet.crt
-    if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
-    started=$(date -ud "$(property "$(kubernetes_unit)" InactiveExitTimestamp)" '+%F %T')
-    report_row containers "$KUBERNETES" "$K8S_PROGRAM:$(version_of "$K8S_BINARY")" "$started"
-    if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
-    expiry=$(x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
-    report_row certificates "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)"
-    check_expiry "$KUBERNETES" "${expiry#*=}"
+# --- the installed version ----------------------------------------------------------------------------------------
+# Owns the questions about the installed units. They work from any folder, and on nodes that version 0.1 installed.
+
+find_installed_mode() { # sets `mode` of the caller
+    for mode in managed static; do
+        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
+    done
+    return 1
 }
 
-# --- the release of RKE2 or K3s ---------------------------------------------------------------------------------------
-# Owns the download, the check and the activation of the program and its images.
-
-version_of() { # PROGRAM
-    "$1" --version 2>/dev/null | sed -n '1s/^[^ ]* version \([^ ]*\).*/\1/p'
+installed_mode() {
+    local mode
+    if find_installed_mode; then echo "$mode"; fi
 }
 
-processor() {
-    case $(uname -m) in aarch64) echo arm64 ;; x86_64) echo amd64 ;; *) uname -m ;; esac
+# A line for each container of the enabled mode: its unit and its name.
+installed_containers() { # [names]: only the names
+    local mode target line unit file name
+    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
+    while IFS= read -r line; do
+        [[ $line == Wants=* ]] || continue
+        for unit in ${line#Wants=}; do
+            if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
+            file=$(compose_file_of "$unit")
+            [ -n "$file" ] || continue
+            if [ -n "${1-}" ]; then unit=''; fi
+            for name in $(defined_in container "$file"); do echo "${unit:+$unit }$name"; done
+        done
+    done <"$target"
 }
 
-program_file() {
-    case $K8S_PROGRAM/$(processor) in
-    rke2/*) echo "rke2.linux-$(processor).tar.gz" ;;
-    k3s/amd64) echo k3s ;;
-    *) echo "k3s-$(processor)" ;;
+present_containers() { installed_containers names && kept_containers; }
+
+is_installed() { has_node_record || [ -n "$(installed_mode)" ]; }
+
+# Prints the held containers that the installed compose files no longer have.
+kept_containers() {
+    local name
+    if ! has_hold; then return; fi
+    for name in $(on_hold); do
+        if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
+        installed_containers names | grep -qxF -- "$name" || echo "$name"
+    done
+}
+
+exists_here() { # SERVICE
+    is_process "$1" || { can_ask_docker && docker_has container "$1"; }
+}
+
+servers_among() { # NAMES in this folder: those that have to run now
+    local name
+    for name; do
+        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then echo "$name"; fi
+    done
+}
+
+installed_servers_among() { # NAMES that are installed: those that have to run now
+    local name
+    for name; do
+        if [ -e "$UNITS/rancher-gen-job@$name.service" ] && is_process "$name"; then continue; fi
+        if is_on_hold "$name" && ! exists_here "$name"; then continue; fi
+        echo "$name"
+    done
+}
+
+is_enabled() {
+    [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ] || unit_is_enabled "rancher-gen-$MODE.target"
+}
+
+choose_mode() {
+    if [ -z "$MODE" ]; then
+        MODE=$(installed_mode)
+        case " $MODES " in *" $MODE "*) ;; *) MODE=${MODES%% *} ;; esac
+    fi
+    case " $MODES " in
+    *" $MODE "*) ;;
+    *) die "$NODE has no mode $MODE; it has: $MODES" ;;
     esac
 }
 
-image_archives() {
-    if [ -n "$K8S_AIR_GAP" ]; then compgen -G "$K8S_AIR_GAP/$K8S_VERSION/$K8S_PROGRAM*-images*-$(processor).tar*"; fi
-}
-
-lacks_release() { wants_kubernetes && [ ! -e "$K8S_RELEASE/program" ] && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
-
-release_url() { # FILE
-    local project=rancher/rke2
-    if [ "$K8S_PROGRAM" = k3s ]; then project=k3s-io/k3s; fi
-    echo "https://github.com/$project/releases/download/${K8S_VERSION/+/%2B}/$1"
-}
-
-release_file() { # FILE: sets RELEASE_FILE to its path on this node
-    RELEASE_FILE=$K8S_AIR_GAP/$K8S_VERSION/$1
-    if [ -n "$K8S_AIR_GAP" ]; then
-        [ -f "$RELEASE_FILE" ] || die "$RELEASE_FILE is missing, and no service was changed. Copy it there from $(release_url "$1")"
-        return
-    fi
-    RELEASE_FILE=$K8S_RELEASE/$1
-    if [ -e "$RELEASE_FILE" ]; then return; fi
-    (
-        export_proxy
-        run curl -fsSL --proto-redir =https --retry 3 --connect-timeout 20 --speed-limit 1000 --speed-time 60 -o "$RELEASE_FILE" "$(release_url "$1")"
-    ) || exit
-}
-
-check_release_file() { # PATH
-    local name=${1##*/} row sum='' origin="\`checksums\` of the topology"
-    for row in ${K8S_CHECKSUMS[@]+"${K8S_CHECKSUMS[@]}"}; do
-        if [ "${row#* }" = "$name" ]; then sum=${row%% *}; fi
+right_host() {
+    local address
+    right_environment
+    if [ -n "$ANY_HOST" ]; then return; fi
+    for address in $ADDRESSES; do
+        if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
     done
-    if [ -z "${K8S_CHECKSUMS[*]-}" ]; then
-        origin=sha256sum-$(processor).txt
-        release_file "$origin"
-        sum=$(tr -d '\r' <"$RELEASE_FILE" | awk -v name="$name" '$2 == name || $2 == "*" name { print $1 }')
-    fi
-    [ -n "$sum" ] || die "$name is not in $origin, so it cannot be checked. No service was changed"
-    if [ -n "$DRY" ] || [ "$(digest "$1")" = "${sum,,}" ]; then return; fi
-    die "$name does not have the SHA-256 in $origin, and no service was changed. Check that both belong to $K8S_VERSION"
+    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); --any-host skips this check"
 }
 
-fetch_release() {
-    local file program
-    if ! wants_kubernetes; then return; fi
-    for file in $(chart_archives "$HERE"/charts/*.yaml); do
-        [ -f "$K8S_AIR_GAP/$K8S_VERSION/$file" ] || die "$K8S_AIR_GAP/$K8S_VERSION/$file is missing, and no service was changed. \`helm pull\` downloads a chart"
-    done
-    if ! lacks_release; then return; fi
-    report pull true
-    say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
-    if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
-    { change rm -rf "$K8S_STATE"/v[0-9]* && change mkdir -p "$K8S_RELEASE"; } || cannot_write "$K8S_RELEASE"
-    release_file "$(program_file)"
-    program=$RELEASE_FILE
-    if [ -n "$K8S_AIR_GAP" ] && [ -z "$K8S_REGISTRY$(image_archives)" ]; then
-        die "$K8S_AIR_GAP/$K8S_VERSION has no archive of images, and no service was changed. The rendered docs/kubernetes.md lists the files"
-    fi
-    while IFS= read -r file; do check_release_file "$file"; done < <(echo "$program" && image_archives)
-    if [ -n "$DRY" ]; then return; fi
-    if [ "$K8S_PROGRAM" = rke2 ]; then
-        run tar -xzf "$program" --no-same-owner -C "$K8S_RELEASE"
-        program=$K8S_RELEASE/bin/rke2
-    fi
-    change install -m 755 "$program" "$K8S_RELEASE/new" || cannot_write "$K8S_RELEASE/new"
-    [ "$(version_of "$K8S_RELEASE/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
-    { change sync "$K8S_RELEASE/new" && change mv "$K8S_RELEASE/new" "$K8S_RELEASE/program"; } || cannot_write "$K8S_RELEASE/program"
+# Prints the unit that restarts a container in place of Docker.
+supervisor_of() { # CONTAINER, with its FACT
+    local unit
+    if [ "${FACT[policy]}" != no ]; then return; fi
+    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
+    if [ -n "$unit" ] && supervises "$unit"; then echo "$unit"; fi
 }
 
-# The program comes last, so an interrupted run copies the images again.
-activate_release() {
-    local file images=$K8S_DATA/agent/images
-    if [ ! -e "$K8S_RELEASE/program" ]; then return; fi
-    while IFS= read -r file; do
-        say "  put $images/${file##*/}"
-        change install -D -m 644 "$file" "$images/${file##*/}" || cannot_write "$images/${file##*/}"
-    done < <(image_archives)
-    say "  put $K8S_BINARY"
-    copy_whole "$K8S_RELEASE/program" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
-    if selinuxenabled 2>/dev/null; then attempt restorecon "$K8S_BINARY"; fi
-    change rm -rf "$K8S_RELEASE"
-    mark_changed
-}
+# --- jobs ------------------------------------------------------------------------------------------------------------
+# Owns the questions which jobs are due, and what waits for them.
 
-# --- the charts of cert-manager and Rancher ---------------------------------------------------------------------------
-# Owns their installation, and the repair of a release that has failed. Source: k3s-io/klipper-helm, `entry`.
-
-chart_files() { compgen -G "$HERE/charts/*.yaml" | sort; }
-
-# Prints the archives that the manifests of an air gap name.
-chart_archives() { sed -n 's/^ *chartContent: "@\(.*\)"$/\1/p' "$@" 2>/dev/null; } # FILES
-
-with_secrets() { insert_secrets <"$1" && printf %s "$FILLED"; } # FILE
-
-# With Helm 4, an upgrade fails after a `kubectl scale` or `edit`, unless it forces conflicts. Earlier clusters refuse that field.
-# The charts come before an upgrade of Kubernetes, so the version in the topology does not tell.
-can_force_conflicts() { [ -n "$(ask_api get crd helmcharts.helm.cattle.io -o 'jsonpath={.spec.versions..forceConflicts.type}')" ]; }
-
-manifest() { # FILE
-    local line
-    with_secrets "$1" | while IFS= read -r line; do
-        if [[ $line == *' chartContent: "@'* ]]; then line="${line%%:*}: $(base64 -w0 "$K8S_AIR_GAP/$K8S_VERSION/$(chart_archives <<<"$line")")"; fi
-        printf '%s\n' "$line"
-        if [[ $line == '  failurePolicy: '* ]] && can_force_conflicts </dev/null; then echo '  forceConflicts: true'; fi
+due_jobs() {
+    local name
+    for name in $(job_list | cut -f1); do
+        if is_due "$name"; then echo "$name"; fi
     done
 }
 
-# The cluster holds this digest once the charts run, so the record survives each server, and a restore takes it back.
-charts_digest() {
+# Prints the lines of `wait_list` whose job has not succeeded, without the version.
+open_waits() {
+    local name job version node
+    if [ "$JOB_OPTION" = skip-jobs ]; then return; fi
+    while IFS=$TAB read -r name job version node; do
+        has_succeeded "$job" "$version" "$node" || echo "$name $job $node"
+    done < <(wait_list)
+}
+
+is_of_held() { # TARGET
+    local name
+    for name in $HELD; do
+        if belongs_to "$name" "$1"; then return 0; fi
+    done
+    return 1
+}
+
+awaits() { # SERVICE JOB NODE
+    if [ "$3" = "$NODE" ]; then
+        echo "$1 waits for the job $2. To run it: $HERE/install.sh"
+    else
+        echo "$1 waits for the job $2 on $3. Use \`rancher-gen deploy\`, or run this with \`--succeeded $2\` once the job has succeeded there"
+    fi
+}
+
+# Prints the last lines of a job's log, without the values of secrets.
+job_log() { # JOB LINES OPTIONS of journalctl
     local file
-    chart_files | while IFS= read -r file; do with_secrets "$file"; done | sha256sum | cut -d' ' -f1
+    for file in "$SECRETS_FILE" "$(secrets_file_of_job "$1")"; do
+        if [ -e "$file" ]; then read_secrets "$file"; fi
+    done
+    sync_journal
+    read_journal "$(job_unit "$1")" "${@:3}" -q 2>&1 | tail -n 200 | without_secrets | tail -n "$2"
 }
 
-charts_are_applied() {
-    [ -z "$(chart_files)" ] || [ "$(ask_api -n kube-system get configmap rancher-gen -o 'jsonpath={.data.charts}' 2>/dev/null)" = "$(charts_digest)" ]
+# Shortens the output of a job for a deployment. Its secrets are masked already, so no cut leaves a part of one.
+last_lines_of_job() { # JOB
+    awk -v job="$1" -v most=30 -v width=300 '{ lines[NR] = length($0) > width ? substr($0, 1, width) " ..." : $0 }
+        END {
+            if (NR > most) print "... (`rancher-gen logs FILE " job "` has the earlier lines)"
+            for (number = NR > most ? NR - most + 1 : 1; number <= NR; number++) print lines[number]
+        }'
 }
 
-chart_field() { ask_api -n kube-system get helmchart "$1" -o "jsonpath={$2}" 2>/dev/null; } # CHART FIELD
+# --- the node's link to the other nodes ----------------------------------------------------------------------------------
+# Owns the report of a WireGuard tunnel that carries its address, and the note about networks with too large an MTU.
 
-chart_job() { ask_api -n kube-system get job "helm-install-$1" -o 'jsonpath={.metadata.uid} {.status.conditions[?(@.type=="Complete")].status}' 2>/dev/null; }
-
-# Prints the number and the status of Helm's last revision, or `0 none`.
-last_revision() { # CHART NAMESPACE
-    local all
-    all=$(ask_api -n "$2" get secrets -l "owner=helm,name=$1" -o 'jsonpath={range .items[*]}{.metadata.labels.version} {.metadata.labels.status}{"\n"}{end}') &&
-        printf '%s\n' "${all:-0 none}" | sort -n | tail -n1
-}
-
-# The job starts again after a failure, and its log then lacks the cause.
-why_revision_failed() { # CHART NAMESPACE NUMBER
-    ask_api -n "$2" get secret "sh.helm.release.v1.$1.v$3" -o 'jsonpath={.data.release}' | base64 -d | base64 -d | gzip -dc |
-        grep -oE '"description": ?"([^"\\]|\\.)*"' | sed -nE '1 { s/^[^:]*: ?"|"$//g; s/\\"/"/g; p }' | without_secrets
-}
-
-# With `failurePolicy: abort`, no job touches a failed release, and only recent clusters know `retry`. Without the records of the
-# failures, Helm goes on from the last good revision. No workload is deleted, and the controller creates a new job.
-forget_failures() { # CHART NAMESPACE
-    tell_api -n kube-system delete job "helm-install-$1" --ignore-not-found --wait=false
-    tell_api -n "$2" delete secrets -l "owner=helm,name=$1,status=failed"
-}
-
-# A job can succeed without having run Helm, so the release has to be newer than STALE_REVISION.
-wait_for_release() { # CHART NAMESPACE STALE_JOB STALE_REVISION FIRST_OWN_REVISION
-    local job last stale=$4 own=$5 begin=$SECONDS
-    announce_wait "the job helm-install-$1, for $PATIENCE s at most"
-    while :; do
-        job=$(chart_job "$1") last=$(last_revision "$1" "$2" 2>/dev/null)
-        if [[ $last == *' failed' && ${last% *} -ge $own ]]; then
-            die "the chart $1 has failed: $(why_revision_failed "$1" "$2" "${last% *}"). Correct the cause, and deploy again"
-        elif [[ $last == *' failed' ]]; then
-            last=$(last_revision "$1,status!=failed" "$2") || die "the release $1 cannot be read"
-            stale=${last% *} own=0
-            forget_failures "$1" "$2"
-        elif [[ $job == *' True' && ${job% *} != "$3" && ($last == '0 none' || ($last == *' deployed' && ${last% *} -gt $stale)) ]]; then
-            return
-        elif [ "$((SECONDS - begin))" -ge "$PATIENCE" ]; then
-            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | without_secrets | sed 's/^/    /' >&2
-            die "the chart $1 is not installed after $PATIENCE s. To see why: kubectl -n kube-system logs job/helm-install-$1"
+# Reports the tunnel's port, the endpoint and the allowed addresses of each peer. `deploy` compares them with the new rules.
+# A peer to which this node sends keepalives needs no rule, and Tailscale opens its way from the inside too.
+report_tunnel() {
+    local device dump port endpoint allowed keepalive
+    read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
+    # The first line has the private key, which stays in this variable.
+    if ! dump=$(wg show "$device" dump 2>/dev/null); then
+        if grep -qsx DEVTYPE=wireguard "/sys/class/net/$device/uevent"; then
+            say "  note: its address is on the WireGuard interface $device. Without the package wireguard-tools, nothing checks that the firewall keeps that tunnel open"
         fi
-        sleep 2
+        return 0
+    fi
+    {
+        read -r _ _ port _
+        while read -r _ _ endpoint allowed _ _ _ keepalive; do
+            if [ "$keepalive" != off ]; then continue; fi
+            endpoint=${endpoint%:*}
+            report_row tunnel-peers "$device" "$port" "${endpoint//[][]/}" "$allowed"
+        done
+    } < <(printf '%s\n' "$dump")
+}
+
+# Docker cannot change the MTU of a network, and a new network needs new containers. So this is the user's decision.
+tell_large_mtu() {
+    local mtu row name present remedy
+    if [ -z "${NETWORKS[*]-}" ] || ! mtu=$(small_mtu) || docker_is_stopped || ! engine_answers; then return; fi
+    for row in "${NETWORKS[@]}"; do # never empty
+        name=${row%% *}
+        ask_docker network inspect -f '{{index .Options "com.docker.network.driver.mtu"}}' "$name" || continue
+        present=$ANSWER
+        [[ $present =~ ^[0-9]+$ ]] || present=1500
+        if [ "$present" -le "$mtu" ]; then continue; fi
+        case $name in
+        rancher-gen-*) remedy="choose another free range, such as \`network: {service-network: 172.16.248.0/22}\`" ;;
+        *) remedy="write \`mtu: $mtu\` for its bridge" ;;
+        esac
+        say "  note: the Docker network $name has the MTU $present, and this node only $mtu, so large transfers of its containers can hang. To replace the network and its containers, $remedy"
     done
 }
 
-apply_chart() { # FILE, whose name is a number and the name of its chart
-    local name=${1##*/} namespace generation job last stale
-    name=${name#*-} name=${name%.yaml} namespace=$(sed -n 's/^  targetNamespace: //p' "$1" | tr -d '"')
-    generation=$(chart_field "$name" .metadata.generation) job=$(chart_job "$name")
-    last=$(last_revision "$name" "$namespace") || die "the release $name cannot be read"
-    tell_api apply --server-side --force-conflicts --field-manager rancher-gen -f - < <(manifest "$1")
-    if ! grep -qx 'kind: HelmChart' "$1"; then return; fi
-    # Only a changed chart gets a new job and a new revision.
-    stale=${last% *}
-    if [ "$generation" = "$(chart_field "$name" .metadata.generation)" ]; then job='' stale=0; fi
-    wait_for_release "$name" "$namespace" "${job% *}" "$stale" "$((${last% *} + 1))"
-    tell_api -n "$namespace" rollout status deployment "--timeout=${PATIENCE}s"
+# --- the machine -----------------------------------------------------------------------------------------------------
+# Owns the facts that tell this machine from others, whatever its name and address are.
+
+# Clones can share the first file, and some machines lack the second. machine-id(5) asks programs not to publish the id itself.
+MACHINE_ID=/etc/machine-id
+PRODUCT_ID=/sys/class/dmi/id/product_uuid
+
+report_machine() {
+    local ids address name
+    if name=$(installed_topology); then report topology "$(json "$name")"; fi
+    ids=$(cat "$MACHINE_ID" "$PRODUCT_ID" 2>/dev/null)
+    # Linux before 4.17 prints the UUID in capitals.
+    if [ -n "$ids" ]; then ids=$(digest_of rancher-gen "${ids,,}") && report machine "\"${ids:0:16}\""; fi
+    report architecture "$(json "$(uname -m)")"
+    while read -r _ _ _ address _; do
+        if [[ $address != 127.* ]]; then report_text addresses "${address%/*}"; fi
+    done < <(ip -o -4 address show 2>/dev/null)
+    if address=$(installed_address); then report installed-address "\"$address\""; fi
 }
 
-kubernetes_charts() {
-    local file files
-    wants_kubernetes || die "the charts are in the rendered folder of a server"
-    load_secrets
-    if charts_are_applied; then return; fi
-    # After an interruption, the cluster has neither the earlier charts nor these.
-    tell_api -n kube-system delete configmap rancher-gen --ignore-not-found
-    mapfile -t files < <(chart_files)
-    for file in "${files[@]}"; do apply_chart "$file"; done # never empty
-    tell_api -n kube-system create configmap rancher-gen "--from-literal=charts=$(charts_digest)"
+# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
+needs_reboot() {
+    if is_reboot_due || [ -e /run/reboot-required ]; then return 0; fi
+    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
+    [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
 
-# --- install.sh --kubernetes ------------------------------------------------------------------------------------------
-# Owns the calls of the API, and the actions on a running member.
+report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }
 
-# The annotation of a node that a deployment has cordoned. Other cordons belong to an administrator, and stay.
-K8S_DRAINED=rancher-gen/drained
-STAY_DOWN=rancher-gen-leaving.conf
+# --- containers with new files ---------------------------------------------------------------------------------------
+# Owns the question which containers need a restart.
 
-list_nodes() { # [NAME]: name, address, Ready, version and the annotation, with | between them
-    ask_api get nodes ${1:+--field-selector "metadata.name=$1"} -o 'jsonpath={range .items[*]}{.metadata.name}|{.status.addresses[?(@.type=="InternalIP")].address}|{.status.conditions[?(@.type=="Ready")].status}|{.status.nodeInfo.kubeletVersion}|{.metadata.annotations.'"$K8S_DRAINED"'}{"\n"}{end}'
+# Containers that started before their configuration files changed.
+waiting_for_restart() {
+    local stack name started
+    if [ ! -d "$ETC/files" ]; then return; fi
+    for stack in $(started_stacks); do
+        for name in $(containers_of "$stack"); do
+            if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
+            { facts_of "$name" && started=$(date -d "${FACT[started]}" +%s.%N); } || continue
+            if [ -n "$(find "$ETC/files/$name" -type f -newermt "@$started")" ]; then echo "$name"; fi
+        done
+    done
 }
 
-tell_api() { # ARGUMENTS of kubectl: it has to succeed
-    local told
-    say "  kubectl $*"
-    waiting_for "\`kubectl $*\`" '' change_quietly kube "$@" || die "this failed: kubectl $*: $(tail -n 8 <<<"$told" | without_secrets)"
+# --- digests of secrets ----------------------------------------------------------------------------------------------
+# Owns the salted digests with which a deployment compares values: between nodes, and with the former values of this node.
+
+# The salt is new for each deployment, so a digest in a log says nothing about the value.
+report_secret_digests() { # NAMES
+    local name sum
+    if [ ! -e "$HERE/salt" ]; then return; fi
+    for name in $(printf '%s\n' "$@" | sort -u); do
+        if [ -z "${SECRET_VALUES[$name]-}" ]; then continue; fi
+        sum=$(digest_of "$(<"$HERE/salt")" "$name" "${SECRET_VALUES[$name]}")
+        report_row secret-digests "$name" "${sum:0:8}"
+    done
 }
+
+report_installed_secrets() {
+    if [ ! -e "$HERE/salt" ] || [ ! -e "$SECRETS_FILE" ]; then return; fi
+    read_secrets "$SECRETS_FILE"
+    # shellcheck disable=SC2046 # names of secrets
+    report_secret_digests $(sed -n 's/^\([A-Za-z0-9_]*\)=.*/\1/p' "$ETC/secrets.env.example" 2>/dev/null)
+}
+
+report_new_secrets() {
+    local name
+    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"}
+    for name in "${!REPLACED_VALUES[@]}"; do
+        if is_former_value "$name"; then report_text reverted-secrets "$name"; fi
+    done
+}
+
+# --- the versions of host processes ---------------------------------------------------------------------------------
+# Owns their report, for the products of which some versions lose data. `rancher-gen deploy` judges them.
+
+# The version is empty if this node cannot tell, as before it has fetched any package lists.
+report_versions() {
+    local name program package unit path text state
+    for name in $PROCESSES; do
+        IFS=$TAB read -r program package < <(process_setting "$HERE" "$name" version-of) || continue
+        unit=$(process_setting "$HERE" "$name" unit)
+        if path=$(started_program "$unit" "$program"); then
+            text=$(timeout 60 "$path" --version 2>/dev/null </dev/null) || text=''
+            if unit_is_active "$unit"; then state=running; else state=installed; fi
+        elif [ "$package" != - ]; then
+            text=$(LC_ALL=C apt-cache policy "$package" 2>/dev/null | sed -n 's/^ *Candidate: //p') || text=''
+            state=offered
+        else
+            continue
+        fi
+        report_row versions "$name" "$(first_version "$text")" "$state"
+    done
+}
+
+# --- the start -------------------------------------------------------------------------------------------------------
+# Owns the order of a run.
+
+main() { # ARGUMENTS
+    local function
+    export LC_ALL=C
+    umask 022
+    PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    # The run can end inside a command whose output is redirected, so `on_exit` needs copies. No background process may keep them.
+    exec 4>&1 5>&2
+    trap on_exit EXIT
+    read_options "$@"
+    read_settings
+    if live; then respect_lock; fi
+    if live && [ -z "$DRY" ]; then lock_installer; fi
+    note_interruption
+    read -r _ function _ <<<"${ACTIONS[$ACTION]}"
+    "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
+}
+
+on_exit() {
+    if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
+    if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
+    if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
+    if explain_doubt install.sh; then report error "$(json "$DOUBT")"; fi
+    if [ -n "$WITH_RESULT" ]; then print_result; fi
+    if [ -n "${DOUBT-}" ]; then exit 1; fi
+}
+
+# Performs a quick action, and ends the run. With Kubernetes, each action needs the later parts.
+end_if_quick() { # ARGUMENTS
+    local argument has_quick_option=''
+    if [ -e "$HERE/kubernetes.conf" ] || [ -e "$ETC/kubernetes.conf" ]; then return; fi
+    for argument; do
+        if [[ $argument =~ ^--([a-z-]+)$ && ${ACTIONS[${BASH_REMATCH[1]}]-} == *quick ]]; then has_quick_option=yes; fi
+    done
+    # The last action counts, and an operand can look like one.
+    if [ -n "$has_quick_option" ] && (read_options "$@" && [[ ${ACTIONS[$ACTION]} == *quick ]]) 2>/dev/null; then
+        main "$@"
+        exit
+    fi
+}
+
+# Bash reads a script as it runs it, so the most frequent requests end here without reading the rest.
+if [ "${BASH_SOURCE[0]}" = "$0" ]; then end_if_quick "$@"; fi
+
+# --- install.sh --kubernetes -----------------------------------------------------------------------------------------
+# Owns the actions on a running member.
 
 # Succeeds if only this node has a ready pod of Rancher, while another pod is still to come. The chart has no disruption budget.
 has_last_rancher() { # NODE
@@ -4036,21 +4590,6 @@ kubernetes_leave() {
     put_setting "/run/systemd/system/$(kubernetes_unit).d/zz-$STAY_DOWN" $'[Service]\nRestart=no'
     put_setting "$K8S_STATE/leaving" yes
     run systemctl daemon-reload
-}
-
-stay_in_cluster() {
-    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN" "$K8S_STATE/leaving"
-    run systemctl daemon-reload
-}
-
-# The firewall goes next, so nothing may listen any more.
-retire_kubernetes() {
-    stop_pods
-    if [ -n "$DRY" ]; then return; fi
-    if [ -e "$K8S_STATE/leaving" ]; then set_members_data_aside && stay_in_cluster; fi
-    change rm -f "$K8S_JOIN_FILE" "$K8S_ETC/config.yaml.d/40-selinux.yaml" "$K8S_BINARY"
-    change rm -rf "$K8S_STATE"/v[0-9]*
-    say "  note: the data of Kubernetes stays in $K8S_DATA. Its interfaces and packet rules stay until the next boot"
 }
 
 # Before a restore. The unit is disabled, so that a reboot does not bring the earlier cluster back.
@@ -4135,1058 +4674,1292 @@ kubernetes_action() { # NAME [NODE]
     "kubernetes_${1//-/_}" ${2:+"$2"}
 }
 
-# --- files of host processes, and the files that they replace -----------------------------------------------------------
-# Owns the copies of the files that were there before.
+kubernetes_option() { if [[ $1 == *=* ]]; then kubernetes_action "${1%%=*}" "${1#*=}"; else kubernetes_action "$1" ''; fi; } # NAME[=NODE]
 
-process_targets() {
-    local name
-    for name in $PROCESSES; do process_setting "$HERE" "$name" file | cut -f3; done
-}
+# --- the charts of cert-manager and Rancher ---------------------------------------------------------------------------
+# Owns their installation, and the repair of a release that has failed. Source: k3s-io/klipper-helm, `entry`.
 
-process_files() { # SOURCE<tab>TARGET, a line each
-    local name path templates
-    for name in $PROCESSES; do
-        templates=$(process_setting "$HERE" "$name" template)
-        for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
-        for path in $(process_setting "$HERE" "$name" variable); do
-            goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
-        done
-        while IFS=$TAB read -r _ _ path; do
-            if [ -d "$ROOT$path" ]; then die "$path is a folder here, so it cannot be a file of $name"; fi
-            if has_line "$templates" "$path"; then
-                # --diff compares the template in place of the file.
-                goes "$HERE/processes/$name/files$path" "$ETC/processes/$name/files$path"
-                if live; then goes "$FILLED_FILES$path" "$path"; fi
-            elif [ -n "$FILLED_FILES" ] && [ -e "$FILLED_FILES$path" ]; then
-                goes "$FILLED_FILES$path" "$path"
-            else
-                goes "$HERE/processes/$name/files$path" "$path"
-            fi
-        done < <(process_setting "$HERE" "$name" file)
+# Prints the archives that the manifests of an air gap name.
+chart_archives() { sed -n 's/^ *chartContent: "@\(.*\)"$/\1/p' "$@" 2>/dev/null; } # FILES
+
+# With Helm 4, an upgrade fails after a `kubectl scale` or `edit`, unless it forces conflicts. Earlier clusters refuse that field.
+# The charts come before an upgrade of Kubernetes, so the version in the topology does not tell.
+can_force_conflicts() { [ -n "$(ask_api get crd helmcharts.helm.cattle.io -o 'jsonpath={.spec.versions..forceConflicts.type}')" ]; }
+
+manifest() { # FILE
+    local line
+    with_secrets "$1" | while IFS= read -r line; do
+        if [[ $line == *' chartContent: "@'* ]]; then line="${line%%:*}: $(base64 -w0 "$K8S_AIR_GAP/$K8S_VERSION/$(chart_archives <<<"$line")")"; fi
+        printf '%s\n' "$line"
+        if [[ $line == '  failurePolicy: '* ]] && can_force_conflicts </dev/null; then echo '  forceConflicts: true'; fi
     done
 }
 
-id_of() { # passwd|group NAME
-    case $2 in
-    *[!0-9]*) if live; then getent "$1" "$2"; else grep -s "^$2:" "$ROOT/etc/$1"; fi | cut -d: -f3 | grep . ;;
-    *) echo "$2" ;;
+chart_field() { ask_api -n kube-system get helmchart "$1" -o "jsonpath={$2}" 2>/dev/null; } # CHART FIELD
+
+chart_job() { ask_api -n kube-system get job "helm-install-$1" -o 'jsonpath={.metadata.uid} {.status.conditions[?(@.type=="Complete")].status}' 2>/dev/null; }
+
+# Prints the number and the status of Helm's last revision, or `0 none`.
+last_revision() { # CHART NAMESPACE
+    local all
+    all=$(ask_api -n "$2" get secrets -l "owner=helm,name=$1" -o 'jsonpath={range .items[*]}{.metadata.labels.version} {.metadata.labels.status}{"\n"}{end}') &&
+        printf '%s\n' "${all:-0 none}" | sort -n | tail -n1
+}
+
+# The job starts again after a failure, and its log then lacks the cause.
+why_revision_failed() { # CHART NAMESPACE NUMBER
+    ask_api -n "$2" get secret "sh.helm.release.v1.$1.v$3" -o 'jsonpath={.data.release}' | base64 -d | base64 -d | gzip -dc |
+        grep -oE '"description": ?"([^"\\]|\\.)*"' | sed -nE '1 { s/^[^:]*: ?"|"$//g; s/\\"/"/g; p }' | without_secrets
+}
+
+# With `failurePolicy: abort`, no job touches a failed release, and only recent clusters know `retry`. Without the records of the
+# failures, Helm goes on from the last good revision. No workload is deleted, and the controller creates a new job.
+forget_failures() { # CHART NAMESPACE
+    tell_api -n kube-system delete job "helm-install-$1" --ignore-not-found --wait=false
+    tell_api -n "$2" delete secrets -l "owner=helm,name=$1,status=failed"
+}
+
+# A job can succeed without having run Helm, so the release has to be newer than STALE_REVISION.
+wait_for_release() { # CHART NAMESPACE STALE_JOB STALE_REVISION FIRST_OWN_REVISION
+    local job last stale=$4 own=$5 begin=$SECONDS
+    announce_wait "the job helm-install-$1, for $PATIENCE s at most"
+    while :; do
+        job=$(chart_job "$1") last=$(last_revision "$1" "$2" 2>/dev/null)
+        if [[ $last == *' failed' && ${last% *} -ge $own ]]; then
+            die "the chart $1 has failed: $(why_revision_failed "$1" "$2" "${last% *}"). Correct the cause, and deploy again"
+        elif [[ $last == *' failed' ]]; then
+            last=$(last_revision "$1,status!=failed" "$2") || die "the release $1 cannot be read"
+            stale=${last% *} own=0
+            forget_failures "$1" "$2"
+        elif [[ $job == *' True' && ${job% *} != "$3" && ($last == '0 none' || ($last == *' deployed' && ${last% *} -gt $stale)) ]]; then
+            return
+        elif [ "$((SECONDS - begin))" -ge "$PATIENCE" ]; then
+            ask_api -n kube-system logs --tail 12 "job/helm-install-$1" 2>&1 | without_secrets | sed 's/^/    /' >&2
+            die "the chart $1 is not installed after $PATIENCE s. To see why: kubectl -n kube-system logs job/helm-install-$1"
+        fi
+        sleep 2
+    done
+}
+
+apply_chart() { # FILE, whose name is a number and the name of its chart
+    local name=${1##*/} namespace generation job last stale
+    name=${name#*-} name=${name%.yaml} namespace=$(sed -n 's/^  targetNamespace: //p' "$1" | tr -d '"')
+    generation=$(chart_field "$name" .metadata.generation) job=$(chart_job "$name")
+    last=$(last_revision "$name" "$namespace") || die "the release $name cannot be read"
+    tell_api apply --server-side --force-conflicts --field-manager rancher-gen -f - < <(manifest "$1")
+    if ! grep -qx 'kind: HelmChart' "$1"; then return; fi
+    # Only a changed chart gets a new job and a new revision.
+    stale=${last% *}
+    if [ "$generation" = "$(chart_field "$name" .metadata.generation)" ]; then job='' stale=0; fi
+    wait_for_release "$name" "$namespace" "${job% *}" "$stale" "$((${last% *} + 1))"
+    tell_api -n "$namespace" rollout status deployment "--timeout=${PATIENCE}s"
+}
+
+kubernetes_charts() {
+    local file files
+    wants_kubernetes || die "the charts are in the rendered folder of a server"
+    load_secrets
+    if charts_are_applied; then return; fi
+    # After an interruption, the cluster has neither the earlier charts nor these.
+    tell_api -n kube-system delete configmap rancher-gen --ignore-not-found
+    mapfile -t files < <(chart_files)
+    for file in "${files[@]}"; do apply_chart "$file"; done # never empty
+    tell_api -n kube-system create configmap rancher-gen "--from-literal=charts=$(charts_digest)"
+}
+
+# --- the system below Kubernetes --------------------------------------------------------------------------------------
+# Owns the checks of its network and its security modules, and their preparation.
+
+UNMANAGED=/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf
+
+# The topology knows neither the MTU nor the routes of a machine, so a new node checks what the pod network assumes.
+# Sources: the issues rancher/rke2#4777, rancher/rke2#3875 and rancher/rancher#13984.
+suits_the_pod_network() {
+    local own mtu
+    if ufw_blocks && refuses ufw; then
+        die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\` just before you try again: the node is open until the rendered firewall is loaded. If ufw allows the pod network, add --accept ufw"
+    fi
+    read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
+    if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
+        say "  note: the pod network follows the default route through ${BASH_REMATCH[1]}, but the node's address is on $own. Name $own in \`flannel-iface\` for K3s, or in a HelmChartConfig for RKE2"
+    fi
+    [[ $(ip -o link show dev "$own") =~ \ mtu\ ([0-9]+) ]] && mtu=${BASH_REMATCH[1]}
+    if [ "${mtu:-1500}" -lt 1500 ]; then
+        say "  note: $own has the MTU $mtu. Large packets between pods are lost if the network plug-in uses more than $((mtu - 50))"
+    fi
+}
+
+# Since 0.28, flannel prefers a permanent address to a leased one, and the virtual address is permanent.
+# Source: flannel-io/flannel, pkg/ip/iface.go. K3s has no setting for the address.
+keeps_its_own_address() {
+    local own=${ADDRESSES%% *} problem
+    if [[ ! $K8S_CNI =~ canal|flannel || " $PROCESSES " != *' keepalived '* || $(ip -o addr show to "$own") != *' dynamic '* ]]; then return; fi
+    problem="$own is leased from DHCP, so flannel can take the virtual address instead, which cuts the pods of $NODE off. Configure $own as a static address"
+    if has_joined; then
+        say "  note: $problem"
+    elif refuses leased-address; then
+        die "$problem. Nothing was changed. If a HelmChartConfig gives flannel the address, add --accept leased-address"
+    fi
+}
+
+# Sources: the documentation of RKE2, "Air-Gap Install", "Known Issues" and "SELinux", and its install.sh.
+host_suits_kubernetes() {
+    keeps_its_own_address
+    if [ -n "$K8S_AIR_GAP" ] && [ -z "$(ip route show default)" ]; then
+        die "Kubernetes needs a default route, and nothing was changed. Add one; it may lead nowhere"
+    elif try_systemd is-enabled nm-cloud-setup.service && [ "$ANSWER" = enabled ]; then
+        die "nm-cloud-setup breaks the routes of pods, and nothing was changed. Run \`systemctl disable nm-cloud-setup.service nm-cloud-setup.timer\`, and reboot"
+    fi
+    if has_joined; then return; fi
+    suits_the_pod_network
+    if [ "$K8S_CNI" = calico ] && lacks_policy calico; then
+        die "SELinux is enforcing, and Calico needs a policy of its own. Nothing was changed. Install calico-selinux, as docs.rke2.io/security/selinux describes"
+    elif unit_has_state fapolicyd active && [[ $(fapolicyd-cli --list) != *'dir='/var/lib/rancher* ]]; then
+        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $K8S_STATE/. Then restart fapolicyd"
+    fi
+}
+
+# The repository serves only this call, so the system's updates do not depend on it.
+install_policy() {
+    local release package=$K8S_PROGRAM-selinux site=https://rpm.rancher.io
+    if ! lacks_policy "$K8S_PROGRAM"; then return; fi
+    release=$(rpm -E %rhel 2>/dev/null)
+    if [[ -n $K8S_AIR_GAP || ! $release =~ ^(8|9|10)$ ]]; then
+        die "SELinux is enforcing, and nothing was changed. Install $package from $site, then run this again"
+    fi
+    # The policy of K3s for version 9 also serves version 10.
+    if [ "$K8S_PROGRAM/$release" = k3s/10 ]; then release=9; fi
+    report pull true
+    (
+        export_proxy
+        run dnf -qy "--repofrompath=rancher-gen,$site/$K8S_PROGRAM/stable/common/centos/$release/noarch" \
+            --setopt=rancher-gen.gpgcheck=1 "--setopt=rancher-gen.gpgkey=$site/public.key" install "$package"
+    ) </dev/null || exit
+}
+
+# A reload leaves the connections as they are.
+reload_network_manager() {
+    local record=$K8S_STATE/network-manager
+    if [ ! -e "$UNMANAGED" ] || [ "$(cat "$record" 2>/dev/null)" = "$(digest "$UNMANAGED")" ]; then return; fi
+    if unit_has_state NetworkManager active; then run systemctl reload NetworkManager; fi
+    write_file "$record" "$(digest "$UNMANAGED")"
+}
+
+# --- a server or an agent of Kubernetes ------------------------------------------------------------------------------
+# Owns the decision to found, join or restore a cluster.
+
+minor_of() { cut -d. -f2 <<<"$1"; } # VERSION
+
+# RKE2 and K3s read such a value as a bootstrap token of Kubernetes, and not as the password of the cluster.
+check_token_form() { # SECRET
+    if [[ ${SECRET_VALUES[$1]-} =~ ^(K10[0-9a-f]*::)?[a-z0-9]{6}\.[a-z0-9]{16}$ ]]; then
+        die "$1 has the form of a bootstrap token (6 characters, a dot and 16 characters), so $K8S_PROGRAM would not start. Nothing was changed. Use another value, such as the output of \`openssl rand -hex 32\`"
+    fi
+}
+
+# A server accepts another agent token once, and does not start again after that. Source: rancher/rke2, issue 5785.
+agent_token_changes() (
+    local wanted=${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}
+    [ "$K8S_ROLE" = server ] && [ -n "$wanted" ] && [ -e "$SECRETS_FILE" ] && read_secrets "$SECRETS_FILE" &&
+        [ "${SECRET_VALUES[KUBERNETES_AGENT_TOKEN]-}" != "$wanted" ]
+)
+
+# Refuses the changes that a member would not survive.
+member_can_change() {
+    local old line
+    if [ -e "$ETC/kubernetes.conf" ] && [ -s "$(installed_setting K8S_IDENTITY)" ]; then
+        while IFS= read -r old; do
+            for line in "${K8S_FIXED[@]}"; do # never empty
+                if [ "${line%%: *}" != "${old%%: *}" ] || [ "$line" = "$old" ]; then continue; fi
+                die "the ${old%%: *} of a running node cannot change from ${old#*: } to ${line#*: }, and nothing was changed. That needs a new machine"
+            done
+        done < <(installed_setting K8S_FIXED)
+    fi
+    if ! has_joined || [ -n "$RESTORING" ]; then return; fi
+    old=$(version_of "$K8S_BINARY")
+    if [ "$(printf '%s\n' "$old" "$K8S_VERSION" | sort -V | tail -n1)" != "$K8S_VERSION" ]; then
+        die "it runs $old, and Kubernetes cannot go back to $K8S_VERSION. Nothing was changed. To undo an upgrade, restore the snapshot from before it: rancher-gen kubernetes restore"
+    elif [ -n "$old" ] && [ "$(minor_of "$K8S_VERSION")" -gt "$(($(minor_of "$old") + 1))" ]; then
+        die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
+    elif agent_token_changes; then
+        die "KUBERNETES_AGENT_TOKEN cannot change in a running cluster, because the servers would fail at a later restart. Nothing was changed. Pass the earlier value"
+    elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
+        die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
+    fi
+    # A deployment orders these steps itself.
+    if [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
+    if token_changes && refuses other-token; then
+        die "KUBERNETES_TOKEN differs from the cluster's token, so this server would not start. Nothing was changed. \`rancher-gen deploy\` rotates the token"
+    elif [ -e "$K8S_STATE/stopped" ] && refuses stopped-server; then
+        die "this server was stopped for a restore, and its data can be older than the cluster's. If another server is restored, add --rejoin; otherwise add --accept stopped-server"
+    fi
+}
+
+# An empty server that starts without an address to join becomes a second cluster.
+may_found() {
+    local peer
+    [ -n "$K8S_ETCD" ] || die "--found, --rejoin and --restore are for servers with embedded etcd"
+    if [ "$START" != found ] || has_joined; then return; fi
+    for peer in $K8S_PEERS; do
+        # shellcheck disable=SC2016 # the inner shell expands it
+        timeout 3 bash -c ': <"/dev/tcp/$0/2379"' "$peer" 2>/dev/null 8>&- || continue
+        die "the server $peer runs etcd, so a cluster exists, and $NODE does not start a second one. Nothing was changed. \`rancher-gen deploy\` lets it join"
+    done
+}
+
+kubernetes_can_start() {
+    if ! wants_kubernetes; then return; fi
+    if [ "$K8S_ROLE" = server ]; then check_token_form KUBERNETES_TOKEN; fi
+    # The servers of a running cluster have to keep their agent token.
+    if ! has_joined && [[ $K8S_ROLE == agent || $START == found ]]; then check_token_form KUBERNETES_AGENT_TOKEN; fi
+    member_can_change
+    if [ -n "$START" ]; then may_found; fi
+    host_suits_kubernetes
+    install_policy
+    if [ "$K8S_CIS/$K8S_ROLE" = yes/server ] && ! id etcd >/dev/null 2>&1; then
+        run useradd --system --user-group --no-create-home --shell /usr/sbin/nologin etcd
+    fi
+}
+
+# Every server has an address to join, except while it founds or restores the cluster.
+set_join() { # [alone]
+    if [ -z "$K8S_JOIN" ]; then return; fi
+    if [ -z "${1-}" ]; then
+        put_setting "$K8S_JOIN_FILE" "server: $K8S_JOIN"
+    elif [ "$K8S_PROGRAM" = k3s ]; then
+        put_setting "$K8S_JOIN_FILE" 'cluster-init: true'
+    else
+        change rm -f "$K8S_JOIN_FILE" || die "$K8S_JOIN_FILE cannot be removed"
+    fi
+}
+
+# The pods outlive the unit. With RKE2, etcd and the API server are among them.
+stop_pods() {
+    say "  stop the pods"
+    # shellcheck disable=SC2046
+    if change kill $(pod_processes) 2>/dev/null; then change sleep 3; fi
+    # shellcheck disable=SC2046
+    change kill -KILL $(pod_processes shims) 2>/dev/null || true
+}
+
+# The snapshots stay where they are.
+set_members_data_aside() {
+    local part aside
+    aside=$K8S_DATA/server/before-$(date -u +%Y%m%d-%H%M%S)
+    if [ -z "$K8S_ETCD" ] || ! has_joined; then return; fi
+    say "  note: the earlier data of this server is in $aside"
+    change mkdir -m 700 "$aside" || cannot_write "$aside"
+    for part in tls cred db/etcd; do
+        if [ -e "$K8S_DATA/server/$part" ]; then run mv "$K8S_DATA/server/$part" "$aside/"; fi
+    done
+}
+
+# Gives a command the tokens and the keys of the bucket, which the unit has too.
+export_secrets() {
+    local variable secret
+    while read -r variable secret; do export "$variable=${SECRET_VALUES[$secret]-}"; done < <(process_setting "$ETC" "$KUBERNETES" secret)
+}
+
+# Gives a command the proxy that the user has set for the unit.
+export_proxy() {
+    local name value
+    while IFS='=' read -r name value; do export "$name=${value//[\"\']/}"; done < <(
+        grep -hsiE '^(https?|no)_proxy=' /etc/default/"$K8S_PROGRAM"{,-server,-agent}
+    )
+}
+
+reset_cluster() ( # LOG OPTIONS
+    export_secrets
+    export_proxy
+    exec timeout 1800 "$K8S_BINARY" server --cluster-reset "${@:2}" >"$1" 2>&1 </dev/null
+)
+
+# gzip reads a ZIP archive with one file, and a node may have no unzip.
+unzip_snapshot() ( # ARCHIVE FILE
+    umask 077 && gzip -dc <"$1" >"$2"
+)
+
+restore_snapshot() {
+    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0 before
+    local file=$K8S_SNAPSHOTS/$SNAPSHOT unzipped=$K8S_DATA/server/db/unzipped-snapshot
+    before=$(etcd_inode)
+    # Some releases cannot restore a compressed snapshot. Source: k3s-io/k3s, issue 14526.
+    if [[ -f $file && $file == *.zip ]] && change unzip_snapshot "$file" "$unzipped"; then file=$unzipped; fi
+    if [ -f "$file" ]; then words=("--cluster-reset-restore-path=$file" --etcd-s3=false); fi
+    say "  $K8S_PROGRAM server --cluster-reset ${words[*]}"
+    # A reset refuses an address to join, and the flag of an earlier reset.
+    set_join alone
+    change rm -f "$K8S_DATA/server/db/reset-flag"
+    waiting_for "the restore, whose output is in $log" '' change reset_cluster "$log" "${words[@]}" || code=$? # never empty
+    stop_pods
+    change rm -f "$unzipped"
+    if [ "$code" = 0 ]; then return; fi
+    # Those releases fail only after their download from the bucket.
+    if [[ ${#words[@]} == 1 && -f $file && $file == *.zip && $(etcd_inode) == "$before" ]]; then restore_snapshot && return; fi
+    set_join
+    # A reset that fails late has replaced the data. This server must then not start beside the others, as a cluster of its own.
+    if [ "$(etcd_inode)" = "$before" ]; then write_file "$K8S_STATE/stopped"; fi
+    tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
+    die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
+}
+
+# Prepares the start of the unit. Its files are installed by now.
+set_up_kubernetes() {
+    if [ -n "$START" ] || [ -e "$K8S_STATE/stopped" ] || [ -e "$K8S_STATE/leaving" ] || is_founding; then mark_changed; fi
+    if [ -n "$DRY" ]; then return; fi
+    change mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"
+    activate_release
+    reload_network_manager
+    if [ -e "$K8S_STATE/leaving" ]; then stay_in_cluster; fi
+    if selinuxenabled 2>/dev/null && rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
+        put_setting "$K8S_ETC/config.yaml.d/40-selinux.yaml" 'selinux: true'
+    fi
+    case $START in rejoin | restore) run systemctl stop "$(kubernetes_unit)" && stop_pods ;; esac
+    if [ "$START" = rejoin ]; then set_members_data_aside; fi
+    change rm -f "$K8S_STATE/stopped"
+    if [ "$START" = restore ]; then
+        restore_snapshot
+    elif has_joined; then
+        set_join
+    elif [ "$START" = found ]; then
+        is_founding || run systemctl stop "$(kubernetes_unit)"
+        set_join alone
+    else
+        if is_founding; then run systemctl stop "$(kubernetes_unit)"; fi
+        set_join
+        if [ -n "$K8S_ETCD" ] && [ -z "$HOLDER$NO_WAIT" ]; then say "  note: $NODE joins the cluster at $K8S_JOIN. Only --found starts a new one"; fi
+    fi
+}
+
+finish_kubernetes() {
+    if ! wants_kubernetes || ! has_joined; then return; fi
+    set_join
+    change rm -f "$K8S_STATE/new-token"
+}
+
+STAY_DOWN=rancher-gen-leaving.conf
+
+stay_in_cluster() {
+    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN" "$K8S_STATE/leaving"
+    run systemctl daemon-reload
+}
+
+# The firewall goes next, so nothing may listen any more.
+retire_kubernetes() {
+    stop_pods
+    if [ -n "$DRY" ]; then return; fi
+    if [ -e "$K8S_STATE/leaving" ]; then set_members_data_aside && stay_in_cluster; fi
+    change rm -f "$K8S_JOIN_FILE" "$K8S_ETC/config.yaml.d/40-selinux.yaml" "$K8S_BINARY"
+    change rm -rf "$K8S_STATE"/v[0-9]*
+    say "  note: the data of Kubernetes stays in $K8S_DATA. Its interfaces and packet rules stay until the next boot"
+}
+
+tell_api() { # ARGUMENTS of kubectl: it has to succeed
+    local told
+    say "  kubectl $*"
+    waiting_for "\`kubectl $*\`" '' change_quietly kube "$@" || die "this failed: kubectl $*: $(tail -n 8 <<<"$told" | without_secrets)"
+}
+
+# --- the release of RKE2 or K3s ---------------------------------------------------------------------------------------
+# Owns the download, the check and the activation of the program and its images.
+
+processor() {
+    case $(uname -m) in aarch64) echo arm64 ;; x86_64) echo amd64 ;; *) uname -m ;; esac
+}
+
+program_file() {
+    case $K8S_PROGRAM/$(processor) in
+    rke2/*) echo "rke2.linux-$(processor).tar.gz" ;;
+    k3s/amd64) echo k3s ;;
+    *) echo "k3s-$(processor)" ;;
     esac
 }
 
-numeric_owner() { # USER[:GROUP]
-    local user group
-    IFS=: read -r user group <<<"$1"
-    user=$(id_of passwd "$user") && group=$(id_of group "${group:-0}") && echo "$user:$group"
+image_archives() {
+    if [ -n "$K8S_AIR_GAP" ]; then compgen -G "$K8S_AIR_GAP/$K8S_VERSION/$K8S_PROGRAM*-images*-$(processor).tar*"; fi
 }
 
-# Succeeds if a configuration file is as its package brought it. Sources: dpkg-query(1), ucf(1), rpm(8) `--dump`.
-is_package_default() { # TARGET
-    local sum
-    sum=$(md5sum <"$ROOT$1" 2>/dev/null | cut -d' ' -f1)
-    dpkg-query --admindir="$ROOT/var/lib/dpkg" -W -f '${Conffiles}\n' 2>/dev/null | grep -qxF " $1 $sum" ||
-        grep -qsxF "$sum  $1" "$ROOT/var/lib/ucf/hashfile" ||
-        rpm --root "${ROOT:-/}" -qcf --dump "$1" 2>/dev/null | grep -F "$1 " | grep -qF " $(digest "$ROOT$1") "
+lacks_release() { wants_kubernetes && [ ! -e "$K8S_STATE/$K8S_VERSION/program" ] && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
+
+release_url() { # FILE
+    local project=rancher/rke2
+    if [ "$K8S_PROGRAM" = k3s ]; then project=k3s-io/k3s; fi
+    echo "https://github.com/$project/releases/download/${K8S_VERSION/+/%2B}/$1"
 }
 
-has_original() { [ -f "$ORIGINALS$1" ] || [ -L "$ORIGINALS$1" ]; }
-
-is_original() { [ -f "$ORIGINALS$1" ] && [ "$(digest "$ORIGINALS$1")" = "$(digest "$ROOT$1")" ]; }
-
-keep_original() { # TARGET
-    if [ ! -f "$ROOT$1" ]; then return; fi
-    say "  keep a copy of $1 in $STATE/originals"
-    { change mkdir -p "$ORIGINALS${1%/*}" && change chmod 700 "$ORIGINALS" && copy_whole "$ROOT$1" "$ORIGINALS$1"; } || cannot_write "$ORIGINALS"
-}
-
-keep_originals() {
-    local target
-    while IFS= read -r target; do
-        if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
-        keep_original "$target"
-    done < <(process_targets)
-}
-
-# The copy stays until the list of installed files is written, so that an interrupted run does not remove the restored file.
-restore_original() { # TARGET
-    say "  put back the original $1"
-    { change mkdir -p "$ROOT${1%/*}/" && copy_whole "$ORIGINALS$1" "$ROOT$1"; } || cannot_write "$ROOT$1"
-    RESTORED+=("$ORIGINALS$1")
-}
-
-RESTORED=()
-forget_originals() {
-    if [ -z "${RESTORED[*]-}" ]; then return; fi
-    change rm -f "${RESTORED[@]}" # never empty
-    change find "$ORIGINALS" -type d -empty -delete
-}
-
-# --- packages of host processes -------------------------------------------------------------------------------------
-# Owns their installation, during which no service of a package may start.
-
-POLICY=/usr/sbin/policy-rc.d
-NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
-# The units that were enabled before the packages came. The file exists while packages are being installed.
-ENABLED_BEFORE=$STATE/enabled-before-packages
-
-has_package() { # NAME, which another package can provide; DEBIAN_PACKAGES
-    # Not every system has a package of these.
-    if [[ $1 == lego || $1 == restic ]] && command -v "$1" >/dev/null 2>&1; then return; fi
-    if [ -n "$2" ]; then [[ $2 == *" $1 "* ]]; else rpm -q --whatprovides "$1" >/dev/null 2>&1; fi
-}
-
-missing_packages() {
-    local name names installed=''
-    names=$(for name in $PROCESSES; do process_setting "$HERE" "$name" package; done)
-    if [ -n "$names" ]; then
-        if command -v dpkg-query >/dev/null 2>&1; then
-            installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
-        fi
-        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+release_file() { # FILE: sets RELEASE_FILE to its path on this node
+    RELEASE_FILE=$K8S_AIR_GAP/$K8S_VERSION/$1
+    if [ -n "$K8S_AIR_GAP" ]; then
+        [ -f "$RELEASE_FILE" ] || die "$RELEASE_FILE is missing, and no service was changed. Copy it there from $(release_url "$1")"
+        return
     fi
-    # A minimal system of the Red Hat family has no tar, which copies of data need too.
-    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
-    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
-    if lacks_nvme_tool; then echo nvme-cli; fi
-    # On other nodes, the packages of the engine bring iptables.
-    if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
-        command -v iptables >/dev/null 2>&1 || echo iptables
-        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || echo ipset
+    RELEASE_FILE=$K8S_STATE/$K8S_VERSION/$1
+    if [ -e "$RELEASE_FILE" ]; then return; fi
+    (
+        export_proxy
+        run curl -fsSL --proto-redir =https --retry 3 --connect-timeout 20 --speed-limit 1000 --speed-time 60 -o "$RELEASE_FILE" "$(release_url "$1")"
+    ) || exit
+}
+
+check_release_file() { # PATH
+    local name=${1##*/} row sum='' origin="\`checksums\` of the topology"
+    for row in ${K8S_CHECKSUMS[@]+"${K8S_CHECKSUMS[@]}"}; do
+        if [ "${row#* }" = "$name" ]; then sum=${row%% *}; fi
+    done
+    if [ -z "${K8S_CHECKSUMS[*]-}" ]; then
+        origin=sha256sum-$(processor).txt
+        release_file "$origin"
+        sum=$(tr -d '\r' <"$RELEASE_FILE" | awk -v name="$name" '$2 == name || $2 == "*" name { print $1 }')
     fi
+    [ -n "$sum" ] || die "$name is not in $origin, so it cannot be checked. No service was changed"
+    if [ -n "$DRY" ] || [ "$(digest "$1")" = "${sum,,}" ]; then return; fi
+    die "$name does not have the SHA-256 in $origin, and no service was changed. Check that both belong to $K8S_VERSION"
 }
 
-enabled_services() {
-    find "$UNITS/multi-user.target.wants" -name '*.service' -printf '%f\n' 2>/dev/null
-}
-
-# Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.
-# Sources: /usr/share/doc/init-system-helpers/README.policy-rc.d.gz; pg_createcluster(1), `create_main_cluster`.
-forbid_starts() {
-    if [ -e "$POLICY" ] || [ -L "$POLICY" ]; then mv "$POLICY" "$POLICY.before-rancher-gen" || return; fi
-    # It affects only this run, so it does no harm if a power loss leaves it behind.
-    printf '%s\n' '#!/bin/sh' "[ -z \"\$RANCHER_GEN_INSTALLS\" ] || exit 101" \
-        "[ ! -x $POLICY.before-rancher-gen ] || exec $POLICY.before-rancher-gen \"\$@\"" >"$POLICY.rancher-gen-new" &&
-        chmod 755 "$POLICY.rancher-gen-new" && mv "$POLICY.rancher-gen-new" "$POLICY" || return
-    # The package's own unit runs the cluster `main`.
-    if grep -qs "^unit${TAB}postgresql[@.]" "$HERE"/processes/*/settings; then return; fi
-    mkdir -p "${NO_CLUSTER%/*}" && echo 'create_main_cluster = false' >"$NO_CLUSTER"
-}
-
-# Also cleans up after an interrupted run.
-finish_packages() {
-    local unit
-    if [ ! -e "$ENABLED_BEFORE" ]; then return; fi
-    if grep -qs RANCHER_GEN_INSTALLS "$POLICY"; then change rm -f "$POLICY"; fi
-    change mv "$POLICY.before-rancher-gen" "$POLICY" 2>/dev/null
-    change rm -f "$NO_CLUSTER"
-    change rmdir "${NO_CLUSTER%/*}" "${NO_CLUSTER%/*/*}" 2>/dev/null
-    # The next boot would start them with the settings of their packages.
-    if [ "${1-}" = now ]; then
-        for unit in $(enabled_services | grep -vxFf "$ENABLED_BEFORE"); do attempt systemctl disable "$unit"; done
+fetch_release() {
+    local file program
+    if ! wants_kubernetes; then return; fi
+    for file in $(chart_archives "$HERE"/charts/*.yaml); do
+        [ -f "$K8S_AIR_GAP/$K8S_VERSION/$file" ] || die "$K8S_AIR_GAP/$K8S_VERSION/$file is missing, and no service was changed. \`helm pull\` downloads a chart"
+    done
+    if ! lacks_release; then return; fi
+    report pull true
+    say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
+    if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
+    { change rm -rf "$K8S_STATE"/v[0-9]* && change mkdir -p "$K8S_STATE/$K8S_VERSION"; } || cannot_write "$K8S_STATE/$K8S_VERSION"
+    release_file "$(program_file)"
+    program=$RELEASE_FILE
+    if [ -n "$K8S_AIR_GAP" ] && [ -z "$K8S_REGISTRY$(image_archives)" ]; then
+        die "$K8S_AIR_GAP/$K8S_VERSION has no archive of images, and no service was changed. The rendered docs/kubernetes.md lists the files"
     fi
-    change rm -f "$ENABLED_BEFORE"
-}
-
-fetch_packages() { # NAMES
-    if command -v apt-get >/dev/null 2>&1; then
-        forbid_starts || return
-        export RANCHER_GEN_INSTALLS=yes
-        # One repository that is down need not stop the installation.
-        "${APT[@]}" update # never empty
-        # An interrupted run leaves packages unconfigured.
-        DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a
-        # Ubuntu's needrestart would restart other services.
-        NEEDRESTART_SUSPEND=yes "${APT[@]}" install --no-install-recommends --no-remove -o Dpkg::Options::=--force-confold "$@" # never empty
-    else
-        "$(command -v dnf || echo yum)" -y install "$@"
-    fi
-}
-
-# restic 0.11 passes the check of a damaged backup. An installed node only gets a note, so that it can still be repaired.
-restic_is_usable() {
-    local version text
-    if [ ! -d "$HERE/backups" ] || { [ -d "$ETC/backups" ] && [ "$ACTION" != inspect ]; }; then return; fi
-    read -r _ version _ < <(restic version 2>/dev/null) && [[ $version =~ ^0\.([0-9]|1[0-3])\. ]] || return 0
-    text="backups need restic 0.14 or later, and this is $version. Put a newer one from github.com/restic/restic/releases into /usr/local/bin"
-    if [ -d "$ETC/backups" ]; then say "  note: $text"; else die "$text"; fi
-}
-
-# Packages that are there stay as they are, whatever their version.
-install_packages() {
-    local names target told failed='' absent=()
-    finish_packages
-    names=$(missing_packages | paste -sd' ')
-    if [ -z "$names" ]; then return; fi
-    say "$NODE: install packages, without starting them: $names"
+    while IFS= read -r file; do check_release_file "$file"; done < <(echo "$program" && image_archives)
     if [ -n "$DRY" ]; then return; fi
-    command -v apt-get dnf yum >/dev/null 2>&1 ||
-        die "this host has neither apt nor dnf. Install the packages yourself and remove them from \`packages\`"
-    while IFS= read -r target; do [ -e "$target" ] || absent+=("$target"); done < <(process_targets)
-    write_file "$ENABLED_BEFORE" "$(echo none && enabled_services)"
-    # shellcheck disable=SC2086 # names of packages
-    waiting_for 'the package manager, which first waits for any other run of it' '' change_quietly fetch_packages $names </dev/null || failed=yes
-    finish_packages now
-    # The package manager does not know the files that a package's scripts write.
-    for target in ${absent[@]+"${absent[@]}"}; do keep_original "$target"; done
-    if [ -n "$failed" ]; then
-        printf '%s\n' "$told" | tail -n 12 | sed 's/^/    /' >&2
-        if [[ " $names " == *' restic '* ]] && ! command -v apt-get >/dev/null 2>&1; then
-            echo "    The Red Hat family has restic in EPEL. On Rocky Linux and AlmaLinux: dnf install epel-release" >&2
-        fi
-        die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
+    if [ "$K8S_PROGRAM" = rke2 ]; then
+        run tar -xzf "$program" --no-same-owner -C "$K8S_STATE/$K8S_VERSION"
+        program=$K8S_STATE/$K8S_VERSION/bin/rke2
     fi
-    change systemctl daemon-reload
-    plan
+    change install -m 755 "$program" "$K8S_STATE/$K8S_VERSION/new" || cannot_write "$K8S_STATE/$K8S_VERSION/new"
+    [ "$(version_of "$K8S_STATE/$K8S_VERSION/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
+    { change sync "$K8S_STATE/$K8S_VERSION/new" && change mv "$K8S_STATE/$K8S_VERSION/new" "$K8S_STATE/$K8S_VERSION/program"; } || cannot_write "$K8S_STATE/$K8S_VERSION/program"
 }
 
-# --- the versions of host processes ---------------------------------------------------------------------------------
-# Owns their report, for the products of which some versions lose data. `rancher-gen deploy` judges them.
-
-first_version() { # TEXT
-    if [[ $1 =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then echo "${BASH_REMATCH[0]}"; fi
+# The program comes last, so an interrupted run copies the images again.
+activate_release() {
+    local file images=$K8S_DATA/agent/images
+    if [ ! -e "$K8S_STATE/$K8S_VERSION/program" ]; then return; fi
+    while IFS= read -r file; do
+        say "  put $images/${file##*/}"
+        change install -D -m 644 "$file" "$images/${file##*/}" || cannot_write "$images/${file##*/}"
+    done < <(image_archives)
+    say "  put $K8S_BINARY"
+    copy_whole "$K8S_STATE/$K8S_VERSION/program" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
+    if selinuxenabled 2>/dev/null; then attempt restorecon "$K8S_BINARY"; fi
+    change rm -rf "$K8S_STATE/$K8S_VERSION"
+    mark_changed
 }
 
-# A unit can start another copy of the program than the one on PATH.
-started_program() { # UNIT PROGRAM
-    local pattern="path=([^ ]*/$2) "
-    if [[ $(property "$1" ExecStart) =~ $pattern ]]; then echo "${BASH_REMATCH[1]}"; else command -v "$2"; fi
+# --- the state of Kubernetes, for programs ---------------------------------------------------------------------------
+# Owns its report, and the check of its certificate.
+
+report_kubernetes() {
+    local facts file names=() snapshots=() name address ready version drained
+    if [ -z "$KUBERNETES" ] || [ -z "$WITH_RESULT" ]; then return; fi
+    facts="\"version\":$(json "$(version_of "$K8S_BINARY")")"
+    if has_joined; then facts+=',"has-joined":true'; fi
+    if is_founding; then facts+=',"is-founding":true'; fi
+    if [ -e "$K8S_STATE/stopped" ]; then facts+=',"is-stopped":true'; fi
+    if has_joined && [ -s "$K8S_IDENTITY" ]; then facts+=",\"cluster\":\"$(digest "$K8S_IDENTITY" | cut -c-12)\""; fi
+    if [ "$ACTION/$K8S_ROLE" = inspect/server ]; then
+        if token_changes; then facts+=',"token-changes":true'; fi
+        for file in "$K8S_SNAPSHOTS"/*; do
+            if [ -f "$file" ]; then snapshots+=("${file##*/}"); fi
+        done
+        facts+=",\"snapshots\":$(json_list ${snapshots[@]+"${snapshots[@]}"})"
+        if has_joined && file=$(list_nodes 2>/dev/null); then
+            while IFS='|' read -r name address ready version drained; do
+                if [ -z "$name" ]; then continue; fi
+                [ "$ready" = True ] && ready=true || ready=false
+                names+=("{\"name\":\"$name\",\"address\":\"${address%% *}\",\"is-ready\":$ready,\"version\":$(json "$version"),\"is-drained\":${drained:-false}}")
+            done <<<"$file"
+            facts+=",\"nodes\":[$(IFS=, && echo "${names[*]-}")]"
+            if charts_are_applied; then facts+=',"has-charts":true'; fi
+        fi
+    fi
+    report kubernetes "{$facts}"
 }
 
-# The version is empty if this node cannot tell, as before it has fetched any package lists.
-report_versions() {
-    local name program package unit path text state
-    for name in $PROCESSES; do
-        IFS=$TAB read -r program package < <(process_setting "$HERE" "$name" version-of) || continue
-        unit=$(process_setting "$HERE" "$name" unit)
-        if path=$(started_program "$unit" "$program"); then
-            text=$(timeout 60 "$path" --version 2>/dev/null </dev/null) || text=''
-            if systemctl -q is-active "$unit"; then state=running; else state=installed; fi
-        elif [ "$package" != - ]; then
-            text=$(LC_ALL=C apt-cache policy "$package" 2>/dev/null | sed -n 's/^ *Candidate: //p') || text=''
-            state=offered
+# Reports the version and the certificate under the keys that containers use.
+report_kubernetes_details() {
+    local started expiry file=$K8S_DATA/agent/client-kubelet.crt
+    if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
+    started=$(date -ud "$(property "$(kubernetes_unit)" InactiveExitTimestamp)" '+%F %T')
+    report_row containers "$KUBERNETES" "$K8S_PROGRAM:$(version_of "$K8S_BINARY")" "$started"
+    if [ "$K8S_ROLE" = server ]; then file=$K8S_DATA/server/tls/serving-kube-apiserver.crt; fi
+    expiry=$(x509 -noout -enddate -in "$file" 2>/dev/null) || return 0
+    report_row certificates "$KUBERNETES" "$(date -ud "${expiry#*=}" +%F)"
+    check_expiry "$KUBERNETES" "${expiry#*=}"
+}
+
+# --- a server or an agent of Kubernetes ------------------------------------------------------------------------------
+# Owns its health and its report.
+
+# The token that encrypts the cluster's keys, as far as this server knows it.
+present_token() {
+    cat "$K8S_STATE/new-token" "$K8S_DATA/server/token" 2>/dev/null | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
+}
+
+token_changes() {
+    local present wanted=${SECRET_VALUES[KUBERNETES_TOKEN]-}
+    [ "$K8S_ROLE" = server ] && has_joined && present=$(present_token) && [ -n "$present" ] && [ "$present" != "${wanted#K10*::server:}" ]
+}
+
+is_founding() { [ -n "$K8S_ETCD" ] && has_applied "$KUBERNETES" definition && ! grep -qs '^server:' "$K8S_JOIN_FILE"; }
+
+# Completes the health check of the unit. The programs of the earlier version can still answer after an upgrade.
+kubernetes_is_well() {
+    local told wanted version ready
+    wanted=$(installed_setting K8S_VERSION)
+    if [ "$K8S_ROLE" = server ]; then
+        told=$(ask_api get --raw=/readyz 2>&1) || { WHY="its API server is not ready: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
+        [[ $(ask_api get --raw=/version 2>&1) == *\""${wanted%+*}"[+\"]* ]] || { WHY="its API server is not $wanted yet" && return 1; }
+    fi
+    told=$(ask_api get node "$(installed_setting K8S_NODE)" \
+        -o 'jsonpath={.status.nodeInfo.kubeletVersion} {range .status.conditions[?(@.type=="Ready")]}{.status} {.message}{end}' 2>&1) ||
+        { WHY="its node cannot be read: $(tail -n1 <<<"$told" | cut -c-200)" && return 1; }
+    read -r version ready told <<<"$told"
+    if [ "${version%+*}" != "${wanted%+*}" ]; then
+        WHY="its kubelet is $version, and not $wanted yet"
+    elif [ "$ready" != True ]; then
+        WHY="its node is not Ready: $told"
+    else
+        return 0
+    fi
+    return 1
+}
+
+# The program ends and starts again until the cluster accepts it, so an end is no failure yet.
+why_it_retries() { # UNIT
+    local line
+    line=$(read_journal "$1" -n 30 2>/dev/null | grep -i fatal | tail -n1 | without_secrets)
+    WHY="it stops and tries again${line:+: ${line#*msg=}}"
+}
+
+chart_files() { compgen -G "$HERE/charts/*.yaml" | sort; }
+
+with_secrets() { insert_secrets <"$1" && printf %s "$FILLED"; } # FILE
+
+# The cluster holds this digest once the charts run, so the record survives each server, and a restore takes it back.
+charts_digest() {
+    local file
+    chart_files | while IFS= read -r file; do with_secrets "$file"; done | sha256sum | cut -d' ' -f1
+}
+
+charts_are_applied() {
+    [ -z "$(chart_files)" ] || [ "$(ask_api -n kube-system get configmap rancher-gen -o 'jsonpath={.data.charts}' 2>/dev/null)" = "$(charts_digest)" ]
+}
+
+# --- the records of Kubernetes ---------------------------------------------------------------------------------------
+# Owns their folder.
+
+# It has the downloaded release, earlier tokens, the log of a restore, and these marks of unfinished work: `stopped` for a restore,
+# `leaving`, and the `new-token`.
+K8S_STATE=$STATE/kubernetes
+
+# --- the program and the API of Kubernetes ---------------------------------------------------------------------------
+# Owns the questions to them, and about the processes of pods.
+
+kube() { # ARGUMENTS of kubectl. An agent may only read its own node
+    local program=("$K8S_DATA/bin/kubectl") config=$K8S_ETC/$K8S_PROGRAM.yaml
+    if [ "$K8S_PROGRAM" = k3s ]; then program=("$K8S_BINARY" kubectl); fi
+    if [ "$K8S_ROLE" = agent ]; then config=$K8S_DATA/agent/kubelet.kubeconfig; fi
+    "${program[@]}" --kubeconfig "$config" --cache-dir /run/rancher-gen-kubectl "$@" 8>&- # never empty
+}
+
+ask_api() { kube --request-timeout=10s "$@"; }
+
+version_of() { # PROGRAM
+    "$1" --version 2>/dev/null | sed -n '1s/^[^ ]* version \([^ ]*\).*/\1/p'
+}
+
+# The annotation of a node that a deployment has cordoned. Other cordons belong to an administrator, and stay.
+K8S_DRAINED=rancher-gen/drained
+
+list_nodes() { # [NAME]: name, address, Ready, version and the annotation, with | between them
+    ask_api get nodes ${1:+--field-selector "metadata.name=$1"} -o 'jsonpath={range .items[*]}{.metadata.name}|{.status.addresses[?(@.type=="InternalIP")].address}|{.status.conditions[?(@.type=="Ready")].status}|{.status.nodeInfo.kubeletVersion}|{.metadata.annotations.'"$K8S_DRAINED"'}{"\n"}{end}'
+}
+
+descendants() { # PID
+    local child
+    grep -lsx "PPid:$TAB$1" /proc/[0-9]*/status | cut -d/ -f3 | while read -r child; do echo "$child" && descendants "$child"; done
+}
+
+pod_processes() { # [shims]
+    local pid
+    grep -lsx containerd-shim /proc/[0-9]*/comm | cut -d/ -f3 | while read -r pid; do
+        grep -qsa /run/k3s/containerd/ "/proc/$pid/cmdline" || continue
+        if [ -n "${1-}" ]; then echo "$pid"; fi
+        descendants "$pid"
+    done
+}
+
+etcd_inode() { stat -c %i "$K8S_DATA/server/db/etcd" 2>/dev/null; }
+
+# Succeeds if this machine was a member of a cluster. A server ignores the address to join as soon as it has this data.
+has_joined() {
+    if [ -n "$K8S_ETCD" ]; then [ -d "$K8S_DATA/server/db/etcd/member/wal" ]; else [ -s "$K8S_DATA/agent/client-kubelet.crt" ]; fi
+}
+
+lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-selinux" >/dev/null 2>&1; } # PROGRAM
+
+# --- the list of checks ----------------------------------------------------------------------------------------------
+# Owns their order. `deploy`, `status` and the alerts all read their problems.
+
+# Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
+CHECKS='check_promises check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
+
+check_promises() {
+    # An inspection compares the firewall with the new rules anyway, and the memory does not affect its plan.
+    if [ "$ACTION" != inspect ]; then
+        check_firewall
+        check_memory
+    fi
+    check_docker_rules
+    check_data
+    check_builds
+    check_timers
+}
+
+run_checks() {
+    local check
+    if is_installed; then for check in $CHECKS; do "$check"; done; fi
+}
+
+# --- the age of backups ----------------------------------------------------------------------------------------------
+# Owns the check of the times that backup.sh has recorded.
+
+check_backups() {
+    local path service repository overdue proven AGE
+    for path in "$ETC"/backups/*/backup.conf; do
+        [ -e "$path" ] || continue
+        service=${path%/*} service=${service##*/}
+        repository=$(backup_setting "$ETC" "$service" REPOSITORY) overdue=$(backup_setting "$ETC" "$service" OVERDUE)
+        backup_age "$service" proven "$repository"
+        proven=${AGE/#-*/null}
+        if ! backup_age "$service" last "$repository"; then
+            if is_older "@$(stat -c %Y "$path")" "$overdue"; then problem backup "$service" "$service has never had a backup"; fi
+        elif [ "$AGE" -lt 0 ]; then
+            problem backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
+            AGE=0
+        elif [ "$AGE" -gt "$overdue" ]; then
+            problem backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+        fi
+        report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
+    done
+    for service in $(unfinished_restores); do problem restore "$service" "a restore of $service has not finished"; done
+}
+
+# --- the promise about the version -----------------------------------------------------------------------------------
+# Owns the check of the running builds. A boot starts whatever a tag names by then.
+
+check_builds() {
+    local name id build version command
+    if [ ! -e "$ETC/guard.sh" ]; then
+        report_row problems record - "an earlier release has installed it, so its builds are not recorded, and nothing guards its firewall and its data. To change that: $(operator_command deploy)"
+    fi
+    if ! has_running_builds || docker_is_stopped || ! can_ask_docker; then return; fi
+    while read -r name id build; do
+        if ! facts_of "$name" || [ "${FACT[image_id]}" = "$id" ]; then continue; fi
+        # A build can have several ids.
+        read_images "${FACT[image_id]}"
+        if [ "${BUILD_OF[${FACT[image_id]}]-}" = "$build" ]; then continue; fi
+        command=$(operator_command deploy)
+        # After a deployment that failed or skipped a node, a rollback would take all nodes back.
+        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
+        broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
+            'To bring the nodes to one known version' "$command"
+    done < <(running_builds)
+}
+
+# --- the promise about the data -----------------------------------------------------------------------------------------
+# Owns the problems of services that lack their recorded data, or run on other data.
+
+check_data() {
+    local service folder path state hidden='' mount
+    if ! has_used_data || ! has_identities; then return; fi
+    if has_engine && mount=$(missing_mount_of_docker); then
+        broken_promise data docker "$mount is not mounted, so Docker lacks its containers and volumes. It does not start without them" \
+            'Attach the disk, and run there' "mount $mount"
+        return
+    fi
+    # shellcheck disable=SC2046
+    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $(installed_containers names)); fi
+    while IFS=$TAB read -r service folder; do
+        if ! recorded_identity "$folder" >/dev/null || ! path=$(path_if_known "$folder"); then continue; fi
+        state=$(state_of_data "$folder" "$path")
+        # A container can have the only copy of some writes. No advice may replace that, so it comes first.
+        check_containers "$service" "$folder" "$state" "$hidden" || continue
+        check_folder "$service" "$folder" "$state" "$path"
+    done < <(used_data)
+}
+
+# Fails if it has reported a problem.
+check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
+    local name folder view place code=0
+    while IFS=$TAB read -r name folder view; do
+        if [ "$folder" != "$2" ] || [ "$(service_of "$name")" != "$1" ]; then continue; fi
+        place=$(place_of "$2")
+        if [ "$3" = recorded ]; then
+            broken_promise mount "$name" "$name does not see the data in $place, because it started before that folder was there. It gets no backup, and a restart hides its writes so far" \
+                "Copy any that you need from $view, and then run there" "docker restart $name"
+        elif [ "$3" != unmounted ] && ! is_empty "$view"; then
+            broken_promise mount "$name" "$name still has its data, but that is no longer the folder in $place. It gets no backup, and a restart would take that data away" \
+                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data"
         else
             continue
         fi
-        report_row versions "$name" "$(first_version "$text")" "$state"
-    done
+        code=1
+    done < <(printf '%s\n' "$4")
+    return "$code"
 }
 
-# --- the data disk --------------------------------------------------------------------------------------------------
-# Owns the call of disk.sh.
-
-# The disk comes before the engine, the jobs and any copied data, which can all write into its folder.
-mount_disk() {
-    local told line
-    if [ ! -e "$HERE/disk.sh" ]; then return; fi
-    told=$(bash "$HERE/disk.sh" check 2>&1) || die "${told#disk.sh: }"
-    # A deployment prepares such a node in a step of its own.
-    if disk_is_new; then report pull true; fi
-    if [ -n "$DRY" ]; then return; fi
-    if lacks_nvme_tool; then install_packages; fi
-    waiting_for 'the data disk' '' change_quietly bash "$HERE/disk.sh" || die "${told#disk.sh: }"
-    while IFS= read -r line; do say "  $line"; done < <(grep . <<<"$told")
-}
-
-disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
-
-lacks_nvme_tool() { [ -e "$HERE/disk.sh" ] && [ -e /dev/nvme0 ] && ! command -v nvme >/dev/null 2>&1; }
-
-# --- before anything is changed -----------------------------------------------------------------------------------
-# Owns the checks of the host, and the preparations that change no service.
-
-# A unit that runs a file which was not rendered would only fail later.
-units_are_whole() {
-    local unit line path pattern="($ETC/[^ ]*)(.*)"
-    for unit in $(here); do
-        case $unit in rancher-gen-run@* | rancher-gen-job@*) continue ;; esac
-        while IFS= read -r line; do
-            [[ $line == Exec* ]] || continue
-            while [[ $line =~ $pattern ]]; do
-                path=${BASH_REMATCH[1]} line=${BASH_REMATCH[2]}
-                is_planned "$path" || die "$unit runs $path, which was not rendered: render compose files and units together"
-            done
-        done <"$HERE/systemd/$unit"
-    done
-}
-
-# Separate networks can have the same addresses, so an address does not tell staging from production.
-right_environment() {
-    if [ ! -s "$STATE/environment" ] || [ "$(cat "$STATE/environment")" = "$ENVIRONMENT" ]; then return; fi
-    die "this host belongs to the environment $(cat "$STATE/environment"), and these files are for ${ENVIRONMENT:-a topology without environments}. Nothing was changed. To reassign the host on purpose, remove $STATE/environment"
-}
-
-right_host() {
-    local address
-    right_environment
-    if [ -n "$ANY_HOST" ]; then return; fi
-    for address in $ADDRESSES; do
-        if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
-    done
-    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); --any-host skips this check"
-}
-
-engine_answers() { has_engine && { [[ ${FACTS[*]-} == *'|'* || -n ${OWN[*]-} ]] || docker ps -q >/dev/null 2>&1; }; }
-
-# Without SELinux, getsebool is missing or fails.
-set_selinux_booleans() {
-    local name
-    for name in $SELINUX_BOOLEANS; do
-        if [[ $(getsebool "$name" 2>/dev/null) == *' off' ]]; then run setsebool -P "$name" on; fi
-    done
-}
-
-ufw_blocks() {
-    local status
-    command -v ufw >/dev/null && status=$(ufw status verbose 2>/dev/null) && [[ $status == 'Status: active'* && $status != *'allow (incoming)'* ]]
-}
-
-# A packet has to pass both firewalls. The rules of ufw belong to the administrator and can be right, so this is only a note.
-tell_ufw() {
-    ufw_blocks || return 0
-    say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. The rendered docs/nodes/$NODE.md lists the ports. Once the rendered firewall is loaded, \`ufw disable\` leaves the filtering to it"
-}
-
-firewall_can_load() {
-    local told line
-    if ! told=$(bash "$HERE/iptables/firewall.sh" check 2>&1); then
-        echo "$told" >&2
-        die "the firewall could not be loaded here, and nothing was changed"
-    fi
-    while IFS= read -r line; do say "  note: $line"; done < <(sed -n 's/^rancher-gen firewall: //p' <<<"$told")
-}
-
-needed() {
-    local program mounts_are_checked=yes
-    for program in sha256sum systemctl flock; do
-        command -v "$program" >/dev/null 2>&1 || die "$program is missing: install it first"
-    done
-    if ! live; then
-        processes_can_start
-        return
-    fi
-    secrets_are_there
-    alert_urls_are_valid
-    backups_stay_readable
-    certificates_are_valid
-    lego_is_usable
-    files_are_there
-    check_mounts || mounts_are_checked=''
-    kubernetes_can_start
-    if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
-    install_kernel_modules
-    mount_disk
-    install_engine
-    install_packages
-    restic_is_usable
-    fetch_release
-    set_selinux_booleans
-    if [ -z "$mounts_are_checked$DRY" ]; then check_mounts finally; fi
-    discard_cut_transfer
-    provide_pinned_builds
-    built_images_are_there
-    # The remaining checks are slow. An installed folder has passed them, and a deployment needs them once.
-    if [ "$ACTION" = inspect ] && ! changed && [ -z "${RESULT[pull]-}" ] && [ -e "$STATE/folder/healthy" ]; then return; fi
-    if [ -n "$HOLDER" ] && [ -e "$HERE.checked" ]; then return; fi
-    # The remaining checks need the packages.
-    if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
-    processes_can_start
-    sysctls_exist
-    if grep -qs 'openssl s_client' "$HERE/health.sh" && ! command -v openssl >/dev/null; then
-        die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
-    fi
-    # Without Docker, this is a dry run.
-    if [ -n "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! $COMPOSE version >/dev/null 2>&1; then
-        die "\`$COMPOSE\` does not work here, and nothing was changed. $(compose_package)"
-    fi
-    # Docker's packages bring iptables.
-    if [ -n "$NEW_RULES" ] && [ -e "$HERE/iptables/firewall.sh" ] && { [ -z "$DRY" ] || [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; }; then
-        firewall_can_load
-    fi
-    images_are_there
-    if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
-}
-
-# Files that units or containers need and that only a person can put there.
-absent_files() {
-    local stack path name
-    for stack in $(needed_stacks); do
-        for path in $(setting AssertPathExists "rancher-gen-$stack.service"); do
-            if [ "$path" = "$SECRETS_FILE" ] && [ -s "$NEW_SECRETS" ]; then continue; fi
-            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then echo "$path"; fi
-        done
-        # Docker would make a folder of that name, and the container would fail.
-        if [ ! -e "$HERE/mounted" ]; then continue; fi
-        while IFS=$TAB read -r path name; do
-            if ! containers_of "$stack" | grep -qxF -- "$name"; then continue; fi
-            if [ ! -e "$ROOT$path" ]; then
-                echo "$path"
-            elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
-                echo "$path (now an empty folder, which Docker made: rmdir it first)"
-            fi
-        done <"$HERE/mounted"
-    done | sort -u
-}
-
-files_are_there() {
-    local absent
-    absent=$(absent_files)
-    if [ -z "$absent" ]; then return; fi
-    echo "install.sh: $KIND of this node need files that are not here:" >&2
-    printf '%s\n' "$absent" | sed 's/^/  /' >&2
-    die "nothing was changed. Put them there, then run this again"
-}
-
-# --- read-only mounts ------------------------------------------------------------------------------------------------
-# Owns the check that their sources exist. Docker would create an empty folder, and the service would look healthy.
-
-# Prints the paths that the services and the certificates of this folder create.
-written_paths() {
-    local row kind source
-    for row in "${MOUNTS[@]}"; do # never empty
-        IFS=: read -r _ _ kind source <<<"$row"
-        if [ "$kind" != read-only ]; then echo "$source"; fi
-    done
-    cut -f2 "$HERE/data" 2>/dev/null
-    certificate_list | cut -f5
-}
-
-will_be_created() { # PATH
-    local path
-    case ${1#/var}/ in
-    /run/docker* | /run/containerd/* | /lib/docker/*) return 0 ;;
-    # systemd creates the folders for sockets and logs when a unit starts.
-    /run/* | /log/*) if [ -n "$PROCESSES" ]; then return 0; fi ;;
-    esac
-    if is_planned "$1" || [[ "${NEW[*]-}" == *"  $1/"* ]]; then return 0; fi
-    while IFS= read -r path; do
-        if [[ $path == /* && ($path/ == "$1"/* || $1 == "$path"/*) ]]; then return 0; fi
-    done < <(written_paths)
-    return 1
-}
-
-missing_mounts() {
-    local row name kind source stack
-    for row in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
-        IFS=: read -r name _ kind source <<<"$row"
-        if [[ $kind != read-only || $source != /* || -e $source ]] || will_be_created "$source"; then continue; fi
-        for stack in $(needed_stacks); do
-            if has_line "$(containers_of "$stack")" "$name"; then echo "$name mounts $source read-only, but it does not exist"; fi
-        done
-    done
-}
-
-# Fails if it is too early to tell, because a package or the data disk can still bring a folder.
-check_mounts() { # [finally]
-    local missing line
-    missing=$(missing_mounts)
-    if [ -z "$missing" ]; then return; fi
-    if [ -z "${1-}" ] && { [ -n "${PROCESSES:+$(missing_packages)}" ] || disk_is_new; }; then return 1; fi
-    if refuses missing-mount; then
-        die "no service was changed, because files are missing on $NODE:
-  ${missing//$'\n'/$'\n'  }
-Put them there, or list them under \`files\` of the service. To start with an empty folder, add --accept missing-mount"
-    fi
-    while IFS= read -r line; do say "  note: $line, so Docker creates an empty folder"; done <<<"$missing"
-}
-
-# --- the owners of new named volumes ---------------------------------------------------------------------------------
-# Owns their creation for a user other than root. A volume that has files keeps its owner.
-#
-# Docker creates a volume for root. Whenever it creates a container while the volume is empty, it copies the image's folder
-# at that place into the volume, with its owner. Most images of applications have no such folder, or one of root.
-
-# This container is created to look into an image, and never starts.
-SAMPLE=rancher-gen-volume-sample
-
-# Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
-# The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
-mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
-
-# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
-next_image_of() { # CONTAINER
-    local row stack name image build
-    for row in "${CONTAINERS[@]}"; do # never empty
-        read -r stack name image <<<"$row"
-        if [ "$name" != "$1" ] || ! has_line "$(needed_stacks)" "$stack"; then continue; fi
-        # The tag can still name the running build.
-        build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
-        if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
-        docker inspect --type=image -f '{{.Id}}' "$image" 2>/dev/null
-        return
-    done
-    return 1
-}
-
-remove_sample() { docker rm -fv "$SAMPLE" >/dev/null 2>&1 || true; }
-
-create_sample() { # IMAGE [OPTIONS of `docker create`]
-    remove_sample
-    docker create --name "$SAMPLE" --net none "${@:2}" "$1" true >/dev/null 2>&1
-}
-
-sample_file() { docker cp -L "$SAMPLE:$1" - 2>/dev/null | tar -xOf - 2>/dev/null; } # PATH
-
-# Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
-ids_in_image() { # IMAGE USER[:GROUP]
-    local user group uid gid
-    IFS=: read -r user group <<<"$2"
-    create_sample "$1" || return
-    read -r uid gid < <(sample_file /etc/passwd | awk -F: -v user="$user" '$1 == user || $3 == user { print $3, $4; exit }')
-    if [[ $user =~ ^[0-9]+$ ]]; then uid=$user; fi
-    if [[ $group =~ ^[0-9]+$ ]]; then
-        gid=$group
-    elif [ -n "$group" ]; then
-        gid=$(sample_file /etc/group | awk -F: -v group="$group" '$1 == group { print $3; exit }')
-    fi
-    remove_sample
-    [[ $uid:${gid:=0} =~ ^[0-9]+:[0-9]+$ ]] && echo "$uid:$gid"
-}
-
-# Prints UID:GID of the first writer that is not root.
-writer_of_volume() { # VOLUME
-    local name writer image user ids
-    while IFS=$TAB read -r _ name writer _; do
-        if [[ $writer != user=* ]] || ! image=$(next_image_of "$name"); then continue; fi
-        user=${writer#user=}
-        if [ -z "$user" ]; then user=$(docker inspect --type=image -f '{{.Config.User}}' "$image" 2>/dev/null); fi
-        case ${user%%:*} in '' | 0 | root) continue ;; esac
-        if ids=$(change ids_in_image "$image" "$user") && [[ $ids != 0:* ]]; then echo "$ids" && return; fi
-    done < <(mounts_of_volume "$1")
-    return 1
-}
-
-can_write() { # UID:GID FOLDER
-    local uid gid mode
-    read -r uid gid mode < <(stat -c '%u %g %A' "$2")
-    if [ "$uid" = "${1%:*}" ]; then
-        [[ $mode == ??w* ]]
-    elif [ "$gid" = "${1#*:}" ]; then
-        [[ $mode == ?????w* ]]
+check_folder() { # SERVICE FOLDER STATE PATH
+    local mount place next_step
+    if [ "$3" = recorded ]; then return; fi
+    place=$(place_of "$2")
+    if [ -e "$ETC/backups/$1" ]; then
+        next_step=('If no disk has it, restore it' "$(operator_command restore "$1")")
     else
-        [[ $mode == ????????w* ]]
+        next_step=('Put the data back there. Or give up this one folder, and start with it empty' "$(operator_command deploy "--leave $1")")
     fi
-}
-
-# Lets Docker copy the folder of each image now, and corrects the owner afterwards.
-outlast_copies() { # VOLUME FOLDER UID:GID
-    local name mount image
-    while IFS=$TAB read -r _ name _ mount; do
-        if [ -n "$(ls -A "$2")" ] || ! image=$(next_image_of "$name"); then continue; fi
-        create_sample "$image" -v "$mount"
-        remove_sample
-        if can_write "$3" "$2"; then continue; fi
-        # Docker copies nothing into a volume with an entry. Checks for empty folders ignore this name, because a new disk has it too.
-        if [ -z "$(ls -A "$2")" ]; then mkdir "$2/lost+found" || return; fi
-        chown -hR "$3" "$2" || return
-    done < <(mounts_of_volume "$1")
-}
-
-give_volume() { # VOLUME
-    local folder owner
-    folder=$(locate_data "$1") || return 0
-    if [ -n "$folder" ] && [ -n "$(ls -A "$folder")" ]; then return; fi
-    owner=$(mounts_of_volume "$1" | sed -n "1s/.*${TAB}owner=\([0-9:]*\)$TAB.*/\1/p")
-    if [ -z "$owner" ]; then
-        # A dry run creates no container, so it cannot look into an image.
-        if [ -n "$DRY" ] || { [ -n "$folder" ] && [ "$(stat -c %u "$folder")" != 0 ]; }; then return; fi
-        owner=$(writer_of_volume "$1") || return 0
-    fi
-    if [ -z "$folder" ]; then
-        run docker volume create --name "$1"
-        if [ -n "$DRY" ] || ! folder=$(locate_data "$1"); then return 0; fi
-    fi
-    if can_write "$owner" "$folder"; then return; fi
-    run chown "$owner" "$folder"
-    if [ -n "$DRY" ]; then mark_changed; fi
-    change outlast_copies "$1" "$folder" "$owner" || die "the volume $1 cannot be given to the user $owner"
-}
-
-# A held service can still be waiting for a copy of its data, which needs an empty volume. So can a job that has not had its turn.
-give_volumes() { # [CONTAINER]: only those of this one
-    local volume name seen=' '
-    if [ ! -e "$HERE/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
-    while IFS=$TAB read -r volume name _; do
-        if [ "$name" != "${1-$name}" ] || [[ $seen == *" $volume "* ]]; then continue; fi
-        if [ "$#" = 0 ] && { is_held "$name" || [ "$(job_field "$name" 3)" = once ]; }; then continue; fi
-        give_volume "$volume" </dev/null
-        seen+="$volume "
-    done <"$HERE/volumes.list"
-}
-
-# --- units --------------------------------------------------------------------------------------------------------
-# Owns the modes and stacks of this folder, the links that enable units, and the loading of the firewall.
-# Shares: FIREWALL_IS_LOADED
-
-units() { # TARGETS on standard input: the names of the units among them
-    sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"
-}
-
-setting() { # NAME UNIT: the values of a setting
-    sed -n "s/^$1=//p" "$HERE/systemd/$2"
-}
-
-here() { # the names of the units of this folder that are installed
-    local target of_processes=''
-    if [ -n "$PROCESSES" ]; then of_processes=$(process_targets); fi
-    for target in "${NEW[@]##*  }"; do # never empty
-        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then echo "${target##*/}"; fi
-    done
-}
-
-can_be_enabled() { # UNIT
-    file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
-}
-
-choose_mode() {
-    if [ -z "$MODE" ]; then
-        MODE=$(installed_mode)
-        case " $MODES " in *" $MODE "*) ;; *) MODE=${MODES%% *} ;; esac
-    fi
-    case " $MODES " in
-    *" $MODE "*) ;;
-    *) die "$NODE has no mode $MODE; it has: $MODES" ;;
-    esac
-}
-
-# The stacks that run in the chosen mode. Each has a unit, a compose file and a project of its name.
-started_stacks() {
-    local line unit
-    if [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then return; fi
-    while IFS= read -r line; do
-        [[ $line == Wants=* ]] || continue
-        for unit in ${line#Wants=}; do
-            unit=${unit#rancher-gen-}
-            if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
-        done
-    done <"$HERE/systemd/rancher-gen-$MODE.target"
-}
-
-has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
-
-# For a short file, this is much faster than the start of grep.
-file_has_line() { # FILE LINE
-    local text=''
-    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
-    has_line "$text" "$2"
-}
-
-# systemd goes on listing a failed unit after its file is gone.
-reset_failed_units() { change systemctl -q reset-failed "$@" 2>/dev/null || true; } # UNITS
-
-# Stops a unit and its containers, and disables it.
-retire() { # UNIT
-    local project
-    # The engine would stop with its firewall or its disk.
-    if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
-        attempt systemctl stop "$1"
-        reset_failed_units "$1"
-        project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
-        if [ -n "$project" ]; then remove_containers "$project"; fi
-    fi
-    if can_be_enabled "$1"; then attempt "${SYSTEMCTL[@]}" disable "$1"; fi
-}
-
-# Enables or disables a unit, and mentions it if that changes something. `read_links` has to follow.
-HAS_NEW_LINKS=''
-set_enabled() { # enable|disable UNIT
-    local told
-    if [ -z "$DRY" ]; then
-        told=$(change "${SYSTEMCTL[@]}" "$1" "$2" --no-reload 2>&1) || die "this failed: systemctl $1 $2: $told"
-        if [ -z "$told" ]; then return; fi
-        HAS_NEW_LINKS=yes
-    fi
-    say "  systemctl $1 $2"
-}
-
-# systemd reads all its units again, so this happens once for all links.
-read_links() {
-    if live && [ -n "$HAS_NEW_LINKS" ]; then change systemctl daemon-reload || die "this failed: systemctl daemon-reload"; fi
-    HAS_NEW_LINKS=''
-}
-
-enable_units() {
-    local unit action state
-    for unit in $(here); do
-        if ! can_be_enabled "$unit"; then continue; fi
-        case $unit in
-        "rancher-gen-$MODE.target") action=enable ;;
-        *.target) action=disable ;;
-        *) action=enable ;;
-        esac
-        # A deployment touches only the links that change.
-        if ! reloads_units; then
-            if unit_is_enabled "$unit"; then state=enable; else state=disable; fi
-            if [ "$state" = "$action" ]; then continue; fi
+    case $3/$(need_for "$1" "$2") in
+    unmounted/*)
+        mount=$(missing_mount_of "$4")
+        broken_promise data "$1" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
+            'Attach the disk, and run there' "mount $mount"
+        ;;
+    empty/own) broken_promise data "$1" "the data of $1 in $place is gone. It does not start without it, and gets no backup" "${next_step[@]}" ;; # never empty
+    empty/) broken_promise data "$1" "the data of $1 in $place is gone. Nothing keeps it from starting empty" "${next_step[@]}" ;; # never empty
+    empty/member)
+        broken_promise data "$1" "the data of $1 in $place is gone. This member does not start without it" \
+            'To start it with a copy from the other members' "$(operator_command deploy)"
+        ;;
+    replaced/own)
+        # The installation records the new folder.
+        if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
+        if [ -e "$ETC/backups/$1" ]; then
+            next_step[0]='If that folder is right, deploy again. Otherwise restore the data'
+        else
+            next_step=('Put the right data there, or keep this folder' "$(operator_command deploy)")
         fi
-        set_enabled "$action" "$unit"
-    done
-    read_links
-}
-
-# A deployment saves this time if no unit changes.
-reloads_units() { [ -z "$HOLDER" ] || [ -n "$INTERRUPTED" ] || [[ "${PUT[*]-} ${DROP[*]-}" == *"$UNITS"/* ]]; }
-
-# --- the firewall -------------------------------------------------------------------------------------------------
-
-FIREWALL_IS_LOADED='firewall loaded'
-
-waits_for_confirmation() { live && [ -e "$STATE/firewall/unconfirmed" ]; }
-
-# Succeeds if rules have to be loaded: they are new, or an interrupted run did not come so far.
-firewall_changes() {
-    if [ -z "$WAY_BACK" ] && waits_for_confirmation; then return 0; fi
-    if ! live || [ ! -e "$HERE/iptables/firewall.sh" ]; then return 1; fi
-    if [ -n "$NEW_RULES" ] || ! bash "$FIREWALL" status >/dev/null 2>&1; then return 0; fi
-    [ -n "$INTERRUPTED" ] && ! grep -qsxF "$FIREWALL_IS_LOADED" "$UNFINISHED"
-}
-
-load_firewall() {
-    local words=() told
-    if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
-    say "  firewall.sh load ${words[*]-}"
-    # Its message about the confirmation would leave out the containers.
-    told=$(change bash "$FIREWALL" load ${words[@]+"${words[@]}"} 2>&1) || die "the firewall could not be loaded: $told"
-    write_file "$UNFINISHED" "$FIREWALL_IS_LOADED"
-}
-
-remind() { # [SECONDS]: until the old rules come back
-    store_options
-    report next '"confirm"'
-    report changed true
-    say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
-}
-
-# --- failed units ---------------------------------------------------------------------------------------------------
-# Owns the explanation of a unit that does not start.
-
-# Prints the failed units that a unit requires, directly or through other inactive ones.
-failed_dependencies() { # UNIT
-    local found=("$1") required next unit
-    for ((next = 0; next < ${#found[@]}; next++)); do
-        # systemctl can quote a name with a backslash, such as a mount's name.
-        required=$(systemctl show -p Requires -- "${found[next]}" 2>/dev/null | sed 's/"//g; s/\\\\/\\/g')
-        for unit in ${required#Requires=}; do
-            if [[ " ${found[*]} " == *" $unit "* ]] || systemctl -q is-active -- "$unit"; then continue; fi
-            found+=("$unit")
-            if [[ $(property "$unit" SubState) =~ ^(failed|auto-restart) ]]; then echo "$unit"; fi
-        done
-    done
-}
-
-show_journal() { # UNIT OPTIONS of journalctl
-    journalctl --sync 2>/dev/null
-    journalctl -u "$@" -o cat --no-pager 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
-}
-
-explain_dependencies() { # UNIT
-    local unit
-    for unit in $(failed_dependencies "$1"); do
-        echo "install.sh: $1 requires $unit, which has failed. Its last lines:" >&2
-        # It can have failed during the boot, before this run.
-        show_journal "$unit" -b -n 20
-    done
-}
-
-explain_unit() { # UNIT
-    echo "install.sh: $1 failed. Its last lines:" >&2
-    show_journal "$1" --since "$BEGAN"
-    explain_dependencies "$1"
-}
-
-unit_failed() { # UNIT
-    explain_unit "$1"
-    advise
-}
-
-# --- containers ---------------------------------------------------------------------------------------------------
-# Owns the start, the restart and the removal of containers.
-
-project_of() { # STACK
-    local name=${1,,}
-    echo "rancher-gen-${name//./-}"
-}
-
-in_project() { # PROJECT: the ids of its containers
-    local label
-    # docker-compose before 1.21 leaves out the dashes.
-    for label in "$1" "${1//-/}"; do docker ps -aq --filter "label=com.docker.compose.project=$label" 2>/dev/null; done
-}
-
-containers_of() { # STACK: the names of the containers that it should have
-    local row
-    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
-        if [ "${row%% *}" = "$1" ]; then row=${row#* } && echo "${row%% *}"; fi
-    done
-}
-
-name_of() { # ID
-    docker inspect -f '{{.Name}}' "$1" | tr -d /
-}
-
-# Stops and removes a container; the engine would start a stopped one when it starts itself. With an anonymous volume it
-# stays: nothing else tells whose data that is, and a later container of this name uses it again.
-remove_container() { # ID
-    local name policy told
-    name=$(name_of "$1")
-    if [ -z "$(anonymous_volumes "$name")" ]; then
-        say "  remove the container $name"
-        { waiting_for "$name to stop" '' change_quietly docker stop "$1" && change_quietly docker rm "$1"; } ||
-            die "the container $name cannot be removed: $told"
-        return
-    fi
-    read -r policy < <(docker inspect -f '{{.State.Running}}/{{.HostConfig.RestartPolicy.Name}}' "$1")
-    case $policy in false/always | false/on-failure | true/*) ;; *) return ;; esac
-    say "  stop the container $name and keep it: it has data in an anonymous volume"
-    waiting_for "$name to stop" '' change_quietly docker stop "$1"
-    # Docker before 1.11 cannot change it. A removed container leaves its volumes.
-    change_quietly docker update --restart=unless-stopped "$1" || change docker rm -f "$1" >/dev/null
-}
-
-remove_containers() { # PROJECT
-    local id
-    for id in $(in_project "$1"); do remove_container "$id"; done
-}
-
-# Removes the containers of services that left this node or have another name now.
-remove_others() { # STACK
-    local id name wanted=''
-    for name in $(containers_of "$1"); do
-        if facts_of "$name"; then wanted+=" ${FACT[id]}"; fi
-    done
-    for id in $(in_project "$(project_of "$1")"); do
-        if [[ $wanted == *" $id"* ]]; then continue; fi
-        # An interrupted start can have left it under another name, which its unit corrects.
-        name=$(name_of "$id" | sed 's/^[0-9a-f]\{12\}_//')
-        if is_held "$name" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
-        # `docker compose run` made it for a person.
-        if [ "$(docker inspect -f '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$id")" = True ]; then continue; fi
-        remove_container "$id"
-    done
-}
-
-# The containers of the stacks that run.
-started_containers() {
-    local stack
-    for stack in $(started_stacks); do containers_of "$stack"; done
-}
-
-snapshot() { # CONTAINERS: prints the name, the id and the start time of each
-    local name
-    for name; do
-        if facts_of "$name"; then echo "$name ${FACT[id]} ${FACT[started]}"; fi
-    done
-}
-
-newer() { # PATH EPOCH: whether the file changed since; rsync and cp keep only the other time
-    [ -e "$1" ] && [ "$(stat -c %Z "$1")" -gt "$2" ]
-}
-
-# Such a unit cannot reload its containers: they stop together and start together.
-supervises() { # UNIT
-    ! grep -q '^ExecReload=' "$UNITS/$1"
-}
-
-# Restarts a supervising unit only if its file or the secrets are newer than its start, or for another build.
-change_stack() { # STACK
-    local unit=rancher-gen-$1.service since
-    if supervises "$unit"; then
-        since=$(date -d "$(TZ=UTC systemctl show -p ActiveEnterTimestamp "$unit" | cut -d= -f2)" +%s 2>/dev/null) || since=0
-        if newer "$(compose_file_of "$unit")" "$since" || newer "$SECRETS_FILE" "$since" || has_rebuilt_container "$1"; then
-            control restart "$unit"
-        fi
-        return
-    fi
-    # It changes containers whose description or secrets have changed, starts those that do not run, and leaves the others alone.
-    control reload "$unit"
-}
-
-control() { # ACTION UNIT: ends when systemd has done it
-    # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
-    case $1 in
-    start) if [ "$ACTION" != inspect ] && ! systemctl -q is-active "$2"; then say "  systemctl $1 $2"; fi ;;
-    *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
-    esac
-    waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
-    # Somebody restarts the unit at the same time: then that is what to wait for.
-    case $(systemctl is-active "$2") in
-    activating | deactivating | reloading)
-        announce_wait "$2, which is being restarted by somebody else"
-        change systemctl start "$2" && return
+        broken_promise data "$1" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" "${next_step[@]}" # never empty
         ;;
     esac
-    unit_failed "$2"
 }
 
-change_containers() {
-    local stack unit
-    for stack in $(started_stacks); do
-        # The plan of a deployment has these removals from the installed files.
-        if [ "$ACTION" != inspect ] && ! keeps_containers; then remove_others "$stack"; fi
-    done
-    remove_old_networks
-    change_processes early
-    for unit in $(here); do
-        case $unit in
-        *.timer) control start "$unit" ;;
-        # Elsewhere, the target of the mode starts it.
-        rancher-gen-firewall.service) has_engine || control start "$unit" ;;
-        "$NETWORK") keeps_networks || change systemctl start "$unit" || unit_failed "$unit" ;;
+# Each call of Docker would wait for that disk too.
+refuse_missing_disk_of_docker() {
+    local mount
+    if ! live || ! has_engine || ! has_identities || ! mount=$(missing_mount_of_docker); then return 0; fi
+    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: mount $mount"
+}
+
+# --- full disks ------------------------------------------------------------------------------------------------------
+# Owns their check.
+
+FULL_PERCENT=90
+
+check_disks() {
+    local paths space inodes place
+    mapfile -t paths < <(
+        printf '%s\n' / /var/log /var/lib/{docker,docker/volumes,containerd,rancher} "$STATE"
+        sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' "$DAEMON" 2>/dev/null
+        used_data | cut -f2 | grep ^/
+    )
+    while read -r space inodes place; do
+        if [[ $space == *[0-9]% && ${space%\%} -ge $FULL_PERCENT ]]; then
+            problem disk "$place" "the disk at $place is $space full"
+        elif [[ $inodes == *[0-9]% && ${inodes%\%} -ge $FULL_PERCENT ]]; then
+            problem disk "$place" "the disk at $place has used $inodes of its inodes"
+        fi
+    done < <(df --output=pcent,ipcent,target "${paths[@]}" 2>/dev/null | sort -ub -k3) # never empty
+}
+
+# --- the firewall, and the rules of Docker ---------------------------------------------------------------------------
+# Owns their checks.
+
+check_firewall() {
+    local line fault='' repaired now
+    if [ ! -e "$FIREWALL" ]; then return; fi
+    while IFS= read -r line; do
+        case $line in
+        IPv?': loaded') ;;
+        IPv?': not loaded') fault='the firewall is not loaded' ;;
+        IPv?:*) : "${fault:=another program has changed the firewall}" ;;
+        *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
+        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
         esac
-    done
-    for stack in $(started_stacks); do
-        if systemctl -q is-active "rancher-gen-$stack.service"; then change_stack "$stack"; fi
-    done
-    if [ -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then control start "rancher-gen-$MODE.target"; fi
-    if [ -n "$DRY" ]; then return; fi
-    FACTS=()
-    for stack in $(started_stacks); do
-        unit=rancher-gen-$stack.service
-        if ! systemctl -q is-active "$unit"; then unit_failed "$unit"; fi
+    done < <(bash "$FIREWALL" status 2>/dev/null)
+    if [ -n "$fault" ]; then
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
+    fi
+    if repaired=$(time_of_firewall_repair); then
+        printf -v now '%(%s)T' -1
+        past_event "$((now - repaired))" gap firewall \
+            "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
+            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"
+    fi
+}
+
+# Only a start of Docker writes its chains, and that restarts the containers. So nothing here repairs them.
+check_docker_rules() {
+    has_engine || return 0
+    has_docker_rules
+    case $? in
+    0) return ;;
+    2) undecided docker - && return ;;
+    esac
+    docker_uses_iptables || return 0
+    broken_promise docker - "the iptables rules of Docker are gone. Containers can fail to connect out, to get their clients, and to start" \
+        'To write them again, which restarts the containers, run there' 'systemctl restart docker'
+}
+
+# --- sites in maintenance --------------------------------------------------------------------------------------------
+# Owns their report.
+
+# Someone has asked for the maintenance, so `status` shows it, and no alert is sent.
+check_maintenance() {
+    local site
+    while IFS= read -r site; do
+        report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
+    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
+}
+
+# --- memory -------------------------------------------------------------------------------------------------------------
+# Owns the report of low memory, and of the services that the kernel has killed for it.
+
+MEMORY_INFO=/proc/meminfo
+LOW_MEMORY_PERCENT=10
+
+check_memory() {
+    local percent
+    percent=$(awk '$1 == "MemTotal:" { total = $2 } $1 == "MemAvailable:" { print int(100 * $2 / total) }' "$MEMORY_INFO")
+    if [ "${percent:-100}" -lt "$LOW_MEMORY_PERCENT" ]; then
+        broken_promise memory - "only $percent% of its memory is available. The kernel will kill services when it runs out" \
+            'To find the largest ones, run there' 'systemd-cgtop -m -n 1'
+    fi
+    check_memory_kills
+}
+
+# Docker forgets a kill when it restarts the container, so this reads the kernel's log. Linux 4.19 and later name the control group.
+check_memory_kills() {
+    local kills name group last now time cause advice
+    kills=$(dmesg 2>/dev/null | sed -n 's/^\[ *\([0-9]*\).*oom-kill:constraint=\([A-Z_]*\).*task_memcg=\([^,]*\).*/\1 \2 \3/p')
+    if [ -z "$kills" ]; then return; fi
+    IFS=. read -r now _ </proc/uptime
+    for name in $(installed_processes) $(installed_containers names); do
+        if is_process "$name"; then
+            group=/$(process_setting "$ETC" "$name" unit)
+        elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
+            group=${FACT[id]}
+        else
+            continue
+        fi
+        last=$(grep -F -- "$group" <<<"$kills" | tail -n1)
+        if [ -z "$last" ]; then continue; fi
+        read -r time cause _ <<<"$last"
+        if [ "$cause" = CONSTRAINT_MEMCG ]; then
+            cause="$name had reached its memory limit" advice='Raise its mem-limit, and run'
+        else
+            cause='the node had no more memory' advice='Give the node more memory, or set mem-limit for its services and run'
+        fi
+        past_event "$((now - time))" memory "$name" \
+            "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost" \
+            "$advice" "$(operator_command deploy)"
     done
 }
 
-# Containers that started before their configuration files changed.
-waiting_for_restart() {
-    local stack name started
-    if [ ! -d "$ETC/files" ]; then return; fi
-    for stack in $(started_stacks); do
-        for name in $(containers_of "$stack"); do
-            if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
-            { facts_of "$name" && started=$(date -d "${FACT[started]}" +%s.%N); } || continue
-            if [ -n "$(find "$ETC/files/$name" -type f -newermt "@$started")" ]; then echo "$name"; fi
-        done
+# --- jobs, stand-ins and certificates --------------------------------------------------------------------------------
+# Owns their reports, which also find their problems.
+
+check_job() { # JOB FIELDS of its report, EXIT_CODE|''
+    local code reason='its last run was interrupted, or could not start'
+    # A deployment can have gone back to a version whose job had succeeded before.
+    if [[ $2 == *'"other-version":true'* && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
+    case $2 in
+    *'"paused":true'*) reason="its timer is stopped for a copy of data, until \`deploy\` has finished" ;;
+    *'"running":true'*)
+        # A frequent job can be running at every check, so the run before it counts.
+        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! code=$(code_of_previous_run "$1"); then
+            undecided job "$1" && return
+        fi
+        if [ "$code" = 0 ]; then return; fi
+        reason="its last run ended with exit code $code"
+        ;;
+    *'"timed-out":true'*) reason="its last run was stopped at its \`time-limit\`" ;;
+    *'"exit-code":0'*) return ;;
+    *'"exit-code":'*) reason="its last run ended with exit code $3" ;;
+    *'"started":'*) ;;
+    *) return ;;
+    esac
+    problem job "$1" "job $1: $reason"
+}
+
+report_jobs() {
+    local name began code version fields
+    # A service that waits for data has its reason in the report of health.
+    for name in $(on_hold); do
+        if is_held_back "$name"; then continue; fi
+        report_text held "$name"
+        service_problem "$name" 'it waits for an unfinished deployment'
+    done
+    for name in $(installed_jobs); do
+        fields="\"name\":\"$name\",\"image\":$(json "$(image_of_job "$name")")"
+        if is_paused "$name"; then fields+=',"paused":true'; fi
+        if job_is_running "$name"; then fields+=',"running":true'; fi
+        if read -r began code < <(last_run "$name"); then
+            fields+=",\"started\":\"$(date -ud "@$began" '+%F %T')\"${code:+,\"exit-code\":$code}"
+            if [ "$code" != 0 ] && has_timed_out "$name"; then fields+=',"timed-out":true'; fi
+            version=$(version_of_last_run "$name")
+            grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
+        fi
+        check_job "$name" "$fields" "${code-}"
+        report_item jobs "{$fields}"
     done
 }
 
-# The new configuration files can be the repair, and the restart of a broken container interrupts nothing.
-restart_broken() {
+report_stand_ins() {
     local name
-    for name in $(waiting_for_restart); do
-        # A single failed check can be chance.
-        is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
+    for name in $(stand_ins); do
+        report_text stand-ins "$name"
+        problem update "$name" "the update of $name has not finished, and its stand-in still runs"
+    done
+    for name in "${!FACTS[@]}"; do
+        if [ -e "$HERE/stand-ins/$name" ] && [ -n "$(anonymous_volumes "$name")" ]; then report_text with-anonymous-volumes "$name"; fi
     done
 }
 
-# If a container ends while the disk is full, Docker goes on listing it as running. Compose trusts that list, and never starts it.
-# An update of its settings corrects the list. A start could run a version or use data that this installation replaces.
-correct_listed_states() { # CONTAINERS
-    local name listed
+report_gates() {
+    if ! has_gates; then return; fi
+    report has-gates true
+    problem update haproxy 'a deployment has not finished, so the sites that either version closes stay closed'
+}
+
+# A plan needs the state for the new domains and the new directory.
+report_acme() {
+    local script=$ACME name state expiry problem account
+    if [ "$ACTION" = inspect ]; then script=$(new_acme); fi
+    if [ ! -e "$script" ]; then return; fi
+    if account=$(bash "$script" account); then report acme-account "$(json "$account")"; fi
+    while IFS=$TAB read -r name state expiry problem; do
+        report_row domains "$name" "$state" "${expiry#-}" "$problem"
+        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
+    done < <(bash "$script" status)
+}
+
+EXPIRY_DAYS=14
+
+check_expiry() { # NAME TIME
+    if is_older "$2" "-$((EXPIRY_DAYS * 86400))"; then
+        problem certificate "$1" "the certificate of $1 is valid only until $(date -ud "$2" +%F)"
+    fi
+}
+
+# Those of `certificate-secret`.
+check_proxy_certificates() {
+    local path expiry
+    for path in $(listed | grep '/haproxy/certs/.*\.pem$'); do
+        expiry=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
+        check_expiry "$(basename "$path" .pem)" "${expiry#*=}"
+    done
+}
+
+# --- timers ----------------------------------------------------------------------------------------------------------
+# Owns the check that they run.
+
+# `check_watcher` has the timer of the alerts, and `check_job` those that a copy of data has paused.
+check_timers() {
+    local path timers=() states position name consequence command
+    for path in "$UNITS"/rancher-gen-*.timer; do
+        name=${path##*@}
+        if [[ ! -e $path || $path == */rancher-gen-alerts.timer ]] || is_paused "${name%.timer}"; then continue; fi
+        if is_paused_for_backup "${path##*/}"; then continue; fi
+        timers+=("${path##*/}")
+    done
+    if [ -z "${timers[*]-}" ]; then return; fi
+    read_unit_states "${timers[@]}" # never empty
+    mapfile -t states <<<"$ANSWER"
+    for position in "${!timers[@]}"; do
+        if [[ ! ${states[position]-} =~ ^(inactive|failed)$ ]]; then continue; fi
+        name=${timers[position]%.timer}
+        case $name in
+        rancher-gen-job@backup-*) consequence="${name#*@backup-} gets no backups" ;;
+        rancher-gen-job@*) consequence="The job ${name#*@} does not run" ;;
+        rancher-gen-guard@*) consequence='A lost firewall does not come back' ;;
+        *acme*) consequence='The certificates are not renewed' ;;
+        *) consequence='Its checks do not run' ;;
+        esac
+        command="systemctl start $name.timer"
+        # CentOS 7 cannot do both in one command.
+        if ! unit_is_enabled "$name.timer"; then command="systemctl enable $name.timer; $command"; fi
+        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command"
+    done
+}
+
+# --- the watcher of the alerts ---------------------------------------------------------------------------------------
+# Owns the check that it works.
+
+# The watcher does not read its own findings back.
+check_watcher() {
+    local unit kind name text
+    if [ ! -d "$ETC/alerts" ] || [ "$HERE" = "$ETC/alerts" ]; then return; fi
+    for unit in rancher-gen-alerts.{timer,socket}; do
+        if [ ! -e "$UNITS/$unit" ] || unit_is_active "$unit"; then continue; fi
+        problem alerts "$unit" "the alerts do not work. Run there: systemctl start $unit"
+    done
+    if unit_has_state rancher-gen-alerts.service failed; then
+        problem alerts watcher 'the watcher of the alerts fails. Run there: journalctl -u rancher-gen-alerts'
+    fi
+    while IFS=$TAB read -r kind name text; do problem "$kind" "$name" "$text"; done < <(findings_of_watcher)
+}
+
+# --- backups, and their restore. The present data is set aside, and never deleted ------------------------------------
+# Owns the calls of backup.sh, and the exchange of the folders.
+
+# Sets `told` of the caller to the output without the notes, which it passes on if the call succeeds.
+call_backup() { # SUBJECT, WORDS for backup.sh
+    local code=0 note settings=(LC_ALL=C "OTHER_STORAGE=$(other_storage)" "PINNED_IMAGE=${PINNED_IMAGE-}")
+    if accepts backup-differs; then settings+=(ACCEPTS_DIFFERENCES=yes); fi
+    if accepts failed-statements; then settings+=(LENIENT=yes); fi
+    waiting_for "$1" '' change_quietly run_with_secrets env "${settings[@]}" bash "$HERE/backup.sh" "${@:2}" || code=$? # never empty
+    told=$(printf %s "$told" | without_secrets | sed 's/backup\.sh: //g')
+    if [ "$code" != 0 ]; then return "$code"; fi
+    while IFS= read -rd '' note; do say "  note: $note"; done < <(notes_in <<<"$told")
+}
+
+# Prints each line `note: …` with the indented lines after it, and a NUL character.
+notes_in() {
+    local line note=''
+    while IFS= read -r line || { [ -z "$note" ] || printf '%s\0' "$note"; false; }; do
+        if [[ -n $note && $line == '    '* ]]; then note+=$'\n'$line && continue; fi
+        [ -z "$note" ] || printf '%s\0' "$note"
+        if [[ $line == 'note: '* ]]; then note=${line#note: }; else note=''; fi
+    done
+}
+
+list_backups() { # SERVICE
+    local told time id data bytes cluster term number node machine fields
+    if ! command -v restic >/dev/null; then
+        if [ -n "$DRY" ]; then report pull true && return; fi
+        install_packages
+    fi
+    restic_is_usable
+    told=$(run_with_secrets env "OTHER_STORAGE=$(other_storage)" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) ||
+        die "$(why_not_listed "$1" "$(printf %s "$told" | without_secrets)")"
+    while read -r time id data bytes _ _ cluster term number node machine _; do
+        fields="\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes"
+        if is_ahead "$time"; then fields+=',"is-ahead":true'; fi
+        if [ "${number:-0}" != 0 ]; then
+            fields+=",\"cluster\":$(json "$cluster"),\"term\":$term,\"number\":$number,\"node\":$(json "$node"),\"machine\":$(json "$machine")"
+        fi
+        report_item snapshots "{$fields}"
+    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
+}
+
+why_not_listed() { # SERVICE MESSAGES
+    local remedy='Check the server and its login'
+    case $2 in
+    *'wrong password'*) remedy='BACKUP_PASSWORD does not open them' ;;
+    *'does not exist'* | *'no such file'*)
+        remedy='Its repository does not exist. Either it has had no backup yet, or the service, the cluster or its environment has a new name: then rename that folder in the storage'
+        ;;
+    esac
+    if [ -n "$(other_storage)" ]; then remedy+='. --from-secrets passes the secrets of the other environment'; fi
+    echo "the backups of $1 cannot be listed. $remedy. restic says:"
+    grep -v '^Is there a repository' <<<"$2" | sed 's/^/  /'
+}
+
+stage_backup() { # SERVICE CHOICE
+    local told name image build PINNED_IMAGE=''
+    prepare
+    name=$(backup_setting "$HERE" "$1" CONTAINER)
+    if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
+    if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
+        PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build
+    fi
+    prepare_choice "$1" "$2"
+    call_backup "the scratch copy of $1" stage "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+    record_choice "$1" "$2"
+}
+
+replace_data() { # SERVICE
+    local at folder folders path paths=() aside told
+    mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
+    with_installed_clients remember_addresses
+    for folder in "${folders[@]}"; do # never empty
+        [[ $folder == /* ]] || docker_has volume "$folder" || run docker volume create --name "$folder"
+        stop_writers "$folder"
+        path=$(path_of "$folder") || exit 1
+        paths+=("$(readlink -m "$path")")
+    done
+    begin_restore "$1"
+    forget_staged "$1"
+    for at in "${!folders[@]}"; do
+        path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)
+        while [ -e "$aside" ]; do aside+=+; done
+        record_aside "$1" "${folders[at]}" "$(if is_empty "$path"; then echo -; else echo "$aside"; fi)"
+        waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(scratch_folder "$1" "$at")" "$aside" ||
+            die "$path cannot be replaced: $told"
+        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it. \`restore --undo\` brings it back"; fi
+        [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
+        forget_identity "${folders[at]}"
+        record_received "$1" "${folders[at]}"
+    done
+    forget_scratch "$1"
+    report changed true
+}
+
+load_backup() { # SERVICE
+    local told
+    call_backup "$1 to load its dump" load "$1" </dev/null
+    case $? in
+    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back" ;;
+    3) ;;
+    *) die "$told" ;;
+    esac
+}
+
+refuse_unfinished_restores() {
+    local service
+    # `rancher-gen deploy` decides from the report.
+    if ! live || ! has_backup_records || [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
+    for service in $(unfinished_restores); do
+        is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
+        end_restore "$service"
+    done
+}
+
+# The node can have the only copy of the password that the repositories know.
+backups_stay_readable() {
+    local service
+    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
+    for service in $(services_with last); do
+        if [ ! -e "$HERE/backups/$service" ] || run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
+        refuses backup-password || continue
+        die "the new BACKUP_PASSWORD does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
+To replace the password anyway, add: --accept backup-password"
+    done
+}
+
+# --- the stops before a restore or an upgrade ---------------------------------------------------------------------------
+# Owns the stop of the clients and of the writers, and the last dump of a database whose version changes.
+
+# A client that waits for a migration is removed, because the units start a held container that exists, also at boot.
+stop_clients() { # NAMES
+    local name
+    pause_jobs
     for name; do
-        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "${listed=$(docker ps -q --no-trunc)}" "${FACT[id]}"; then
-            attempt docker update --cpu-shares 0 "$name" # 0 keeps the value
+        exists_here "$name" || continue
+        if is_process "$name"; then
+            control_users stop "$(process_setting "$ETC" "$name" unit)"
+        elif has_line "$(wait_list | cut -f1)" "$name"; then
+            # shellcheck disable=SC2046
+            write_hold "$name" $(on_hold)
+            remove_container "$name"
+        else
+            control_users stop "$name"
         fi
     done
 }
 
-record_restarts() {
-    local names
-    names=$(waiting_for_restart)
-    # shellcheck disable=SC2086
-    if [[ -n $names || -s $STATE/restart || ! -e $STATE/restart ]]; then write_file "$STATE/restart" $names; fi
-    if [ -s "$STATE/restart" ]; then
-        report next '"restart"'
-        say "$NODE: configuration files of running containers have changed: $(paste -sd' ' "$STATE/restart")"
-        say "  to restart these, one after the other: $HERE/install.sh --restart"
+# After a failed restore, the other jobs stay paused, because they can use the data. It reports what does not run.
+resume_backups() { # NAMES of containers and processes
+    local name
+    for name in $(paused_jobs); do
+        if [[ $name =~ ^(check-)?backup-(.+) && -d $ETC/backups/${BASH_REMATCH[2]} ]] && change systemctl start "rancher-gen-job@$name.timer"; then
+            forget_paused_job "$name"
+        else
+            report_text paused "$name"
+        fi
+    done
+    for name; do
+        if is_process "$name"; then
+            unit_is_active "$(process_setting "$ETC" "$name" unit)" || report_text stopped "$name"
+        elif ! facts_of "$name" || [ "${FACT[running]}" != true ]; then
+            report_text stopped "$name"
+        fi
+    done
+}
+
+# From here until the next installation, nothing starts the writers of a folder, also at boot.
+stop_writers() { # FOLDER|VOLUME
+    local path users
+    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
+    fence "$1"
+    # shellcheck disable=SC2046
+    if [ -n "$users" ]; then control_users stop $(users_of "$path"); fi
+}
+
+make_last_dump() { # SERVICE
+    local folder told
+    [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
+    # An installer of 0.1.3 starts the service again, and leaves that dump.
+    if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
+    with_installed_clients remember_addresses
+    while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
+    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+}
+
+# The last dump has all writes only as long as the service cannot start. So this comes before the fences go.
+end_upgrades() {
+    local service
+    has_backup_records || return 0
+    # A killed backup.sh has left its server on the data.
+    for service in $(services_with scratch/on-real-data); do
+        attempt docker stop -t 900 "rancher-gen-scratch.$service"
+        attempt docker rm -f "rancher-gen-scratch.$service"
+        forget_scratch "$service"
+    done
+    for service in $(services_with final); do
+        if [ "$(chosen_backup "$service")" = upgrade ]; then end_restore "$service"; fi
+        forget_last_dump "$service"
+    done
+}
+
+# --- assets of neighbouring versions ---------------------------------------------------------------------------------
+# Owns the calls of assets.sh around an installation. The unit of the containers points their mounts at the files.
+
+# An image that is still missing gets its assets from the unit, which pulls it.
+add_assets() { # add|stand-in CONTAINER
+    local image told
+    if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
+    image=$(next_image_of "$2") || return 0
+    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
+        die "no service was changed, because $told"
+}
+
+# A deployment does this on all nodes before it replaces a container, so each replica can answer for the pages of the others.
+provide_assets() {
+    local name
+    if [ ! -e "$HERE/assets.list" ] || ! live || [ -n "$DRY" ] || ! engine_answers; then return 0; fi
+    while read -r name; do add_assets add "$name" </dev/null; done < <(cut -f1 "$HERE/assets.list" | uniq)
+}
+
+# Comes after the stand-ins have ended. A held container still has the mounts of the earlier version.
+remove_old_assets() {
+    if ! has_assets || [ -n "$HELD" ] || [ -n "$STILL" ]; then return; fi
+    if [ -e "$HERE/assets.list" ]; then
+        change bash "$HERE/assets.sh" prune || say "  note: the old assets cannot be removed"
+    else
+        forget_assets
     fi
 }
 
-# --- containers that are replaced in the background -----------------------------------------------------------------
-# Owns the list of containers that this run has yet to replace. Their health says nothing about the new version.
-#
-# A container that waits for the health check of another one is replaced by a separate unit, after `systemctl reload` has ended.
+# --- clients of containers that get another address ------------------------------------------------------------------
+# Owns the restart of the clients whose server has another address.
 
-# By the name of such a container: that unit, and the id of the container before the change.
-declare -A REPLACED_BY=() EARLIER_ID=()
-# The units that are still at work.
-REPLACING=''
-
-waiting_unit_of() { echo "rancher-gen-waiting@${1#rancher-gen-}"; } # UNIT of a stack
-
-# Runs before the containers change.
-expect_replacements() {
-    local stack unit name
-    for stack in $(started_stacks); do
-        unit=$(waiting_unit_of "rancher-gen-$stack.service")
-        if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
-        REPLACING+=" $unit"
-        for name in $(waiting_containers "$stack"); do
-            if facts_of "$name"; then REPLACED_BY[$name]=$unit EARLIER_ID[$name]=${FACT[id]}; fi
-        done
-    done
-}
-
-waiting_containers() { sed -n 's/^    \[.*\]=//p' "$HERE/start.$1.sh" | tr -d "'"; } # STACK
-
-unit_is_busy() { # UNIT
-    systemctl show -p ActiveState -p Job "$1" | grep -Eq '^(ActiveState=(active|(de)?activating)|Job=[1-9])'
-}
-
-# Call it before `look_at`, so that no container changes in between. The installation is finished with the last unit.
-look_at_replacements() {
-    local unit busy=''
-    if [ -z "$REPLACING" ]; then return; fi
-    for unit in $REPLACING; do
-        if unit_is_busy "$unit"; then busy+=" $unit"; fi
-    done
-    REPLACING=$busy
-    finish_unless_replacing
-}
-
-finish_unless_replacing() { [ -n "$REPLACING" ] || change rm -f "$UNFINISHED"; }
-
-# Succeeds if a container is still the one from before this run, and can yet be replaced. It sets WHY.
-awaits_replacement() { # NAME
-    [[ -n ${REPLACED_BY[$1]-} && "$REPLACING " == *" ${REPLACED_BY[$1]} "* ]] || return 1
-    if facts_of "$1" && [ "${FACT[id]}" != "${EARLIER_ID[$1]}" ]; then return 1; fi
-    WHY="it waits for its turn in ${REPLACED_BY[$1]}"
-}
-
-# Prints the seconds that the containers of those units may need to stop.
-replacement_patience() {
-    local unit seconds most=0
-    for unit in $REPLACING; do
-        seconds=$(setting TimeoutStopSec "rancher-gen-${unit#*@}")
-        if [ "${seconds:-0}" -gt "$most" ]; then most=$seconds; fi
-    done
-    echo "$most"
-}
-
-# --- clients of containers that get another address ---------------------------------------------------------------
-# Owns the addresses at which clients know their servers, and the restart of the clients whose server has another one.
-# Shares: RESTARTED_CLIENTS
-
-# While containers change: a line for each address that a server has had, with the server's name and id before it.
-# A server that did not run has the address `-`. The file outlasts a run that fails or is killed.
-KNOWN_ADDRESSES=$STATE/addresses
 # The clients that the last call of `restart_clients` has restarted.
 RESTARTED_CLIENTS=''
-# By a client that this run has restarted: the addresses that its servers had then.
-declare -A RESTARTED_FOR=()
-
-# Prints a line for each client and server that exists: name, id, start time and addresses.
-read_addresses() {
-    # shellcheck disable=SC2048,SC2086 # names of containers
-    docker inspect --type=container -f '{{.Name}} {{.Id}} {{.State.StartedAt}}{{range .NetworkSettings.Networks}}'\
-'{{with index . "IPAddress"}} {{.}}{{end}}{{with index . "GlobalIPv6Address"}} {{.}}{{end}}{{end}}' ${CLIENTS[*]} 2>/dev/null |
-        sed -n 's|^/||p' | sort -u
-}
-
-# Adds the addresses from `read_addresses` to the known ones. With `only`, a running container loses its earlier ones.
-store_addresses() { # LINES [only]
-    local lines known=''
-    if [ -e "$KNOWN_ADDRESSES" ]; then known=$(<"$KNOWN_ADDRESSES"); fi
-    lines=$(KNOWN=$known awk -v only="${2-}" '
-        NF > 3 { running[$1]; for (i = 4; i <= NF; i++) print $1, $2, $i }
-        NF == 3 { stopped[$1] = $2 }
-        END {
-            for (i = split(ENVIRON["KNOWN"], known, "\n"); i > 0; i--) {
-                split(known[i], field, " ")
-                delete stopped[field[1]]
-                if (!(only && field[1] in running)) print known[i]
-            }
-            for (name in stopped) print name, stopped[name], "-"
-        }' <<<"$1" | sort -u)
-    if [ "$lines" != "$known" ]; then write_file "$KNOWN_ADDRESSES" "$lines"; fi
-}
 
 # Prints the running clients that started before one of their servers, if that server has lost a known address.
 stale_clients() { # LINES of `read_addresses`
@@ -5198,7 +5971,7 @@ stale_clients() { # LINES of `read_addresses`
     while read -r name id addresses; do
         if [[ -z ${ids[$name]-} || ${current[$name]} == *" $addresses "* || $id/$addresses == "${ids[$name]}/-" ]]; then continue; fi
         moved[$name]=$(date -d "${start_times[$name]}" +%s%N)
-    done <"$KNOWN_ADDRESSES"
+    done < <(known_addresses)
     for row in "${CLIENTS[@]}"; do # never empty
         started=${start_times[${row%% *}]-}
         for name in ${row#* }; do
@@ -5210,12 +5983,10 @@ stale_clients() { # LINES of `read_addresses`
     done
 }
 
-follows_addresses() { [ -n "${CLIENTS[*]-}" ] && [ -e "$KNOWN_ADDRESSES" ]; }
-
 loses_container() {
     local stack name
     for stack in $(started_stacks); do
-        for name in $(docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
+        for name in $(print_from_docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
             has_line "$(containers_of "$stack")" "$name" || is_held "$name" || return 0
         done
     done
@@ -5246,7 +6017,7 @@ remember_addresses() {
     if [ -z "$DRY" ]; then
         lines=$(read_addresses)
         store_addresses "$lines"$'\n'"$(renamed_servers "$lines")"
-    elif follows_addresses && ! docker_is_stopped; then
+    elif follows_addresses && ! docker_is_stopped && engine_answers; then
         for name in $(stale_clients "$(read_addresses)"); do report_text restarts "$name" && run docker restart "$name"; done
     fi
 }
@@ -5277,447 +6048,142 @@ settle_clients() {
     while [ -n "$RESTARTED_CLIENTS" ]; do restart_clients; done
 }
 
-# This folder no longer names a server that moves away.
-with_installed_clients() { # COMMAND
-    local CLIENTS=()
-    # shellcheck source=/dev/null
-    mapfile -t CLIENTS < <(. "$STATE/folder/node.conf" 2>/dev/null && printf '%s\n' ${CLIENTS[@]+"${CLIENTS[@]}"})
-    "$@" # never empty
-}
+# --- containers ---------------------------------------------------------------------------------------------------
+# Owns the start, the restart and the removal of containers.
 
-forget_addresses() { RESTARTED_FOR=() && change rm -f "$KNOWN_ADDRESSES"; }
-
-# --- services that crash again and again ----------------------------------------------------------------------------
-# Owns the rule for a service that runs between its crashes, and the report of recent restarts.
-
-# After so many seconds without a crash, any service counts as healthy again.
-SETTLED=120
-# The seconds after which an earlier restart is forgotten.
-CRASH_MEMORY=300
-# `rancher-gen status` shows a restart for so many seconds.
-RECENT=86400
-# A restart is a problem for so many seconds, so that at least one round of the watcher sees it.
-JUST_NOW=75
-
-# Prints for how many seconds a service has to run: twice as long as its previous run.
-settling_time() { # RESTARTS PREVIOUS_SECONDS|''
-    local previous=$2
-    # Without a history, only the count tells a habit from an accident.
-    if [ -z "$previous" ] && [ "$1" -ge 3 ]; then previous=$SETTLED; fi
-    if [ "$1" -lt 2 ] || [ -z "$previous" ] || [ "$previous" -gt "$CRASH_MEMORY" ]; then echo 0 && return; fi
-    echo "$((2 * previous < SETTLED ? 2 * previous : SETTLED))"
-}
-
-# Docker keeps only its last 256 events.
-previous_run_of_container() { # ID
-    local now
-    printf -v now '%(%s)T' -1
-    docker events --since "$((now - 2 * CRASH_MEMORY))" --until "$now" -f "container=$1" -f event=start -f event=die \
-        --format '{{.Time}} {{.Action}}' 2>/dev/null |
-        awk '$2 == "start" { start = $1 } $2 == "die" && start { seconds = $1 - start } END { print seconds }'
-}
-
-# The id is that of "Scheduled restart job". Source: systemd's catalog, SD_MESSAGE_UNIT_RESTART_SCHEDULED.
-previous_run_of_unit() { # UNIT
-    journalctl -q --no-pager -o short-unix --since "-$((2 * CRASH_MEMORY))s" "UNIT=$1" MESSAGE_ID=5eb03494b6584870a536b337290809b3 2>/dev/null |
-        awk '{ if (last) seconds = int($1 - last); last = $1 } END { print seconds }'
-}
-
-# Succeeds if a service has run long enough since its last crash. COMMAND prints the length of the previous run.
-outlasts_crashes() { # RESTARTS START COMMAND...
-    local seconds
-    if [ "$1" -lt 2 ] || is_older "$2" "$SETTLED"; then return 0; fi
-    seconds=$(settling_time "$1" "$("${@:3}")")
-    if is_older "$2" "$seconds"; then return 0; fi
-    # Up to the comma, the reason changes only with the next crash.
-    WHY="it keeps crashing: after $1 restarts, it has to run for $seconds s"
-    return 1
-}
-
-# Prints the unit that restarts a container in place of Docker.
-supervisor_of() { # CONTAINER, with its FACT
-    local unit
-    if [ "${FACT[policy]}" != no ]; then return; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
-    if [ -n "$unit" ] && supervises "$unit"; then echo "$unit"; fi
-}
-
-restarts_of_unit() { property "$1" NRestarts | grep . || echo 0; } # UNIT
-
-container_outlasts_crashes() { # CONTAINER, with its FACT
-    local unit=''
-    if [ "${FACT[policy]}" = no ] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
-    if [ -n "$unit" ]; then
-        outlasts_crashes "$(restarts_of_unit "$unit")" "${FACT[started]}" previous_run_of_unit "$unit"
-    else
-        outlasts_crashes "${FACT[restarts]}" "${FACT[started]}" previous_run_of_container "${FACT[id]}"
+# Stops and removes a container; the engine would start a stopped one when it starts itself. With an anonymous volume it
+# stays: nothing else tells whose data that is, and a later container of this name uses it again.
+remove_container() { # ID
+    local name told
+    # Somebody else can have removed it meanwhile.
+    name=$(name_of "$1") || return 0
+    if [ -z "$(anonymous_volumes "$name")" ]; then
+        say "  remove the container $name"
+        { waiting_for "$name to stop" '' change_quietly docker stop "$1" && change_quietly docker rm "$1"; } ||
+            die "the container $name cannot be removed: $told"
+        return
     fi
+    ask_docker inspect -f '{{.State.Running}}/{{.HostConfig.RestartPolicy.Name}}' "$1"
+    case $ANSWER in false/always | false/on-failure | true/*) ;; *) return ;; esac
+    say "  stop the container $name and keep it: it has data in an anonymous volume"
+    waiting_for "$name to stop" '' change_quietly docker stop "$1"
+    # Docker before 1.11 cannot change it. A removed container leaves its volumes.
+    change_quietly docker update --restart=unless-stopped "$1" || change docker rm -f "$1" >/dev/null
 }
 
-is_settling() { [[ $1 == 'it keeps crashing'* ]]; } # REASON
+remove_containers() { # PROJECT
+    local id
+    for id in $(in_project "$1"); do remove_container "$id"; done
+}
 
-# Reports how often each service was restarted after a crash, if the last time is recent.
-report_crashes() {
-    local name unit count started
-    for name in $(installed_processes) $(installed_containers names); do
-        if is_process "$name"; then
-            unit=$(process_setting "$ETC" "$name" unit)
-        elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
-            unit=$(supervisor_of "$name") count=${FACT[restarts]} started=${FACT[started]}
-        else
-            continue
+# Removes the containers of services that left this node or have another name now.
+remove_others() { # STACK
+    local id name wanted=''
+    for name in $(containers_of "$1"); do
+        if facts_of "$name"; then wanted+=" ${FACT[id]}"; fi
+    done
+    for id in $(in_project "$(project_of "$1")"); do
+        if [[ $wanted == *" $id"* ]]; then continue; fi
+        # An interrupted start can have left it under another name, which its unit corrects.
+        name=$(name_of "$id" | sed 's/^[0-9a-f]\{12\}_//')
+        if is_held "$name" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
+        # `docker compose run` made it for a person.
+        if ask_docker inspect -f '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$id" && [ "$ANSWER" = True ]; then continue; fi
+        remove_container "$id"
+    done
+}
+
+snapshot() { # CONTAINERS: prints the name, the id and the start time of each
+    local name
+    for name; do
+        if facts_of "$name"; then echo "$name ${FACT[id]} ${FACT[started]}"; fi
+    done
+}
+
+newer() { # PATH EPOCH: whether the file changed since; rsync and cp keep only the other time
+    [ -e "$1" ] && [ "$(stat -c %Z "$1")" -gt "$2" ]
+}
+
+# Restarts a supervising unit only if its file or the secrets are newer than its start, or for another build.
+change_stack() { # STACK
+    local unit=rancher-gen-$1.service since
+    if supervises "$unit"; then
+        since=$(date -d "$(property "$unit" ActiveEnterTimestamp)" +%s 2>/dev/null) || since=0
+        if newer "$(compose_file_of "$unit")" "$since" || newer "$SECRETS_FILE" "$since" || has_rebuilt_container "$1"; then
+            control restart "$unit"
         fi
-        if [ -n "$unit" ]; then count=$(restarts_of_unit "$unit"); fi
-        if [ "$count" = 0 ]; then continue; fi
-        if [ -n "$unit" ]; then started=$(property "$unit" InactiveExitTimestamp); fi
-        is_older "$started" "$RECENT" || report_item crashes "[\"$name\",$count]"
-        is_older "$started" "$JUST_NOW" || service_problem "$name" 'it was restarted after a crash'
-    done
-}
-
-# --- busy servers ---------------------------------------------------------------------------------------------------
-# Owns the patience with a health check that times out.
-# Shares: IS_BUSY
-
-# `health_of` sets it if a check has timed out.
-IS_BUSY=''
-
-# A server whose workers are all occupied answers its probe late. Before it is given up or restarted, it gets time to finish its requests.
-unless_busy() { # CHECK...: repeats the check while it only times out
-    local until=$((SECONDS + PATIENCE))
-    while true; do
-        IS_BUSY=''
-        if "$@"; then return 0; fi
-        if [ -z "$IS_BUSY" ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
-    done
-}
-
-# --- health -------------------------------------------------------------------------------------------------------
-# Owns the judgement of one service, and the wait for all of them.
-# Shares: AWAITING STEADY WHY
-
-# A container counts as started when it has run so many seconds: one that crashes at start is started again at once.
-STEADY=5
-# The seconds after which a new quorum is taken to wait for members on other nodes.
-QUORUM_PATIENCE=10
-# The seconds after which a service that ends again and again has failed.
-CRASH_PATIENCE=12
-# The reason why the service that was checked last is not healthy.
-WHY=''
-# The members of a new quorum that wait for members on other nodes.
-AWAITING=''
-
-# A call of `docker` would start it again through its socket, although an administrator has stopped it.
-docker_is_stopped() {
-    [ -z "${DOCKER_HOST-}" ] && ! systemctl -q is-active docker.service && systemctl -q is-active docker.socket
-} 2>/dev/null
-
-# Succeeds if a container may end. Containers that a unit supervises have the policy `no` too, and one with a health check is a server.
-is_task() { # CONTAINER POLICY, with its FACT
-    [[ $2 == on-failure || $2 == no && -z $(supervisor_of "$1") ]] || return
-    if [ -e "$ETC/health.sh" ]; then RANCHER_GEN_PID=0 bash "$ETC/health.sh" "$1" >/dev/null 2>&1 || [ "$?" = 2 ]; fi
-}
-
-# Succeeds if a container runs and its health check succeeds. WHY says what is wrong.
-is_well() { # CONTAINER
-    look_at "$1"
-    looked_well "$1"
-}
-
-# Like `is_well`, with the state that `look_at` has read.
-looked_well() { # CONTAINER
-    local running restarting code policy IS_CHECKED=''
-    if is_process "$1"; then
-        process_is_well "$1"
         return
     fi
-    if ! facts_of "$1"; then
-        WHY='it was not created'
-        return 1
-    fi
-    running=${FACT[running]} restarting=${FACT[restarting]} code=${FACT[code]} policy=${FACT[policy]}
-    # While Docker waits to start it again, it also counts as running.
-    if [ "$restarting" = true ]; then running=false policy=again; fi
-    if [ "$running" = true ] && is_older "${FACT[started]}" "$STEADY"; then
-        health_of "$1" && container_outlasts_crashes "$1"
-        return
-    fi
-    # `rancher-gen deploy` checks a replica again before it stops the next one, so a passed health check is enough for it.
-    if [[ $running/${FACT[restarts]} == true/0 && (-n $HOLDER || $ACTION == status || $ACTION == inspect) ]]; then
-        health_of "$1" || return
-        if [ -n "$IS_CHECKED" ]; then return; fi
-    fi
-    if [[ $running/${FACT[started]} == false/0001-* && -z ${FACT[error]} ]]; then
-        WHY='it was not started'
-        return 1
-    fi
-    if [ "$running" = false ] && grep -qswF "${FACT[id]}" "$STOPPED"; then
-        WHY='it was stopped for a copy of its data'
-        return 1
-    fi
-    if [ "$running/$code" = false/0 ] && is_task "$1" "$policy"; then return 0; fi
-    if [ "$running" = true ]; then
-        # The reason why it ended before is worth more.
-        case $WHY in "it ended"*) ;; *) WHY="it runs for less than $STEADY s" ;; esac
-    else
-        WHY="it ended with exit code $code"
-        if [ "$restarting" = true ]; then WHY="$WHY, and Docker starts it again and again"; fi
-        if [ "${FACT[out_of_memory]}" = true ]; then WHY="$WHY, because the host or its limit had no more memory"; fi
-        if [ -n "${FACT[error]}" ]; then WHY="$WHY: $(printf %s "${FACT[error]}" | without_secrets)"; fi
-    fi
-    return 1
+    # It changes containers whose description or secrets have changed, starts those that do not run, and leaves the others alone.
+    control reload "$unit"
 }
 
-health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
-    local told code status='' check pid=$$ timed_out=3
-    if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
-    if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out bash "$ETC/health.sh" "$1" 2>&1)
-        code=$?
-        case $code in
-        0) IS_CHECKED=yes && return 0 ;;
-        # The topology has no check for it; its image can have one.
-        2) ;;
-        *)
-            if [ "$code" = "$timed_out" ]; then IS_BUSY=yes; fi
-            # health.sh says: unhealthy: web (port 80 refuses connections)
-            WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
-            return 1
-            ;;
+change_containers() {
+    local stack unit
+    for stack in $(started_stacks); do
+        # The plan of a deployment has these removals from the installed files.
+        if [ "$ACTION" != inspect ] && ! keeps_containers && engine_answers; then remove_others "$stack"; fi
+    done
+    remove_old_networks
+    change_processes early
+    for unit in $(here); do
+        case $unit in
+        *.timer) control start "$unit" ;;
+        # Elsewhere, the target of the mode starts it.
+        rancher-gen-firewall.service) has_engine || control start "$unit" ;;
+        "$NETWORK") keeps_networks || change systemctl start "$unit" || unit_failed "$unit" ;;
         esac
-    fi
-    IS_CHECKED=$status
-    case $status in starting | unhealthy) ;; *) return 0 ;; esac
-    # Docker asks at intervals, the first time after the first interval. This asks at once.
-    mapfile -t check < <(docker inspect -f '{{range .Config.Healthcheck.Test}}{{println .}}{{end}}' "$1" | sed '$ { /^$/d }')
-    case ${check[0]-} in
-    CMD) check=("${check[@]:1}") ;;
-    CMD-SHELL) check=(sh -c "$(printf '%s\n' "${check[@]:1}")") ;;
-    esac
-    told=$(timeout -k 1 30 docker exec "$1" "${check[@]}" 2>&1) && return # never empty
-    WHY="its health check fails${told:+: $(printf '%s\n' "$told" | tail -n1 | without_secrets)}"
-    return 1
-}
-
-# A client can crash while a deployment replaces its server. It is healthy if it does not crash again. WHY stays otherwise.
-wait_until_settled() { # NAME
-    local reason=$WHY
-    if ! is_settling "$reason"; then return; fi
-    announce_wait "$1: $reason"
-    while [ "${WHY%%,*}" = "${reason%%,*}" ]; do
-        sleep 2
-        if is_well "$1"; then WHY=''; fi
+    done
+    for stack in $(started_stacks); do
+        if unit_is_active "rancher-gen-$stack.service"; then change_stack "$stack"; fi
+    done
+    if [ -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then control start "rancher-gen-$MODE.target"; fi
+    if [ -n "$DRY" ]; then return; fi
+    FACTS=()
+    for stack in $(started_stacks); do
+        unit=rancher-gen-$stack.service
+        if ! unit_is_active "$unit"; then unit_failed "$unit"; fi
     done
 }
 
-# Checks the installed services. Programs read the lines `healthy: CONTAINER` and `not healthy: CONTAINER: REASON`.
-# Before a program decides on an update, a service that has just started gets a few seconds.
-report_health() {
-    local name names failed='' stopped='' pauses=2
-    if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
-    if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
-    # shellcheck disable=SC2086
-    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
-    # shellcheck disable=SC2086
-    for name in $(installed_servers_among $names); do
-        WHY=''
-        if is_rebooting; then
-            WHY='its node is about to reboot'
-        elif [ -n "$stopped" ] && ! is_process "$name"; then
-            WHY='Docker is stopped. To start it: systemctl start docker'
-            if missing_mount_of_docker >/dev/null; then WHY='Docker waits for its disk'; fi
-        else
-            until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
-            if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
-            if [ -z "$WHY" ]; then
-                say "healthy: $name"
-                report_item health "[\"$name\",null]"
-                continue
-            fi
-            if waits_for_guard "$name"; then WHY='it waits for its data, and starts within 20 s of its return'; fi
-            is_process "$name" || docker ps -q >/dev/null 2>&1 || WHY='Docker does not answer'
-        fi
-        say "not healthy: $name: $WHY"
-        report_row health "$name" "$WHY"
-        service_problem "$name" "$WHY"
-        failed=yes
-    done
-    report_held_back && [ -z "$failed" ]
-}
-
-# Succeeds if a service has ended, and each other one has too or waits to be created or replaced.
-only_crashes() { # NAME: REASON for each service that is not healthy
-    local line
-    for line; do
-        case $line in *': it ended'* | *': it was not '* | *': it waits for its turn'*) ;; *) return 1 ;; esac
-    done
-    [[ $* == *': it ended'* ]]
-}
-
-# The next four functions are the steps of a round of `wait_until_healthy`, and work on its variables.
-
-# Sets `good` to the number of healthy services, and `bad` to NAME: REASON for each one that is still awaited.
-check_round() {
+# The new configuration files can be the repair, and the restart of a broken container interrupts nothing.
+restart_broken() {
     local name
-    bad=() good=0 AWAITING=''
-    for name in $names; do
-        # Checks take CPU time from the services that start. So a healthy one is checked again only at the end.
-        if [ -n "${passed[$name]-}" ]; then good=$((good + 1)) && continue; fi
-        WHY=${reasons[$name]-}
-        if ! awaits_replacement "$name" && looked_well "$name"; then
-            good=$((good + 1)) passed[$name]=$round
-            if is_process "$name"; then record_applied "$name" healthy once; fi
-        elif [ "$((SECONDS - begin))" -ge "$QUORUM_PATIENCE" ] && awaits_quorum "$name"; then
-            AWAITING+=" $name"
-        else
-            note_unhealthy "$name"
+    for name in $(waiting_for_restart); do
+        # A single failed check can be chance.
+        is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
+    done
+}
+
+# If a container ends while the disk is full, Docker goes on listing it as running. Compose trusts that list, and never starts it.
+# An update of its settings corrects the list. A start could run a version or use data that this installation replaces.
+correct_listed_states() { # CONTAINERS
+    local name listed
+    for name; do
+        if facts_of "$name" && [ "${FACT[running]}" = false ] && has_line "${listed=$(print_from_docker ps -q --no-trunc)}" "${FACT[id]}"; then
+            attempt docker update --cpu-shares 0 "$name" # 0 keeps the value
         fi
     done
 }
 
-note_unhealthy() { # NAME, with its WHY
-    bad+=("$1: $WHY") reasons[$1]=$WHY
-    if [ "$((SECONDS - begin))" -gt "$STEADY" ] && [ -z "${announced["$1: $WHY"]-}" ]; then
-        announce_wait "$1: $WHY"
-        announced["$1: $WHY"]=yes
-    fi
-    # It gets the time that it needs, unless it crashes again.
-    if is_settling "$WHY"; then
-        if [ "${settling[$1]:=${WHY%%,*}}" = "${WHY%%,*}" ]; then since=$SECONDS; else patience=0; fi
-    fi
-}
-
-# Succeeds if the services that passed in earlier rounds are still healthy.
-are_still_well() {
-    local name
-    for name in "${!passed[@]}"; do
-        if [ "${passed[$name]}" = "$round" ] || { WHY='' && looked_well "$name"; }; then continue; fi
-        bad+=("$name: $WHY") passed[$name]='' reasons[$name]=$WHY
-    done
-    [ -z "${bad[*]-}" ]
-}
-
-is_worth_waiting() {
-    if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
-    # In a new cluster or after a reboot, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
-    if [[ -z $HOLDER || $ACTION == maintain || ! -e $STATE/folder/healthy ]] || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
-    if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
-        echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
-        return 1
-    fi
-    [ "$((SECONDS - since))" -lt "$patience" ]
-}
-
-# Waits for all containers. It gives up when nothing has improved for PATIENCE seconds, and earlier after crashes.
-wait_until_healthy() { # CONTAINERS
-    local name names bad good best=-1 since=$SECONDS begin=$SECONDS crashing=$SECONDS round patience
-    local -A announced=() reasons=() passed=() settling=()
-    names=$(servers_among "$@")
-    patience=$((PATIENCE + $(replacement_patience)))
-    for ((round = 1; ; round++)); do
-        look_at_replacements
-        # shellcheck disable=SC2086
-        look_at $names
-        check_round
-        # A client's check can fail until it restarts, so this does not wait for a healthy node.
-        restart_clients
-        for name in $RESTARTED_CLIENTS; do bad+=("$name: it runs for less than $STEADY s") passed[$name]=''; done
-        if [ -z "${bad[*]-}" ] && are_still_well; then return; fi
-        is_worth_waiting || break
-        if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
-    done
-    for name in "${bad[@]}"; do explain "${name%%: *}" "${name#*: }" >&2; done # never empty
-    advise
-}
-
-explain() { # NAME REASON
-    local unit=''
-    echo "install.sh: not healthy: $1: $2"
-    if is_process "$1"; then unit=$(process_setting "$ETC" "$1" unit); fi
-    if [[ $2 == 'it waits for its turn in '* ]]; then unit=${2##* }; fi
-    if [ -n "$unit" ]; then
-        echo "  the last lines of \`journalctl -u $unit\`:"
-        show_journal "$unit" -n 20
-        explain_dependencies "$unit"
-    else
-        echo "  the last lines of \`docker logs $1\`:"
-        docker logs --tail 12 "$1" 2>&1 | without_secrets | sed 's/^/    /'
+record_restarts() {
+    local names
+    names=$(waiting_for_restart)
+    # shellcheck disable=SC2086
+    write_restarts $names
+    if has_restarts; then
+        report next '"restart"'
+        say "$NODE: configuration files of running containers have changed: ${names//$'\n'/ }"
+        say "  to restart these, one after the other: $HERE/install.sh --restart"
     fi
 }
 
-# A deployment gives its own advice.
-advise() {
-    if [ -n "$HOLDER" ]; then exit 1; fi
-    echo "What to do:" >&2
-    echo "  correct the cause, then run this again: $HERE/install.sh" >&2
-    if [ -e "$STATE/folder/healthy" ] && [ "$HERE" != "$STATE/folder" ]; then
-        echo "  or go back to the version that was healthy last: $STATE/folder/install.sh" >&2
-    fi
-    if has_way_back; then echo "  or remove this installation, and start the containers that it took over: $WAY_BACK_COMMAND" >&2; fi
-    exit 1
-}
+# --- containers and networks of this host that are not ours ----------------------------------------------------------
+# Owns the conflicts with ours.
 
-# --- containers and networks of this host that are not ours -----------------------------------------------------------
-# Owns the list of all containers, and the conflicts with ours.
-# Shares: NAME_OF OTHERS OWN POLICY_OF PROBLEMS PROJECT_OF RUNS SERVICE_OF THEIR_DATA THEIR_NETWORKS THEIR_PORTS US
-
-# The separator of fields. Unlike a tab, it keeps empty fields, and no path has it.
-US=$'\037'
-declare -A NAME_OF=() RUNS=() RETURNS=() POLICY_OF=() PROJECT_OF=() SERVICE_OF=()
-# Ids, in the order in which the containers started.
-OWN=() OTHERS=()
-# ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
-THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
 # Networks whose addresses a new network needs: those of a project that is taken over, and earlier ones of ours.
 THEIR_NETWORKS=() OLD_NETWORKS=()
 PROBLEMS=() WANTED=''
-
-read_containers() {
-    local ids format kind id a b c d e
-    NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
-    ids=$(docker ps -aq 2>/dev/null) || return
-    if [ -z "$ids" ]; then return; fi
-    # shellcheck disable=SC2016 # Docker expands it
-    format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}/{{.State.ExitCode}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
-{{range .Mounts}}{{if .RW}}mount|{{$id}}|{{or (index . "Name") ""}}|{{.Source}}|{{.Destination}}
-{{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
-{{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
-{{end}}'
-    # shellcheck disable=SC2086
-    while IFS=$US read -r kind id a b c d e; do
-        case $kind in
-        mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
-        port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;
-        network) MEMBERS+=("$id $a") ;;
-        [0-9]*)
-            NAME_OF[$id]=${a#/} RUNS[$id]=${b%/*} POLICY_OF[$id]=${c%:0} PROJECT_OF[$id]=$d SERVICE_OF[$id]=$e RETURNS[$id]=''
-            # When Docker starts, it also starts these stopped containers.
-            case $b/$c in false/*/always:* | false/[1-9]*/on-failure:*) RETURNS[$id]=yes ;; esac
-            # docker-compose before 1.21 leaves out the dashes.
-            if [[ $d == rancher-gen-* || $d == ranchergen* ]]; then
-                OWN+=("$id")
-            elif [[ " $STARTED " != *" ${a#/} "* ]]; then
-                OTHERS+=("$id")
-            fi
-            ;;
-        esac
-    done < <(docker inspect -f "${format//|/$US}" $ids 2>/dev/null | sort)
-    return 0
-}
-
-members_of() { # NETWORK: the ids of its containers, also of stopped ones
-    printf '%s\n' ${MEMBERS[@]+"${MEMBERS[@]}"} | awk -v name="$1" '$2 == name { printf "%s ", $1 }'
-}
-
-# A network with a running container exists.
-is_in_use() { # NETWORK
-    local row
-    for row in ${MEMBERS[@]+"${MEMBERS[@]}"}; do
-        if [[ ${row#* } == "$1" && ${RUNS[${row%% *}]} == true ]]; then return 0; fi
-    done
-    return 1
-}
 
 # Succeeds if a deployment has no network to create or to remove.
 keeps_networks() {
@@ -5737,14 +6203,6 @@ keeps_containers() {
     done
     [ -n "${OWN[*]-}" ]
 }
-
-described() { echo "the container ${NAME_OF[$1]}${PROJECT_OF[$1]:+ of the Compose project ${PROJECT_OF[$1]}}"; } # ID
-
-place_of() { # FOLDER|VOLUME
-    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
-}
-
-is_own() { [[ " ${OWN[*]-} " == *" $1 "* ]]; } # ID
 
 is_wanted() { [[ $WANTED == *" $1 "* ]]; } # NAME
 
@@ -5834,29 +6292,6 @@ doubt_about_one_off() { # ID NAME SOURCE
     doubt "$2 would start on $(place_of "$3"), but the one-off container ${NAME_OF[$1]} writes there. Wait for its command, or end it. To let both write there" shared-data
 }
 
-is_running_container() { # NAME
-    local id
-    for id in ${OWN[@]+"${OWN[@]}"}; do
-        if [[ ${NAME_OF[$id]} == "$1" && ${RUNS[$id]} == true ]]; then return 0; fi
-    done
-    return 1
-}
-
-# IPv6 ranges are compared as text.
-ranges_overlap() { # RANGE RANGE
-    local range a b c d length shortest=32 starts=()
-    if [[ $1$2 == *:* ]]; then
-        [ "$1" = "$2" ]
-        return
-    fi
-    for range; do
-        IFS=./ read -r a b c d length <<<"$range"
-        starts+=($((a << 24 | b << 16 | c << 8 | d)))
-        shortest=$((length < shortest ? length : shortest))
-    done
-    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
-}
-
 plan_removal() { # NETWORK PROJECT RANGE WANTED_RANGE
     local id user=''
     if [[ " ${OLD_NETWORKS[*]-} ${THEIR_NETWORKS[*]-} " == *" $1 "* ]]; then return; fi
@@ -5879,16 +6314,15 @@ check_networks() {
     THEIR_NETWORKS=() OLD_NETWORKS=()
     for row in ${NETWORKS[@]+"${NETWORKS[@]}"}; do
         read -r name ranges <<<"$row"
-        if is_in_use "$name" || docker network inspect "$name" >/dev/null 2>&1; then continue; fi
+        if is_in_use "$name" || docker_has network "$name"; then continue; fi
         [ -n "$ranges" ] || PROBLEMS+=("the network $name does not exist. Create it with \`docker network create $name\`, or remove \`existing\` from its bridge")
-        # shellcheck disable=SC2046
         while IFS=$US read -r other project theirs; do
             for their in $theirs; do
                 for range in $ranges; do
                     if ranges_overlap "$range" "$their"; then plan_removal "$other" "$project" "$their" "$range"; fi
                 done
             done
-        done < <(docker network inspect -f "{{.Name}}$US{{index .Labels \"com.docker.compose.project\"}}$US{{range .IPAM.Config}}{{.Subnet}} {{end}}" $(docker network ls -q 2>/dev/null) 2>/dev/null)
+        done < <(all_networks)
     done
 }
 
@@ -5918,241 +6352,210 @@ remove_old_networks() {
     done
 }
 
-# --- ports that other programs hold ----------------------------------------------------------------------------------
-# Owns the comparison of the ports that services need with the open sockets of this host.
+# --- the removal of containers and networks --------------------------------------------------------------------------
+# Owns it for those that no unit removes.
+
+# Containers that starters started run on without these, and would be open to all without the firewall.
+remove_started() {
+    local name
+    for name in $STARTED; do
+        if ask_docker inspect "$name"; then run docker rm -f "$name"; fi
+    done
+}
+
+# Removes our networks that no container is in. A stopped container needs its network to start again.
+remove_network() { # [NAMES of those that stay]
+    local name names used
+    names=$(print_from_docker network ls | grep -Eo ' rancher-gen(-[0-9.]*-[0-9]*|_[^ ]*) ' | tr -d ' ' | grep -vxF -- "$(printf '%s\n' "$@")")
+    if [ -z "$names" ]; then return; fi
+    used=$(used_networks)
+    for name in $names; do
+        if ! printf '%s\n' "$used" | grep -qxF "$name"; then attempt docker network rm "$name"; fi
+    done
+}
+
+# Their commands end with their containers.
+remove_one_offs() {
+    local name
+    for name in $(one_off_containers); do attempt docker rm -fv "$name"; done
+    change rm -rf "$ONE_OFF"-*
+}
+
+# --- containers that are replaced in the background -----------------------------------------------------------------
+# Owns the list of containers that this run has yet to replace. Their health says nothing about the new version.
 #
-# ports.list has a line for each: the container or process, the protocol, the first and the last port, and the address.
-# The address is `all` for every one, and `unknown` if the service's own settings choose it.
+# A container that waits for the health check of another one is replaced by a separate unit, after `systemctl reload` has ended.
 
-# Prints the protocol, the address, the port, a process id and its program for each listener. A socket of the kernel has no process.
-open_sockets() {
-    ss -lntup 2>/dev/null | awk 'NR > 1 {
-        port = address = $5; sub(/.*:/, "", port); sub(/:[^:]*$/, "", address); sub(/%.*/, "", address)
-        gsub(/[][]/, "", address); sub(/^::ffff:/, "", address)
-        if (address == "*" || address == "0.0.0.0" || address == "::") address = "all"
-        pid = program = ""
-        if (match($0, /\(\("[^"]*",pid=[0-9]+/)) { split(substr($0, RSTART + 3, RLENGTH - 3), parts, /",pid=/); program = parts[1]; pid = parts[2] }
-        print $1, address, port, pid, program
-    }'
-}
+# By the name of such a container: that unit, and the id of the container before the change.
+declare -A REPLACED_BY=() EARLIER_ID=()
+# The units that are still at work.
+REPLACING=''
 
-control_groups_of() { cat "/proc/$1/cgroup" 2>/dev/null; } # PID
-
-is_running_here() { # CONTAINER or PROCESS
-    local id
-    if is_process "$1"; then
-        systemctl -q is-active "$(process_setting "$ETC" "$1" unit)"
-        return
-    fi
-    for id in ${OWN[@]+"${OWN[@]}"}; do
-        if [ "${NAME_OF[$id]}/${RUNS[$id]}" = "$1/true" ]; then return 0; fi
-    done
-    return 1
-}
-
-# Prints the lines of ports.list whose ports their services do not have yet.
-new_port_claims() {
-    local line name containers installed=$STATE/folder/ports.list
-    containers=$(started_containers)
-    while IFS= read -r line; do
-        name=${line%% *}
-        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$containers" "$name"; then continue; fi
-        # Earlier releases have no list. A helper of a running service can hold its port.
-        if grep -qsxF -- "$line" "$installed" || [[ ! -e $installed && $line == *' unknown' ]]; then
-            if is_running_here "$name"; then continue; fi
-        fi
-        echo "$line"
-    done <"$HERE/ports.list"
-}
-
-addresses_collide() { # OURS THEIRS
-    case $1 in
-    all) true ;;
-    # A resolver on 127.0.0.53 leaves room for a server on the node's address.
-    unknown) [[ $2 == all || $2 == 127.0.0.1 || " $ADDRESSES " == *" $2 "* ]] ;;
-    *) [[ $2 == all || $2 == "$1" ]] ;;
-    esac
-}
-
-# Succeeds if the installation restarts or stops a unit. postgresql.service, for example, runs its servers as postgresql@NAME.service.
-is_unit_of_process() { # UNIT
-    cat "$HERE"/processes/*/settings "$ETC"/processes/*/settings 2>/dev/null | grep -qxF -e "unit$TAB$1" -e "unit$TAB${1%%@*}.service"
-}
-
-container_with_port() { # PROTOCOL PORT: prints the id of the running container that publishes it
-    local row id protocol ports
-    for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do
-        IFS=$US read -r id protocol _ ports <<<"$row"
-        if [[ $protocol == "$1" && -n $ports && ${RUNS[$id]} == true && ${ports%-*} -le $2 && ${ports#*-} -ge $2 ]]; then echo "$id" && return; fi
-    done
-    return 1
-}
-
-describe_rival() { # ID
-    if is_rival "$1"; then echo "$(described "$1") has it. To replace it, write \`takes-over: [$(entry_of "$1")]\` in the pool of $NODE"; fi
-}
-
-# Prints who holds a socket, and the remedy. It prints nothing if the socket is ours, or if this installation replaces its holder.
-describe_holder() { # CLAIMANT PROTOCOL PORT PID|'' PROGRAM
-    local groups id unit claimant_unit
-    claimant_unit=$(process_setting "$HERE" "$1" unit)
-    if [ -z "$4" ]; then
-        # The unit of WireGuard or NFS asks the kernel to listen.
-        if [ -z "$claimant_unit" ] || ! systemctl -q is-active "$claimant_unit"; then echo 'the kernel has it. Choose another port'; fi
-        return
-    fi
-    if [ "$4" = 1 ]; then
-        if [ -n "$claimant_unit" ] && [[ $(property "$claimant_unit" TriggeredBy) == *.socket* ]]; then return; fi
-        echo "systemd has it for a socket unit, which \`systemctl list-sockets\` names. Disable that unit, or choose another port"
-        return
-    fi
-    if [[ $5 == docker* ]] && id=$(container_with_port "$2" "$3"); then
-        # `find_conflicts` has judged this for a container that does not run yet.
-        if [ -n "$claimant_unit" ] || is_running_here "$1"; then describe_rival "$id"; fi
-        return
-    fi
-    # If Docker does not answer, the container can be ours.
-    if [[ $5 == docker-proxy && -z ${NAME_OF[*]-} ]]; then return; fi
-    groups=$(control_groups_of "$4")
-    if [[ $groups =~ [0-9a-f]{64} ]] && [ -n "${NAME_OF[${BASH_REMATCH[0]}]-}" ]; then
-        describe_rival "${BASH_REMATCH[0]}"
-    elif [[ $groups =~ /system\.slice/([^/]*\.slice/)?([^/[:space:]]*\.service) ]]; then
-        unit=${BASH_REMATCH[2]}
-        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or disable that unit and stop it: systemctl stop $unit"
-    else
-        echo "$5 (process $4) has it. Choose another port, or stop that program"
-    fi
-}
-
-port_conflicts() { # CLAIMS
-    local sockets name protocol first last address their_address port process program holder
-    sockets=$(open_sockets)
-    while read -r name protocol first last address; do
-        while read -r _ their_address port process program; do
-            addresses_collide "$address" "$their_address" || continue
-            holder=$(describe_holder "$name" "$protocol" "$port" "$process" "$program")
-            if [ -n "$holder" ]; then echo "$name needs the port $port/$protocol, but $holder"; fi
-        done < <(awk -v protocol="$protocol" -v first="$first" -v last="$last" '$1 == protocol && $3 >= first && $3 <= last' <<<"$sockets")
-    done <<<"$1" | awk '!seen[$0]++'
-}
-
-# Comes after `check_neighbours`, which has read the containers of a node that needs Docker.
-check_ports() {
-    local claims conflicts line
-    if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
-    claims=$(new_port_claims)
-    if [ -z "$claims" ]; then return; fi
-    if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
-    conflicts=$(port_conflicts "$claims")
-    if [ -z "$conflicts" ]; then return; fi
-    if refuses port-in-use; then
-        die "no service was changed, because ports are in use on $NODE:
-  ${conflicts//$'\n'/$'\n'  }
-If both programs can have the port, for example on different addresses, add --accept port-in-use"
-    fi
-    while IFS= read -r line; do say "  note: ${line%%. *}"; done <<<"$conflicts"
-}
-
-# --- the node's link to the other nodes ----------------------------------------------------------------------------------
-# Owns the report of a WireGuard tunnel that carries its address, and the note about networks with too large an MTU.
-
-# --- the MTU of this node -----------------------------------------------------------------------------------------------
-# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
-
-# Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-small_mtu() {
-    local device mtu smallest=1500 address
-    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
-    while read -r device; do
-        if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
-    done < <(
-        ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
-        if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
-    )
-    [ "$smallest" -lt 1500 ] && echo "$smallest"
-}
-
-# Reports the tunnel's port, the endpoint and the allowed addresses of each peer. `deploy` compares them with the new rules.
-# A peer to which this node sends keepalives needs no rule, and Tailscale opens its way from the inside too.
-report_tunnel() {
-    local device dump port endpoint allowed keepalive
-    read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
-    # The first line has the private key, which stays in this variable.
-    if ! dump=$(wg show "$device" dump 2>/dev/null); then
-        if grep -qsx DEVTYPE=wireguard "/sys/class/net/$device/uevent"; then
-            say "  note: its address is on the WireGuard interface $device. Without the package wireguard-tools, nothing checks that the firewall keeps that tunnel open"
-        fi
-        return 0
-    fi
-    {
-        read -r _ _ port _
-        while read -r _ _ endpoint allowed _ _ _ keepalive; do
-            if [ "$keepalive" != off ]; then continue; fi
-            endpoint=${endpoint%:*}
-            report_row tunnel-peers "$device" "$port" "${endpoint//[][]/}" "$allowed"
+# Runs before the containers change.
+expect_replacements() {
+    local stack unit name
+    for stack in $(started_stacks); do
+        unit=$(waiting_unit_of "rancher-gen-$stack.service")
+        if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
+        REPLACING+=" $unit"
+        for name in $(waiting_containers "$stack"); do
+            if facts_of "$name"; then REPLACED_BY[$name]=$unit EARLIER_ID[$name]=${FACT[id]}; fi
         done
-    } < <(printf '%s\n' "$dump")
-}
-
-# Docker cannot change the MTU of a network, and a new network needs new containers. So this is the user's decision.
-tell_large_mtu() {
-    local mtu row name present remedy
-    if [ -z "${NETWORKS[*]-}" ] || ! mtu=$(small_mtu) || docker_is_stopped; then return; fi
-    for row in "${NETWORKS[@]}"; do # never empty
-        name=${row%% *}
-        present=$(docker network inspect -f '{{index .Options "com.docker.network.driver.mtu"}}' "$name" 2>/dev/null) || continue
-        [[ $present =~ ^[0-9]+$ ]] || present=1500
-        if [ "$present" -le "$mtu" ]; then continue; fi
-        case $name in
-        rancher-gen-*) remedy="choose another free range, such as \`network: {service-network: 172.16.248.0/22}\`" ;;
-        *) remedy="write \`mtu: $mtu\` for its bridge" ;;
-        esac
-        say "  note: the Docker network $name has the MTU $present, and this node only $mtu, so large transfers of its containers can hang. To replace the network and its containers, $remedy"
     done
 }
 
-# --- the take-over of containers that ran here before ---------------------------------------------------------------
-# Owns the decision what to stop and to copy, and the record of it.
-# Shares: TAKEN
+# Call it before `look_at`, so that no container changes in between. The installation is finished with the last unit.
+look_at_replacements() {
+    local unit busy=''
+    if [ -z "$REPLACING" ]; then return; fi
+    for unit in $REPLACING; do
+        if unit_is_busy "$unit"; then busy+=" $unit"; fi
+    done
+    REPLACING=$busy
+    finish_unless_replacing
+}
 
-# The way back, with $US between the fields of a line. Each line is written before its change, except for those of the last row.
-#   container ID NAME POLICY RUNNING     network NAME OPTIONS     member NETWORK ID OPTIONS     copying TARGET
-#   copied TARGET VOLUME CONTAINER (`former` after --uninstall)     project NAME     absent NAME
-TAKEN=$STATE/taken-over
+finish_unless_replacing() { [ -n "$REPLACING" ] || mark_finished; }
+
+# Succeeds if a container is still the one from before this run, and can yet be replaced. It sets WHY.
+awaits_replacement() { # NAME
+    [[ -n ${REPLACED_BY[$1]-} && "$REPLACING " == *" ${REPLACED_BY[$1]} "* ]] || return 1
+    if facts_of "$1" && [ "${FACT[id]}" != "${EARLIER_ID[$1]}" ]; then return 1; fi
+    WHY="it waits for its turn in ${REPLACED_BY[$1]}"
+}
+
+# Prints the seconds that the containers of those units may need to stop.
+replacement_patience() {
+    local unit seconds most=0
+    for unit in $REPLACING; do
+        seconds=$(setting TimeoutStopSec "rancher-gen-${unit#*@}")
+        if [ "${seconds:-0}" -gt "$most" ]; then most=$seconds; fi
+    done
+    echo "$most"
+}
+
+# --- stand-ins: containers of the new version that serve while the regular ones are replaced -------------------------
+# Owns their containers, and the switch of new connections to them.
+#
+# An open connection keeps its translation. The rules end with the stand-in or with a reboot, so clients then reach the regular container.
+
+remove_switch_with() { # CONTAINER ID
+    trap '' HUP
+    wait_for_end_of "$2"
+    remove_switch "$1/$2"
+}
+
+poll_connections() { # CONTAINER SECONDS
+    local count until=$((SECONDS + $2))
+    look_at "$1"
+    facts_of "$1" || return 0
+    while count=$(count_connections "/proc/${FACT[pid]}/net/tcp"{,6}) && [ "$count" -gt 0 ]; do
+        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open connections: $count" && return; fi
+        sleep 0.2
+    done
+}
+
+wait_for_connections() { waiting_for "the open requests of $1 to end, for $2 s at most" '' poll_connections "$@"; } # CONTAINER SECONDS
+
+end_stand_in() { # CONTAINER
+    local seconds told
+    say "  remove the stand-in of $1"
+    if [ -n "$DRY" ]; then return; fi
+    if switch_rules "$1/" >/dev/null; then
+        change remove_switch "$1/" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t nat -S"
+        wait_for_connections "$STAND_IN$1" "$(stand_in_setting "$1" drain)"
+    fi
+    if docker_has container "$STAND_IN$1"; then
+        seconds=$(stand_in_setting "$1" stop)
+        waiting_for "the stand-in of $1 to stop" '' change_quietly docker stop -t "${seconds:-10}" "$STAND_IN$1"
+        change_quietly docker rm -f "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
+    fi
+    forget_stand_in "$1"
+}
+
+# Comes after the regular containers have passed their health checks.
+end_stand_ins() {
+    local name
+    for name in $(stand_ins); do is_held "$name" || end_stand_in "$name"; done
+}
+
+# shellcheck disable=SC2086
+create_stand_in() { run_with_secrets create_twin "$(folder_of_stand_in "$1")" -d $COMPOSE -p "$(project_of "stand-in_$1")"; } # CONTAINER
+
+# It has the checks of this folder. No later check comes before its first client, so it also has to run for some seconds.
+stand_in_is_well() { ETC=$HERE HOLDER='' RANCHER_GEN_SECRETS=$(folder_of_stand_in "$1")/secrets.env is_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]; } # CONTAINER
+
+poll_stand_in() { # CONTAINER
+    local until=$((SECONDS + PATIENCE))
+    until stand_in_is_well "$1"; do
+        if [ "${FACT[running]}" != true ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
+        sleep 0.5
+    done
+}
+
+give_up_stand_in() { # CONTAINER REASON
+    local lines
+    if lines=$(container_log "$STAND_IN$1") && [ -n "$lines" ]; then
+        echo "install.sh: the last lines of the new $1:" >&2
+        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
+    fi
+    end_stand_in "$1"
+    die "the new version of $1 $2. The old container was not changed, and has all clients"
+}
+
+start_stand_in() { # CONTAINER
+    local told
+    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--stand-in needs the running host, and a container with \`update: start-first\`"; fi
+    prepare
+    refuse_old_data "$1"
+    refuse_lost_data "$1"
+    [ -z "$(anonymous_volumes "$1")" ] || die "a stand-in would lack the anonymous volume of $1"
+    if has_stand_in "$1"; then
+        if switch_rules "$1/" >/dev/null && ! is_well "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return; fi
+        end_stand_in "$1"
+    fi
+    say "  start a stand-in for $1"
+    if [ -n "$DRY" ]; then return; fi
+    create_folders
+    give_volumes "$1"
+    add_assets stand-in "$1"
+    change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$(folder_of_stand_in "$1")"; }
+    change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
+    look_at "$STAND_IN$1"
+    [ -z "$(anonymous_volumes "$STAND_IN$1")" ] ||
+        give_up_stand_in "$1" "has an anonymous volume, which would go with the stand-in. Name it in \`volumes\`, or write \`update: stop-first\`"
+    WHY=''
+    waiting_for "the new $1 to become healthy" '' poll_stand_in "$1" || give_up_stand_in "$1" "is not healthy: $WHY"
+    say "  lead the clients of $1 to its stand-in"
+    (exec </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- && change remove_switch_with "$1" "${FACT[id]}") &
+    change add_switch "$1" < <(stand_in_setting "$1" port) || give_up_stand_in "$1" 'cannot get its ports'
+    wait_for_connections "$1" "$(stand_in_setting "$1" drain)"
+    unless_busy stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
+    report changed true
+    say "$NODE: the stand-in serves until an installation has replaced $1"
+}
+
+# --- the take-over of containers that ran here before ----------------------------------------------------------------
+# Owns the decision what to stop and to copy, and these changes.
+
 # The ids of the containers to stop, oldest first; and ID, TARGET, SOURCE FOLDER and VOLUME for each copy.
 TO_STOP=() TO_COPY=()
 # The lines that complete the record.
 TO_RECORD=()
 
-is_recorded() { # FIELDS: the first fields of a line
-    local IFS=$US
-    [ -e "$TAKEN" ] && start="$*$US" awk 'index($0 FS, ENVIRON["start"]) == 1 { found = 1 } END { exit !found }' FS="$US" "$TAKEN"
-}
-
-add_record() { # FIELDS
-    local IFS=$US
-    append_lines "$TAKEN" "$*"
-}
-
-edit_records() { filter_lines "$TAKEN" awk -F"$US" -v OFS="$US" "$1"; } # AWK_PROGRAM
-
-copy_state() { # TARGET: `copying`, `copied`, or nothing
-    target=$1 awk -F"$US" '$1 ~ /^cop/ && $2 == ENVIRON["target"] { state = $1 } END { print state }' "$TAKEN" 2>/dev/null
-}
-
 # Prints the containers that ran before the take-over, and that somebody has removed since.
 removed_containers() {
     local kind id name running
     while IFS=$US read -r kind id name _ running; do
-        if [[ $kind == container && $running == true ]] && ! docker inspect --type=container "$id" >/dev/null 2>&1; then echo "$name"; fi
-    done <"$TAKEN"
+        if [[ $kind == container && $running == true ]] && ! docker_has container "$id"; then echo "$name"; fi
+    done < <(take_over_records)
 }
 
 has_way_back() { is_recorded container && [ -z "$(removed_containers)" ]; }
 
 # The old containers can run again after --uninstall, so the next take-over has to check their data again.
 forget_take_over() {
-    if [ ! -e "$TAKEN" ]; then return; fi
+    if ! has_take_over; then return; fi
     # shellcheck disable=SC2016 # awk expands it
     edit_records '$1 == "copied" { $1 = "former" } $1 !~ /^(project|absent|copying)$/'
     if has_way_back; then
@@ -6160,17 +6563,7 @@ forget_take_over() {
     fi
 }
 
-entry_of() { # ID: the word that names a container in `takes-over`
-    echo "${PROJECT_OF[$1]:-${NAME_OF[$1]%.taken-over}}"
-}
-
 is_taken() { [[ " $TAKES_OVER " == *" $(entry_of "$1") "* ]]; } # ID
-
-has_files() { [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2>/dev/null)" ]; } # FOLDER
-
-data_exists() { # FOLDER|VOLUME
-    if [[ $1 == /* ]]; then [ -e "$1" ]; else docker volume inspect "$1" >/dev/null 2>&1; fi
-}
 
 # Prints the container of this folder that replaces an old one. Several projects can have a `db`, so the best match wins.
 successor_of() { # ID
@@ -6265,7 +6658,7 @@ report_missing_data() {
         if [[ $source == /* ]]; then
             doubt "$source does not exist, so $name would start without data. Correct the path, or create the folder. To start empty"
         else
-            similar=$(docker volume ls -q 2>/dev/null | grep -F -- "_$source" | head -n3 | paste -sd' ')
+            similar=$(print_from_docker volume ls -q | grep -F -- "_$source" | head -n3 | paste -sd' ')
             doubt "the volume $source does not exist, so $name would start without data. Write the name that \`docker volume ls\` shows${similar:+ ($similar)}, or create the volume. To start empty"
         fi
     done
@@ -6282,7 +6675,7 @@ plan_take_over() {
             found=yes
             if [ "${RUNS[$id]}" = true ] || ! is_recorded project "$entry"; then plan_data_of "$id"; fi
             if [[ ${RUNS[$id]} != true && ${POLICY_OF[$id]} == no ]] && ! is_wanted "${NAME_OF[$id]}"; then continue; fi
-            if [ "$(docker inspect -f '{{.HostConfig.AutoRemove}}' "$id" 2>/dev/null)" = true ]; then
+            if ask_docker inspect -f '{{.HostConfig.AutoRemove}}' "$id" && [ "$ANSWER" = true ]; then
                 PROBLEMS+=("$(described "$id") was started with --rm, so Docker deletes it and its anonymous volumes when it stops. Save its data, and stop it yourself")
             fi
             TO_STOP+=("$id")
@@ -6301,9 +6694,9 @@ stop_for_good() { # ID
     local name=${NAME_OF[$1]} told
     say "  stop the container $name, and keep it from starting again"
     if is_wanted "$name"; then say "  rename it to $name.taken-over"; fi
-    change docker update --restart=no "$1" >/dev/null || die "the restart policy of $name cannot be changed, which needs Docker 1.11. To go back: $WAY_BACK_COMMAND"
-    waiting_for "$name to stop" '' change_quietly docker stop "$1" || die "the container $name cannot be stopped: $told. To go back: $WAY_BACK_COMMAND"
-    ! is_wanted "$name" || change docker rename "$1" "$name.taken-over" || die "the container $name cannot be renamed. To go back: $WAY_BACK_COMMAND"
+    change docker update --restart=no "$1" >/dev/null || die "the restart policy of $name cannot be changed, which needs Docker 1.11. To go back: $(way_back_command)"
+    waiting_for "$name to stop" '' change_quietly docker stop "$1" || die "the container $name cannot be stopped: $told. To go back: $(way_back_command)"
+    ! is_wanted "$name" || change docker rename "$1" "$name.taken-over" || die "the container $name cannot be renamed. To go back: $(way_back_command)"
 }
 
 copy_anonymous() { # ID TARGET FOLDER VOLUME
@@ -6316,7 +6709,7 @@ copy_anonymous() { # ID TARGET FOLDER VOLUME
     if [ "$(copy_state "$2")" = copying ]; then change find "$path/" -mindepth 1 -delete; fi
     add_record copying "$2"
     { waiting_for 'the copy' '' change cp -a "$3/." "$path/" && change sync; } ||
-        die "the data of ${NAME_OF[$1]} could not be copied. Run this again, or go back: $WAY_BACK_COMMAND"
+        die "the data of ${NAME_OF[$1]} could not be copied. Run this again, or go back: $(way_back_command)"
     add_record copied "$2" "$4" "${NAME_OF[$1]%.taken-over}"
 }
 
@@ -6328,14 +6721,14 @@ remove_their_network() { # NAME
     options="--driver={{.Driver}}{{if .Internal}}$US--internal{{end}}{{if .EnableIPv6}}$US--ipv6{{end}}{{if .Attachable}}$US--attachable{{end}}"
     options+="{{range .IPAM.Config}}$US--subnet={{.Subnet}}{{with index . \"Gateway\"}}$US--gateway={{.}}{{end}}{{with index . \"IPRange\"}}$US--ip-range={{.}}{{end}}{{end}}"
     options+="{{range \$k, \$v := .Options}}$US--opt={{\$k}}={{\$v}}{{end}}{{range \$k, \$v := .Labels}}$US--label={{\$k}}={{\$v}}{{end}}"
-    options=$(docker network inspect -f "$options" "$1") || die "the network $1 cannot be read. To go back: $WAY_BACK_COMMAND"
-    add_record network "$1" "$options"
+    ask_docker network inspect -f "$options" "$1" || die "the network $1 cannot be read. To go back: $(way_back_command)"
+    add_record network "$1" "$ANSWER"
     for id in $(members_of "$1"); do
         options="{{range .Aliases}}$US--alias={{.}}{{end}}{{with .IPAMConfig}}{{with index . \"IPv4Address\"}}$US--ip={{.}}{{end}}{{with index . \"IPv6Address\"}}$US--ip6={{.}}{{end}}{{end}}"
-        add_record member "$1" "$id$(docker inspect -f "{{with index .NetworkSettings.Networks \"$1\"}}$options{{end}}" "$id")"
+        add_record member "$1" "$id$(print_from_docker inspect -f "{{with index .NetworkSettings.Networks \"$1\"}}$options{{end}}" "$id")"
         change docker network disconnect "$1" "$id" >/dev/null 2>&1
     done
-    change docker network rm "$1" >/dev/null || die "the network $1 cannot be removed. To go back: $WAY_BACK_COMMAND"
+    change docker network rm "$1" >/dev/null || die "the network $1 cannot be removed. To go back: $(way_back_command)"
 }
 
 takes_over_now() { [ -n "${TO_STOP[*]-}${TO_COPY[*]-}${THEIR_NETWORKS[*]-}" ]; }
@@ -6364,1198 +6757,860 @@ take_over() {
     done
     for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
     if takes_over_now; then
-        say "  note: the old containers stay as the way back: $STATE/folder/install.sh --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
+        say "  note: the old containers stay as the way back: $KEPT_INSTALLER --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
     fi
     for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
 }
 
-# --- the way back ---------------------------------------------------------------------------------------------------
-# Owns the return of the containers that were taken over.
+# --- the wait for healthy services -----------------------------------------------------------------------------------
+# Owns its rounds, and the explanation of a failure.
 
-# --uninstall keeps a container with an anonymous volume. Here its name and its networks have to become free.
-remove_own_containers() {
-    local id volume
-    for id in ${OWN[@]+"${OWN[@]}"}; do
-        for volume in $(anonymous_volumes "${NAME_OF[$id]}"); do say "  note: the anonymous volume of ${NAME_OF[$id]} stays as $volume"; done
-        run docker rm -f "${NAME_OF[$id]}"
+# The seconds after which a new quorum is taken to wait for members on other nodes.
+QUORUM_PATIENCE=10
+# The seconds after which a service that ends again and again has failed.
+CRASH_PATIENCE=12
+# The members of a new quorum that wait for members on other nodes.
+AWAITING=''
+
+# Succeeds if a service has ended, and each other one has too or waits to be created or replaced.
+only_crashes() { # NAME: REASON for each service that is not healthy
+    local line
+    for line; do
+        case $line in *': it ended'* | *': it was not '* | *': it waits for its turn'*) ;; *) return 1 ;; esac
     done
-    remove_network
+    [[ $* == *': it ended'* ]]
 }
 
-# Prints each folder or volume that a taken-over container writes to, and each one that has replaced an anonymous volume.
-data_of_old_containers() {
-    local row id volume folder
-    for row in ${THEIR_DATA[@]+"${THEIR_DATA[@]}"}; do
-        IFS=$US read -r id volume folder _ <<<"$row"
-        if is_recorded container "$id"; then echo "${volume:-$folder}"; fi
-    done
-    awk -F"$US" '$1 == "copied" || $1 == "former" { print $2 }' "$TAKEN"
-}
+# The next four functions are the steps of a round of `wait_until_healthy`, and work on its variables.
 
-# With Docker 29, version 0.1.2 recorded these words for an absent address.
-valid_records() { sed -E "s/$US--(gateway|ip-range|ip6?)=invalid (IP|Prefix)//g" "$TAKEN"; }
-
-# Each step can be repeated. A failure does not keep the other containers from starting.
-hand_back() {
-    local fields=() failed='' removed
-    if ! live; then die "--hand-back is for the running host, without --root"; fi
-    is_recorded container || is_recorded network || die "nothing was taken over on this host, so there is nothing to hand back"
-    engine_answers || die "Docker does not answer, and nothing was changed"
-    removed=$(removed_containers | paste -sd' ')
-    if [ -n "$removed" ] && refuses removed-containers; then
-        die "these old containers were removed, so nothing was changed: $removed. To uninstall $NODE anyway, and create them again with Compose yourself, add --accept removed-containers"
-    fi
-    read_containers
-    refuse_moved_data < <(data_of_old_containers)
-    if [ -e "$LIST" ]; then
-        installed_here
-        (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
-    fi
-    say "$NODE: hand-back"
-    read_containers
-    [ -n "$DRY" ] || remove_own_containers
-    while IFS=$US read -ra fields; do
-        case ${fields[0]} in
-        network)
-            docker network inspect "${fields[1]}" >/dev/null 2>&1 || (run docker network create "${fields[@]:2}" "${fields[1]}") || failed=yes
-            ;;
-        member)
-            if [[ -z ${NAME_OF[${fields[2]}]-} || " $(members_of "${fields[1]}") " == *" ${fields[2]} "* ]]; then continue; fi
-            (run docker network connect "${fields[@]:3}" "${fields[1]}" "${NAME_OF[${fields[2]}]}") || failed=yes
-            ;;
-        copied | former) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
-        esac
-    done < <(valid_records)
-    while IFS=$US read -ra fields; do
-        if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
-    done <"$TAKEN"
-    [ -z "$failed" ] || die "the hand-back is not complete. Correct the cause, then run this again: $HERE/install.sh --hand-back"
-    if [ -n "$DRY" ]; then return; fi
-    change rm -rf "$TAKEN" "$STATE/folder"
-    change rmdir --ignore-fail-on-non-empty "$STATE"
-    report changed true
-    say "$NODE: done. The services and the firewall of the topology are removed"
-}
-
-restore_container() { # ID NAME POLICY RUNNING
-    if [ -z "${NAME_OF[$1]-}" ]; then
-        say "  still to do: the container $2 was removed, so create it again: \`docker compose up -d\` in the folder of its project"
-        return
-    fi
-    if [ "${NAME_OF[$1]}" != "$2" ]; then run docker rename "${NAME_OF[$1]}" "$2"; fi
-    run docker update --restart="$3" "$2"
-    if [ "$4" = true ]; then run docker start "$2"; fi
-}
-
-# --- the targets of HAProxy, and active members ---------------------------------------------------------------------
-# Owns the calls of its socket, and the record of drained targets.
-
-# Source of the commands and their columns: HAProxy Management Guide 2.6, "Unix Socket commands".
-# Shares: HAPROXY_SOCKET
-HAPROXY_SOCKET=/run/haproxy.sock
-
-# Bash cannot open a Unix socket. Debian and Ubuntu always have Perl, and systems with dnf have Python.
-# A command can contain a private key, so it is on no command line.
-ask_haproxy() { # COMMAND
-    if [ -e /etc/debian_version ] || perl -MSocket -e 1 2>/dev/null; then
-        timeout 10 perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, sockaddr_un(shift)) or exit 1;
-            syswrite(S, join("", <STDIN>)); print while <S>' "$HAPROXY_SOCKET"
-    else
-        timeout 10 "$(command -v python3 || echo /usr/libexec/platform-python)" -c 'import socket, sys
-with socket.socket(socket.AF_UNIX) as s:
-    s.connect(sys.argv[1])
-    s.sendall(sys.stdin.buffer.read())
-    print(s.makefile().read())' "$HAPROXY_SOCKET" 2>/dev/null
-    fi <<<"$1"
-}
-
-# A file for each drained address. Its lines are the holder of the lock, the seconds to wait for sessions, and each BACKEND/SERVER.
-DRAINED=/run/rancher-gen-drained
-
-# Prints BACKEND/SERVER and the address of each target, then `in` if it gets new clients, and else `out`.
-haproxy_targets() {
-    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 { print $2 "/" $4, $5, ($6 == 2 && $7 == 0 ? "in" : "out") }'
-}
-
-set_target() { # BACKEND/SERVER drain|ready
-    local answer state=$2
-    # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
-    if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
-    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
-}
-
-is_sticky() { # BACKEND
-    awk -v name="$1" '$1 == "backend" { inside = $2 == name } inside && $1 == "cookie" { found = 1 } END { exit !found }' /etc/haproxy/haproxy.cfg 2>/dev/null
-}
-
-# Messages leave out the backend that gets the requests while no target of another backend passes its check.
-is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
-
-drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
-
-count_sessions() { # ADDRESS
-    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
-}
-
-# After a reload, the earlier process serves one more request of each idle client. No drain reaches it, and `show stat` lacks its sessions.
-# Once the idle clients have timed out, it has only tunnels, which get no other target.
-has_old_processes() { # SECONDS that a request may take
-    local worker master age idle
-    { read -r worker && read -r age; } < <(ask_haproxy 'show info' | sed -En 's/^(Pid|Uptime_sec): //p')
-    idle=$(sed -n 's/^ *timeout http-keep-alive \([0-9]*\)ms$/\1/p' /etc/haproxy/haproxy.cfg | sort -n | tail -n1)
-    [ "${age:-0}" -le "$((${idle:-0} / 1000 + $1))" ] || return
-    master=$(sed -n "s/^PPid:$TAB//p" "/proc/$worker/status" 2>/dev/null)
-    grep -qsx haproxy "/proc/$master/comm" && grep -lsx "PPid:$TAB$master" /proc/[0-9]*/status | grep -qv "^/proc/$worker/"
-}
-
-haproxy_process() { ask_haproxy 'show info' | sed -n 's/^Pid: //p'; }
-
-has_other_target() { # BACKEND/SERVER TARGETS
-    awk -v own="$1" -v backend="${1%/*}/" '$1 != own && index($1, backend) == 1 && $3 == "in" { found = 1 } END { exit !found }' <<<"$2"
-}
-
-# Stops new clients from reaching a node, and waits until its sessions have ended. A listener keeps its last healthy target.
-drain_node() { # ADDRESS SECONDS
-    local targets target drained=()
-    targets=$(haproxy_targets)
-    if [ -z "$targets" ]; then say "  note: HAProxy does not answer at $HAPROXY_SOCKET, so no target is drained" && return; fi
-    mapfile -t drained < <(drained_targets "$1")
-    while read -r target; do
-        if has_other_target "$target" "$targets"; then
-            drained+=("$target")
-        elif ! is_fallback "$target"; then
-            say "${target##*/} keeps its clients on port $(cut -d: -f2 <<<"${target%/*}"), because no other healthy node could take them"
-        fi
-    done < <(awk -v address="$1" '$2 == address && $3 == "in" { print $1 }' <<<"$targets")
-    if [ -z "${drained[*]-}" ] || [ -n "$DRY" ]; then return; fi
-    # The record comes first, so that no target is out without one.
-    write_file "$DRAINED/$1" "$HOLDER" "$2" "${drained[@]}" # never empty
-    if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 7>&- 8>&- & fi
-    for target in "${drained[@]}"; do # never empty
-        is_fallback "$target" || say "  draining $target"
-        set_target "$target" drain || die "HAProxy did not drain $target"
-    done
-    report changed true
-    wait_for_sessions "$1" "$2"
-}
-
-wait_for_sessions() { waiting_for "the open sessions of $1 to end, for $2 s at most" '' poll_sessions "$@"; } # ADDRESS SECONDS
-
-poll_sessions() { # ADDRESS SECONDS
-    local sessions until=$((SECONDS + $2))
-    while sessions=$(count_sessions "$1") && [ "$sessions" -gt 0 ]; do
-        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open sessions: $sessions" && return; fi
-        sleep 0.2
-    done
-    while has_old_processes "$2"; do
-        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, clients from before a reload of HAProxy can still reach $1" && return; fi
-        sleep 0.2
-    done
-}
-
-# A reload of HAProxy forgets all drains, and marks all targets as down. This fails while a target has to stay, because no other
-# one has passed its check yet. The lock on the folder keeps it from undoing `undrain_node`.
-drain_again() { # ADDRESS
-    local targets target stays=''
-    {
-        flock 6
-        targets=$(haproxy_targets)
-        for target in $(drained_targets "$1"); do
-            if [[ $'\n'$targets != *$'\n'"$target "* ]]; then continue; fi
-            if has_other_target "$target" "$targets"; then set_target "$target" drain; else stays=yes; fi
-        done
-    } 6<"$DRAINED"
-    [ -z "$stays" ]
-}
-
-# Prints the process id of HAProxy if it has drained targets.
-draining_process() {
-    if compgen -G "$DRAINED/*" >/dev/null; then haproxy_process; fi
-}
-
-# HAProxy and one of its targets can change in the same installation. Then the target has to be out before it stops.
-keep_drains() { # PROCESS ID before a reload or restart
-    local file until=$((SECONDS + 10))
-    while [[ $(draining_process) =~ ^($1|)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 0.05; done
-    for file in "$DRAINED"/*; do
-        until drain_again "${file##*/}" || [ "$SECONDS" -ge "$until" ]; do sleep 0.1; done
-    done
-    for file in "$DRAINED"/*; do
-        if [ -e "$file" ]; then wait_for_sessions "${file##*/}" "$(sed -n 2p "$file")"; fi
-    done
-}
-
-# Runs in the background. It keeps the target out during the deployment, and returns it if the deployment fails or loses its connection.
-undrain_after_deployment() { # ADDRESS
-    trap '' HUP
-    while [ "$(head -n1 "$DRAINED/$1")" = "$HOLDER" ]; do
-        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1 && drain_again "$1"; else undrain_node "$1" 0 && return; fi
-    done
-}
-
-# Returns the targets that this script has drained, and waits until they pass their health check. Targets that an administrator
-# has drained stay out. A reload of HAProxy can remove targets.
-undrain_node() { # ADDRESS SECONDS
-    local targets target
-    if [ ! -e "$DRAINED/$1" ] || [ -n "$DRY" ]; then return; fi
-    targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$1")")
-    {
-        flock 6
-        for target in $targets; do set_target "$target" ready || die "HAProxy did not take $target back"; done
-        change rm -f "$DRAINED/$1"
-    } 6<"$DRAINED"
-    report changed true
-    waiting_for "$1 to pass the health checks of HAProxy, for $2 s at most" '' poll_targets "$targets" "$2"
-}
-
-poll_targets() { # TARGETS SECONDS
-    local target waiting until=$((SECONDS + $2))
-    while waiting=$(haproxy_targets | awk '$3 == "out" { print $1 }' | grep -xF -- "$1") && [ "$SECONDS" -lt "$until" ]; do
-        sleep 0.2
-    done
-    for target in $(printf '%s\n' "$waiting" | sed 's|:busy/|/|' | sort -u); do
-        say "$target does not pass its health check"
-        report_text failing-listeners "${target%/*}"
-    done
-}
-
-report_targets() {
-    local address
-    if [ ! -S "$HAPROXY_SOCKET" ]; then return; fi
-    for address in $(haproxy_targets | cut -d' ' -f2 | sort -u); do
-        report_text targets "$address"
-        if [ -e "$DRAINED/$address" ]; then report_text drained "$address"; fi
-    done
-}
-
-# Prints the status of an HTTP request. A server with TLS can demand a client certificate, so it gets its own if it has one.
-# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
-http_status() { # NAME PORT PATH [HOST]
-    local status='' client=() request="GET $3 HTTP/1.0"$'\r\n'"Host: ${4:-$ADDRESSES}"$'\r\n\r\n'
-    read -r _ status _ < <(timeout 3 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$ADDRESSES" "$2" "$request" 2>/dev/null)
-    if [[ $status != [2-5][0-9][0-9]* || $status == 400* ]]; then
-        if [ -e "$CERTIFICATES/$1/tls.key" ]; then client=(-cert "$CERTIFICATES/$1/tls.crt" -key "$CERTIFICATES/$1/tls.key"); fi
-        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 3 openssl s_client -quiet -connect "$ADDRESSES:$2" ${client[@]+"${client[@]}"} 2>/dev/null)
-    fi
-    echo "${status%$'\r'}"
-}
-
-# Reports the containers and processes that are the active member of their service. A row of ACTIVE has the name, and then
-# a virtual address, a port, a port with a path and perhaps a host, or `command` and a command for the shell.
-# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
-report_active() {
-    local row name place path host
-    for row in ${ACTIVE[@]+"${ACTIVE[@]}"}; do
-        read -r name place path <<<"$row"
-        if [[ $place == *.* ]]; then
-            [ -n "$(ip -o address show to "$place/32")" ]
-        elif [ "$place" = command ]; then
-            if is_process "$name"; then timeout 10 sh -c "$path"; else ! docker_is_stopped && timeout 10 docker exec "$name" sh -c "$path"; fi </dev/null >/dev/null 2>&1
-        elif [ -z "$path" ]; then
-            timeout 3 bash -c ': 3<>"/dev/tcp/$1/$2"' - "$ADDRESSES" "$place" 2>/dev/null
+# Sets `good` to the number of healthy services, and `bad` to NAME: REASON for each one that is still awaited.
+check_round() {
+    local name
+    bad=() good=0 AWAITING=''
+    for name in $names; do
+        # Checks take CPU time from the services that start. So a healthy one is checked again only at the end.
+        if [ -n "${passed[$name]-}" ]; then good=$((good + 1)) && continue; fi
+        WHY=${reasons[$name]-}
+        if ! awaits_replacement "$name" && looked_well "$name"; then
+            good=$((good + 1)) passed[$name]=$round
+            if is_process "$name"; then record_applied "$name" healthy once; fi
+        elif [ "$((SECONDS - begin))" -ge "$QUORUM_PATIENCE" ] && awaits_quorum "$name"; then
+            AWAITING+=" $name"
         else
-            read -r path host <<<"$path"
-            [ "$(http_status "$name" "$place" "$path" "$host")" = 200 ]
-        fi && report_text active "$name"
+            note_unhealthy "$name"
+        fi
     done
 }
 
-# --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended --------------------
-# Owns their folder, and their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
-# Shares: GATES
-
-# `rows` has FRONTEND<tab>first|last<tab>LINE. The subfolders have copies of the pages and passwords in these lines.
-GATES=/etc/haproxy/gates
-HAPROXY_CONFIG=/etc/haproxy/haproxy.cfg
-
-report_gates() {
-    if [ ! -e "$GATES/rows" ]; then return; fi
-    report has-gates true
-    problem update haproxy 'a deployment has not finished, so the sites that either version closes stay closed'
-}
-
-# Prints a configuration with these gates alone. The answers for the certificate authority come before `option forwardfor`.
-with_gates() { # CONFIGURATION ROWS
-    awk 'function insert(place) { printf "%s", lines[frontend, place]; lines[frontend, place] = "" }
-        NR == FNR { if (split($0, row, "\t") == 3) lines[row[1], row[2]] = lines[row[1], row[2]] "    " row[3] " # gate\n"; next }
-        / # gate$/ { next }
-        /^[a-z]/ { frontend = $1 == "frontend" ? $2 : ""; is_http = 0 }
-        $1 == "mode" { is_http = $2 == "http" }
-        is_http && $1 == "option" && $2 == "forwardfor" { insert("first") }
-        is_http && $1 ~ /^(use|default)_backend$/ { insert("first"); insert("last") }
-        { print }' - "$1" <<<"$2"
-}
-
-write_gated_config() { # CONFIGURATION ROWS: it goes into FILLED_FILES
-    if [ -z "$FILLED_FILES" ]; then FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; fi
-    { mkdir -p "$FILLED_FILES${HAPROXY_CONFIG%/*}" && with_gates "$@" >"$FILLED_FILES$HAPROXY_CONFIG"; } || die "$FILLED_FILES cannot be written"
-}
-
-# An installation keeps the gates.
-gate_new_config() {
-    local source
-    for source in "$HERE"/processes/*/files"$HAPROXY_CONFIG"; do
-        if [ -e "$GATES/rows" ] && [ -e "$source" ]; then write_gated_config "$source" "$(<"$GATES/rows")"; fi
-    done
-}
-
-# A proxy that is in only one of the versions can lack a file. With an empty one, it refuses everybody.
-copy_gate_files() { # ROWS
-    local copy path source
-    while read -r copy; do
-        path=/etc/haproxy${copy#"$GATES"}
-        for source in ${FILLED_FILES:+"$FILLED_FILES$path"} "$HERE"/processes/*/files"$path" "$path" "$copy" /dev/null; do
-            if [ -e "$source" ]; then break; fi
-        done
-        if [ "$source" != "$copy" ]; then { change install -D -m 600 "$source" "$copy" && change sync "$copy"; } || cannot_write "$copy"; fi
-    done < <(grep -o "$GATES/[a-z]*/[0-9a-z.]*" <<<"$1")
-}
-
-runs_our_proxy() { has_line "$(listed)" "$HAPROXY_CONFIG"; }
-
-# The new file is ours before it is in place, and the services of the record still run.
-put_gated_config() {
-    local old line has_record='' file=$FILLED_FILES$HAPROXY_CONFIG$TAB$HAPROXY_CONFIG
-    if [ "$(head -n1 "$RECORD" 2>/dev/null)" = "$(digest "$LIST")" ]; then has_record=yes; fi
-    line="$(digest "$FILLED_FILES$HAPROXY_CONFIG")  $HAPROXY_CONFIG" old=$(<"$LIST")
-    stage_all "$file"
-    write_list "$old" "$line"
-    put_staged "$file"
-    write_list "$(grep -v "  $HAPROXY_CONFIG\$" <<<"$old")" "$line"
-    if [ -n "$has_record" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(tail -n1 "$RECORD")"; fi
-}
-
-reload_proxy() {
-    local before until=$((SECONDS + 60))
-    systemctl -q is-active haproxy.service || return 0
-    before=$(haproxy_process)
-    control reload haproxy.service
-    while [[ $(haproxy_process) =~ ^($before|)$ ]]; do
-        [ "$SECONDS" -lt "$until" ] || die "HAProxy has not reloaded. See: journalctl -u haproxy"
-        sleep 0.1
-    done
-}
-
-# One websocket keeps the earlier process alive, so a long `idle-timeout` must not hold the deployment.
-poll_old_proxies() {
-    local until=$((SECONDS + 65))
-    while [ "$SECONDS" -lt "$until" ] && has_old_processes 5; do sleep 0.2; done
-}
-
-add_gates() { # the rows, on standard input
-    local rows told
-    if ! live || [ -n "$DRY" ]; then usage; fi
-    rows=$({ cat "$GATES/rows" 2>/dev/null; cat; } | awk '!seen[$0]++')
-    load_secrets
-    fill_process_files
-    copy_gate_files "$rows"
-    if runs_our_proxy; then
-        write_gated_config "$HAPROXY_CONFIG" "$rows"
-        told=$(haproxy -c -f "$FILLED_FILES$HAPROXY_CONFIG" 2>&1) ||
-            die "HAProxy does not accept the rules that close a site: $told"$'\n'"Deploy the new rules alone first, and then the rest"
+note_unhealthy() { # NAME, with its WHY
+    bad+=("$1: $WHY") reasons[$1]=$WHY
+    if [ "$((SECONDS - begin))" -gt "$STEADY" ] && [ -z "${announced["$1: $WHY"]-}" ]; then
+        announce_wait "$1: $WHY"
+        announced["$1: $WHY"]=yes
     fi
-    change mkdir -p "$GATES"
-    write_file "$GATES/rows" "$rows"
-    runs_our_proxy || return 0
-    put_gated_config
-    reload_proxy
-    # The earlier process would answer one more request of each idle client with the old rules.
-    waiting_for 'the connections from before the new rules to end' '' poll_old_proxies
-}
-
-remove_gates() {
-    if ! live || [ -n "$DRY" ]; then usage; fi
-    if [ -e "$GATES/rows" ] && runs_our_proxy; then
-        write_gated_config "$HAPROXY_CONFIG" ''
-        put_gated_config
-        reload_proxy
+    # It gets the time that it needs, unless it crashes again.
+    if is_settling "$WHY"; then
+        if [ "${settling[$1]:=${WHY%%,*}}" = "${WHY%%,*}" ]; then since=$SECONDS; else patience=0; fi
     fi
-    change rm -rf "$GATES"
 }
 
-# --- stand-ins: containers of the new version that serve while the regular ones are replaced ----------------------------
-# Owns their containers and files, and the NAT rules that lead new connections to them.
+# Succeeds if the services that passed in earlier rounds are still healthy.
+are_still_well() {
+    local name
+    for name in "${!passed[@]}"; do
+        if [ "${passed[$name]}" = "$round" ] || { WHY='' && looked_well "$name"; }; then continue; fi
+        bad+=("$name: $WHY") passed[$name]='' reasons[$name]=$WHY
+    done
+    [ -z "${bad[*]-}" ]
+}
+
+is_worth_waiting() {
+    if [ "$good" -gt "$best" ]; then best=$good since=$SECONDS; fi
+    # In a new cluster or after a reboot, a service can crash until its server on another node runs. Only a deployment is easy to repeat.
+    if [[ -z $HOLDER || $ACTION == maintain ]] || ! was_healthy || ! only_crashes "${bad[@]}"; then crashing=$SECONDS; fi # never empty
+    if [ "$((SECONDS - crashing))" -ge "$CRASH_PATIENCE" ]; then
+        echo "install.sh: a service has kept crashing for $CRASH_PATIENCE s" >&2
+        return 1
+    fi
+    [ "$((SECONDS - since))" -lt "$patience" ]
+}
+
+# Waits for all containers. It gives up when nothing has improved for PATIENCE seconds, and earlier after crashes.
+wait_until_healthy() { # CONTAINERS
+    local name names bad good best=-1 since=$SECONDS begin=$SECONDS crashing=$SECONDS round patience
+    local -A announced=() reasons=() passed=() settling=()
+    names=$(servers_among "$@")
+    patience=$((PATIENCE + $(replacement_patience)))
+    for ((round = 1; ; round++)); do
+        look_at_replacements
+        # shellcheck disable=SC2086
+        if look_at $names; then
+            check_round
+            # A client's check can fail until it restarts, so this does not wait for a healthy node.
+            restart_clients
+            for name in $RESTARTED_CLIENTS; do bad+=("$name: it runs for less than $STEADY s") passed[$name]=''; done
+        else
+            bad=() good=0
+            for name in $names; do is_process "$name" || WHY='Docker does not answer' note_unhealthy "$name"; done
+        fi
+        if [ -z "${bad[*]-}" ] && are_still_well; then return; fi
+        is_worth_waiting || break
+        if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
+    done
+    for name in "${bad[@]}"; do explain "${name%%: *}" "${name#*: }" >&2; done # never empty
+    advise
+}
+
+explain() { # NAME REASON
+    local unit=''
+    echo "install.sh: not healthy: $1: $2"
+    if is_process "$1"; then unit=$(process_setting "$ETC" "$1" unit); fi
+    if [[ $2 == 'it waits for its turn in '* ]]; then unit=${2##* }; fi
+    if [ -n "$unit" ]; then
+        echo "  the last lines of \`journalctl -u $unit\`:"
+        show_journal "$unit" -n 20
+        explain_dependencies "$unit"
+    else
+        echo "  the last lines of \`docker logs $1\`:"
+        container_log "$1" | without_secrets | sed 's/^/    /'
+    fi
+}
+
+# A deployment gives its own advice.
+advise() {
+    if [ -n "$HOLDER" ]; then exit 1; fi
+    echo "What to do:" >&2
+    echo "  correct the cause, then run this again: $HERE/install.sh" >&2
+    if was_healthy && ! is_kept_folder; then
+        echo "  or go back to the version that was healthy last: $KEPT_INSTALLER" >&2
+    fi
+    if can_ask_docker && has_way_back; then echo "  or remove this installation, and start the containers that it took over: $(way_back_command)" >&2; fi
+    exit 1
+}
+
+# --- the owner of data -----------------------------------------------------------------------------------------------
+# Owns the changes of claims, and refuses to start a service on an old copy.
 #
-# An open connection keeps its translation. The rules end with the stand-in or with a reboot, so clients then reach the regular container.
+# A node claims a folder with a line in its records `data` or `left`. The old node of a move owns the data until it drops its claim.
+# Before that, the copy is on the disk of the new node, and nothing on the old node can start the service.
 
-# A folder for each container that has a stand-in, from before its start until after its removal.
-STAND_INS=$STATE/stand-ins
-STAND_IN=rancher-gen-stand-in.
+# The claims come before the files, because a reboot starts the services of the installed files.
+record_data() {
+    local lines folder
+    record_held_back
+    forget_former_identities
+    record_left_data
+    lines=$(starting_data && held_data)
+    write_used_data "$lines"
+    if [ -z "$lines" ] || ! has_copies; then return; fi
+    while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"
+}
 
-stand_ins() {
+# After a complete deployment, a copy that no service uses is only an old one.
+forget_unused_data() {
+    mark_copies_stale
+    forget_left_data
+}
+
+# Stops the run if a service would start on a stale or a partial copy.
+refuse_old_data() { # [SERVICE]: only this one
+    local service folder state problems=''
+    # `rancher-gen deploy` can plan a new copy, so it decides from the report.
+    if ! live || ! has_copies || [ "$ACTION" = inspect ]; then return; fi
+    while IFS=$TAB read -r service folder; do
+        if [ "$service" != "${1-$service}" ] || is_left "$service" || is_claimed "$folder" || ! has_contents "$folder"; then continue; fi
+        case $(state_of_copy "$folder") in
+        stale) state='has moved to another node since' ;;
+        partial) state='is an incomplete copy' ;;
+        *) continue ;;
+        esac
+        problems+=$'\n'"  the data of $service in $(place_of "$folder") $state. To start on it anyway, add: --leave $service"
+    done < <(starting_data)
+    [ -z "$problems" ] || die "no service was changed, because $NODE does not have the newest data:$problems
+To bring the newest data here, use \`rancher-gen deploy --move\`"
+}
+
+# Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
+refuse_moved_data() { # the folders and volumes of the old containers, on standard input
+    local folder node service moved problems=''
+    moved=$(copies | cut -sf2; unfinished_moves | cut -f2)
+    while IFS= read -r folder; do
+        IFS=$TAB read -r node service _ < <(cluster_data | folder=$folder awk -F"$TAB" '$3 == ENVIRON["folder"]')
+        if is_claimed "$folder" || is_left "${service:=$folder}"; then continue; fi
+        if [ "${node:-$NODE}" = "$NODE" ] && ! has_line "$moved" "$folder"; then continue; fi
+        problems+=$'\n'"  the data in $(place_of "$folder") has moved to another node. To start on the old data anyway, add: --leave $service"
+    done < <(sort -u)
+    [ -z "$problems" ] || die "nothing was changed, because the old containers would not have the newest data:$problems
+To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy --move\`"
+}
+
+# An update can stop between the old node of a service and its new one. The next update finds the data in this record.
+record_left_data() {
+    local service folder place
+    while IFS=$TAB read -r service folder; do
+        # `rancher-gen deploy` knows where the data goes, and says that itself.
+        if [[ $ACTION != inspect || ! -e $HERE/record.json ]] && ! is_mounted_by "$folder" "$HERE"/compose*.yaml; then
+            case $folder in /* | "$ANONYMOUS") place=$folder ;; *) place="the volume $folder" ;; esac
+            say "  note: the data of $service stays in $place, and no service of this node uses it now"
+        fi
+        add_left_data "$service" "$folder"
+    done < <(leaving_data)
+}
+
+# Comes before the claims.
+record_held_back() {
+    local lines name service
+    if ! expects_data || [ -n "$DRY" ]; then return; fi
+    lines=$(waits_for_data)
+    write_held_back "$lines"
+    if [ -z "$lines" ]; then return; fi
+    while IFS=$TAB read -r name service; do say "  note: $name does not start: $(why_held_back "$service")"; done <<<"$lines"
+}
+
+# With this claim, an update that goes back brings the data back. The old node's claim comes first for as long as it exists.
+record_received() { # SERVICE FOLDER|VOLUME
+    add_left_data "$1" "$2"
+    record_copy "$2" complete
+}
+
+# --- services whose data has moved away ------------------------------------------------------------------------------
+# Owns the decision what a fence keeps from starting, and the end of fences.
+
+# Keeps the writers of a folder from starting, also at boot. It needs nothing from the installed units, which can be of any version.
+# Compose would create a removed container again, so its unit only starts the other containers as they are.
+fence() { # FOLDER|VOLUME
+    local unit name writers others installed
+    writers=$(writers_of "$1") || exit 1
+    installed=$(installed_containers)
+    for unit in $(units_with "$1"); do write_fence "$unit" '[Unit]' "AssertPathExists=!$UNITS/$unit.d/$FENCE"; done
+    for unit in $(echo "$installed" | cut -d' ' -f1 | uniq); do
+        is_mounted_by "$1" "$(compose_file_of "$unit")" || continue
+        # An earlier move can have left out other containers.
+        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(sed -n "s/^$unit //p" <<<"$installed")
+        others=$(for name in $others; do has_line "$writers" "$name" || printf ' %s' "$name"; done)
+        write_fence "$unit" '[Service]' Type=oneshot RemainAfterExit=yes Restart=no ExecStartPre= ExecStart= \
+            "ExecStart=-/usr/bin/env ${others:+docker start}${others:-true}" ExecReload= ExecReload=/bin/true
+        unit=$(waiting_unit_of "$unit")
+        if [ ! -e "$UNITS/$unit" ]; then continue; fi
+        write_fence "$unit" '[Unit]' "ConditionPathExists=!$UNITS/$unit.d/$FENCE"
+        attempt systemctl stop "$unit"
+    done
+    run systemctl daemon-reload
+    # Docker starts some stopped containers at boot.
+    for name in $writers; do remove_container "$name"; done
+    if [ -n "$writers" ]; then change sync; fi
+    renew_kept_installer
+}
+
+# The installed files start no service on old data any more. A held process keeps its files, and so its drop-in.
+remove_fences() {
+    local file unit found=''
+    if ! live; then return; fi
+    end_upgrades
+    for file in "$UNITS"/*.d/"$FENCE"; do
+        if [ ! -e "$file" ] || is_of_held "$file"; then continue; fi
+        found=yes unit=${file%.d/*}
+        say "  remove $file"
+        # After an interruption, the next run lets systemd read its units again.
+        mark_unfinished
+        # A newer file restarts supervised containers.
+        change touch -c "$(compose_file_of "${unit##*/}")" 2>/dev/null
+        change rm -f "$file" || die "$file cannot be removed"
+        change rmdir --ignore-fail-on-non-empty "${file%/*}"
+    done
+    if [ -z "$found" ]; then return; fi
+    mark_changed
+    run systemctl daemon-reload
+}
+
+# --- new folders -----------------------------------------------------------------------------------------------------
+# Owns their creation and their owners.
+
+# A starter and Compose cannot take over each other's containers, and Docker gives a new container new anonymous volumes.
+announce_mode_change() {
+    local name volume
+    case $(installed_mode) in '' | "$MODE") return ;; esac
+    can_ask_docker || return 0
+    for name in $STARTED; do
+        case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) continue ;; esac
+        for volume in $(anonymous_volumes "$name"); do
+            say "  note: in $MODE mode, $name starts with an empty anonymous volume. Its present data stays in the volume $volume"
+        done
+    done
+}
+
+# Docker would create a missing folder for root. A folder that has data keeps its owner.
+create_folders() {
+    local owner path name
+    if [ ! -e "$HERE/folders" ]; then return; fi
+    while IFS=$TAB read -r owner path name; do
+        if [ -e "$path" ]; then
+            if [ ! -d "$path" ] || [ "$(stat -Lc %u "$path")" != 0 ] || [ "$(stat -Lc %u:%g "$path")" = "$owner" ]; then continue; fi
+            if [ -n "$(find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit)" ]; then
+                say "  note: $path has data and belongs to root, so it stays as it is. If $name cannot write there: chown -R $owner $path"
+                continue
+            fi
+        else
+            run mkdir -p "$path"
+        fi
+        run chown "$owner" "$path"
+        mark_changed
+    done <"$HERE/folders"
+}
+
+# --- data that is gone -----------------------------------------------------------------------------------------------
+# Owns the recording of identities, and refuses to start a service on an empty folder that has replaced its own.
+
+# An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
+record_identities() {
+    local folder path identity lines=''
+    while IFS= read -r folder; do
+        identity=$(recorded_identity "$folder")
+        if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
+        if [ -n "$identity" ]; then lines+=${lines:+$'\n'}$identity$TAB$folder; fi
+    done < <(claimed_folders)
+    write_identities "$lines"
+}
+
+# Forgets the folders on which a service begins anew: with a new claim, or with --leave.
+forget_former_identities() {
+    local service folder
+    if ! has_identities; then return; fi
+    while IFS=$TAB read -r service folder; do
+        if ! is_claimed "$folder" || { is_left "$service" && is_lost "$folder"; }; then forget_identity "$folder"; fi
+    done < <(starting_data)
+}
+
+refuse_lost_data() { # [SERVICE]: only this one
+    local service folder problems=''
+    # `rancher-gen deploy` knows whether another member has a copy, so it decides from the report.
+    if ! live || [ "$ACTION" = inspect ]; then return; fi
+    while IFS=$TAB read -r service folder; do
+        if [ "$service" != "${1-$service}" ] || is_left "$service" || ! is_lost "$folder"; then continue; fi
+        problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"
+    done < <(starting_data)
+    [ -z "$problems" ] || die "no service was changed, because $NODE has lost data:$problems
+Mount its disk, or restore a backup there, then run this again. For a service with \`backup\`, use \`rancher-gen restore\`"
+}
+
+# --- the stop of the users of data -----------------------------------------------------------------------------------
+# Owns the stop and the start of containers, processes and jobs around a copy.
+
+control_users() { # start|stop NAMES
+    local action=$1 name program told
+    shift
+    for name; do
+        case $name in *.service) program=systemctl ;; *) program=docker ;; esac
+        waiting_for "the users of the data to $action" '' change_quietly "$program" "$action" "$name" ||
+            die "this failed: $action $name: $(printf %s "$told" | without_secrets)"
+    done
+}
+
+# Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
+pause_jobs() {
+    local name until=$((SECONDS + 60))
+    for name in $(installed_jobs); do
+        unit_is_active "rancher-gen-job@$name.timer" || continue
+        add_paused_job "$name"
+        change systemctl stop "rancher-gen-job@$name.timer" || die "the timer of $name cannot be stopped"
+    done
+    for name in $(installed_jobs); do
+        job_is_running "$name" || continue
+        announce_wait "the job $name, for a minute at most" "$(job_remedy "$name")"
+        while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
+        job_is_running "$name" || continue
+        resume_jobs
+        die "the job $name is still running, and could change the data. Wait for its end, or run on $NODE: systemctl stop $(job_unit "$name")"
+    done
+}
+
+# After a complete copy, a job that leaves this node would only work on old data.
+resume_jobs() { # [staying]
+    local name
+    if ! has_paused_jobs; then return; fi
+    for name in $(paused_jobs); do
+        if [ -z "${1-}" ] || [ -n "$(job_field "$name" 1)" ]; then change systemctl start "rancher-gen-job@$name.timer" >/dev/null 2>&1; fi
+    done
+    # The next installation starts or removes the other timers.
+    if [ -z "${1-}" ] || ! paused_jobs | grep -qvxF -- "$(job_list | cut -f1)"; then forget_paused_jobs; fi
+}
+
+# --- the owners of new named volumes ---------------------------------------------------------------------------------
+# Owns their creation for a user other than root. A volume that has files keeps its owner.
+#
+# Docker creates a volume for root. Whenever it creates a container while the volume is empty, it copies the image's folder
+# at that place into the volume, with its owner. Most images of applications have no such folder, or one of root.
+
+# Prints UID:GID of the first writer that is not root.
+writer_of_volume() { # VOLUME
+    local name writer image user ids
+    while IFS=$TAB read -r _ name writer _; do
+        if [[ $writer != user=* ]] || ! image=$(next_image_of "$name"); then continue; fi
+        user=${writer#user=}
+        if [ -z "$user" ]; then user=$(print_from_docker inspect --type=image -f '{{.Config.User}}' "$image"); fi
+        case ${user%%:*} in '' | 0 | root) continue ;; esac
+        if ids=$(change ids_in_image "$image" "$user") && [[ $ids != 0:* ]]; then echo "$ids" && return; fi
+    done < <(mounts_of_volume "$1")
+    return 1
+}
+
+# Lets Docker copy the folder of each image now, and corrects the owner afterwards.
+outlast_copies() { # VOLUME FOLDER UID:GID
+    local name mount image
+    while IFS=$TAB read -r _ name _ mount; do
+        if [ -n "$(ls -A "$2")" ] || ! image=$(next_image_of "$name"); then continue; fi
+        create_sample "$image" -v "$mount"
+        remove_sample
+        if can_write "$3" "$2"; then continue; fi
+        # Docker copies nothing into a volume with an entry. Checks for empty folders ignore this name, because a new disk has it too.
+        if [ -z "$(ls -A "$2")" ]; then mkdir "$2/lost+found" || return; fi
+        chown -hR "$3" "$2" || return
+    done < <(mounts_of_volume "$1")
+}
+
+give_volume() { # VOLUME
+    local folder owner
+    folder=$(path_if_known "$1") || return 0
+    if [ -n "$folder" ] && [ -n "$(ls -A "$folder")" ]; then return; fi
+    owner=$(mounts_of_volume "$1" | sed -n "1s/.*${TAB}owner=\([0-9:]*\)$TAB.*/\1/p")
+    if [ -z "$owner" ]; then
+        # A dry run creates no container, so it cannot look into an image.
+        if [ -n "$DRY" ] || { [ -n "$folder" ] && [ "$(stat -c %u "$folder")" != 0 ]; }; then return; fi
+        owner=$(writer_of_volume "$1") || return 0
+    fi
+    if [ -z "$folder" ]; then
+        run docker volume create --name "$1"
+        if [ -n "$DRY" ] || ! folder=$(path_if_known "$1"); then return 0; fi
+    fi
+    if can_write "$owner" "$folder"; then return; fi
+    run chown "$owner" "$folder"
+    if [ -n "$DRY" ]; then mark_changed; fi
+    change outlast_copies "$1" "$folder" "$owner" || die "the volume $1 cannot be given to the user $owner"
+}
+
+# A held service can still be waiting for a copy of its data, which needs an empty volume. So can a job that has not had its turn.
+give_volumes() { # [CONTAINER]: only those of this one
+    local volume name seen=' '
+    if [ ! -e "$HERE/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
+    while IFS=$TAB read -r volume name _; do
+        if [ "$name" != "${1-$name}" ] || [[ $seen == *" $volume "* ]]; then continue; fi
+        if [ "$#" = 0 ] && { is_held "$name" || [ "$(job_field "$name" 3)" = once ]; }; then continue; fi
+        give_volume "$volume" </dev/null
+        seen+="$volume "
+    done <"$HERE/volumes.list"
+}
+
+# --- TLS certificates ------------------------------------------------------------------------------------------------
+# Owns the checks of new ones, and their installation.
+
+certificate_part() { # SECRET 1|2|3: the authority, the certificate or the key
+    value_of_secret "$1" | cut -s -d: -f"$2" | base64 -d 2>/dev/null
+}
+
+# Prints why a certificate cannot be installed. Without OpenSSL, it checks only the form.
+certificate_problem() { # NAME SECRET NAMES
+    local text missing
+    if [ -z "$(value_of_secret "$2")" ]; then echo "the secret $2 has no value" && return; fi
+    if [[ $(certificate_part "$2" 3) != *'PRIVATE KEY'* ]]; then echo "$2 is not a value from certificates.sh" && return; fi
+    command -v openssl >/dev/null || return
+    text=$(certificate_part "$2" 2)
+    missing=$(missing_names "$text" "$3" | paste -sd' ')
+    if ! x509 -noout -checkend 0 <<<"$text" >/dev/null; then
+        echo "it has expired"
+    elif [ -n "$missing" ]; then
+        echo "it does not cover $missing"
+    fi
+}
+
+has_other_authority() { # NAME SECRET
+    local text
+    { [ -e "$CERTIFICATES/$1/ca.crt" ] && command -v openssl >/dev/null; } || return
+    text=$(certificate_part "$2" 2)
+    ! openssl verify -CAfile "$CERTIFICATES/$1/ca.crt" -untrusted <(echo "$text") <<<"$text" >/dev/null 2>&1
+}
+
+certificates_are_valid() {
+    local name secret owner names link problem problems=''
+    while IFS=$TAB read -r name secret owner names link; do
+        if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
+            die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"
+        fi
+        problem=$(certificate_problem "$name" "$secret" "$names")
+        if [ -z "$problem" ] && has_other_authority "$name" "$secret"; then
+            if refuses other-authority; then
+                problem='running members would not trust it: it has another authority, or this clock is behind. --accept other-authority installs it anyway'
+            else
+                say "  note: the certificate of $name has another authority, so members do not trust each other until all have their new one"
+            fi
+        fi
+        if [ -n "$problem" ]; then
+            problems+=$'\n'"  $name: $problem"
+        elif [[ $(certificate_part "$secret" 2 | x509 -noout -checkend $((30 * 86400)) 2>/dev/null) == *'will expire'* ]]; then
+            say "  note: the certificate of $name expires within 30 days. Renew it with certificates.sh"
+        fi
+    done < <(certificate_list)
+    [ -z "$problems" ] || die "these certificates cannot be used, and nothing was changed:$problems
+Run \`certificates.sh FOLDER\` of the rendered tree with this cluster's folder, and pass FOLDER/certificates.yaml: with --secrets to \`rancher-gen deploy\`, or with -e @ to the playbook"
+}
+
+stage_certificate() ( # FOLDER SECRET OWNER
+    umask 077
+    certificate_part "$2" 1 >"$1/ca.crt.new" && certificate_part "$2" 2 >"$1/tls.crt.new" && certificate_part "$2" 3 >"$1/tls.key.new" &&
+        chmod 644 "$1"/*.crt.new && chown "$3" "$1"/*.new && sync "$1"/*.new
+)
+
+write_certificate() { # NAME SECRET OWNER LINK
+    local folder=$CERTIFICATES/$1 owner file
+    owner=$(numeric_owner "$3") || die "the certificate of $1 needs the user or group ${3%:0}, which does not exist here"
+    change rm -f "$folder/.digest"
+    write_file "$folder/.link" "$4"
+    change stage_certificate "$folder" "$2" "$owner" || cannot_write "$folder/tls.key"
+    for file in "$folder"/*.new; do change mv -f "$file" "${file%.new}"; done
+}
+
+# The digest is written last, so that the next run finishes an interrupted one.
+install_certificates() {
+    local name secret owner names link folder sum
+    if [ ! -e "$HERE/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
+    if [ -z "$HELD$ONLY_JOB" ]; then remove_certificates "$(certificate_list | cut -f1,5)"; fi
+    while IFS=$TAB read -r name secret owner names link; do
+        if leaves_alone "$name"; then continue; fi
+        folder=$CERTIFICATES/$name
+        sum=$({ echo "$owner" && value_of_secret "$secret"; } | sha256sum)
+        if [ "$sum" = "$(cat "$folder/.digest" 2>/dev/null)" ] && [ -s "${link:-$folder}/tls.key" ]; then continue; fi
+        say "  put $folder"
+        report_text put "$folder"
+        report_text restarts "$name"
+        mark_changed
+        # In a dry run, the package with the owner can still be missing.
+        if [ -n "$DRY" ]; then continue; fi
+        write_certificate "$name" "$secret" "$owner" "$link"
+        # The next steps restart the process, or start the container again.
+        if [ -n "$link" ]; then
+            { change mkdir -p "${link%/*}/" && change ln -sfnT "$folder" "$link"; } || cannot_write "$link"
+            record_applied "$name" definition unknown
+        elif docker_has container "$name"; then
+            run docker stop "$name"
+        fi
+        write_file "$folder/.digest" "$sum"
+    done < <(certificate_list)
+}
+
+# The removed files are copies of values in secrets.env.
+remove_certificates() { # LINES with the name and the link of each certificate that stays
+    local record folder link
+    if ! live; then return; fi
+    for record in "$CERTIFICATES"/*/.link; do
+        [ -e "$record" ] || continue
+        folder=${record%/*} link=$(cat "$record")
+        if grep -qxF "${folder##*/}$TAB$link" <<<"$1"; then continue; fi
+        if [ "$(readlink "$link")" = "$folder" ]; then change rm "$link"; fi
+        change rm -r "$folder"
+    done
+    change rmdir "$CERTIFICATES" 2>/dev/null || true
+}
+
+# --- the installation of files ---------------------------------------------------------------------------------------
+# Owns their staging, their replacement and their removal.
+
+# A new file is written beside the old one. So a full disk changes nothing.
+stage() { # SOURCE TARGET
+    local owner=${OWNERS_OF["${2#"$ETC"/}"]-}
+    mode_of "$2"
+    { [ -d "$ROOT${2%/*}/" ] || change mkdir -p "$ROOT${2%/*}"; } && change install -m "$FILE_MODE" "$1" "$ROOT$2.rancher-gen-new" || return 1
+    [ -z "$owner" ] || change chown "$(numeric_owner "$owner")" "$ROOT$2.rancher-gen-new"
+}
+
+take_away() { # TARGET
+    if has_original "$1"; then restore_original "$1" && return; fi
+    if [ -e "$ROOT$1" ]; then say "  remove $1"; fi
+    change rm -f "$ROOT$1" "$ROOT$1.rancher-gen-new" || die "$1 cannot be removed"
+}
+
+take_away_folders() { # FOLDERS as the list has them: those that are empty now
     local folder
-    for folder in "$STAND_INS"/*; do
-        if [ -d "$folder" ]; then echo "${folder##*/}"; fi
+    printf '%s\n' "$@" | sort -r | while read -r _ folder; do
+        if [ -d "$ROOT$folder" ]; then change rmdir --ignore-fail-on-non-empty "$ROOT$folder"; fi
     done
 }
 
-report_stand_ins() {
-    local name
-    for name in $(stand_ins); do
-        report_text stand-ins "$name"
-        problem update "$name" "the update of $name has not finished, and its stand-in still runs"
-    done
-    for name in "${!FACTS[@]}"; do
-        if [ -e "$HERE/stand-ins/$name" ] && [ -n "$(anonymous_volumes "$name")" ]; then report_text with-anonymous-volumes "$name"; fi
-    done
-}
-
-stand_in_setting() { sed -n "s/^$2 //p" "$STAND_INS/$1/settings" 2>/dev/null; } # CONTAINER KEY
-
-switch_rules() { iptables -w -t nat -S | grep -F -- "$STAND_IN$1"; } # CONTAINER/[ID]
-
-remove_switch() { # CONTAINER/[ID]
-    switch_rules "$1" | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
-    ! switch_rules "$1" >/dev/null
-}
-
-# Containers of this node are left out as in Docker's own rules, because their answers would bypass the translation.
-add_switch() { # CONTAINER, with the FACT of its stand-in
-    local outer inner address target rule
-    target=$(nsenter --target "${FACT[pid]}" --net ip -o route get "$ADDRESSES" 2>/dev/null | sed -n 's/.* src \([0-9.]*\).*/\1/p')
-    while read -r outer inner address; do
-        if [ -n "$address" ]; then rule=(-d "$address"); else rule=('!' -d 127.0.0.0/8 -m addrtype --dst-type LOCAL); fi
-        rule+=(-p tcp --dport "$outer" -m comment --comment "$STAND_IN$1/${FACT[id]}" -j DNAT --to-destination "$target:$inner")
-        [ -n "$target" ] && iptables -w -t nat -I PREROUTING '!' -i br-+ "${rule[@]}" && iptables -w -t nat -I OUTPUT "${rule[@]}" || return # never empty
-    done < <(stand_in_setting "$1" port)
-}
-
-remove_switch_with() { # CONTAINER ID
-    trap '' HUP
-    docker wait "$2"
-    remove_switch "$1/$2"
-}
-
-# Counts the connections to listeners that are established (01), being accepted (03) or have unsent data (04).
-count_connections() { # FILES in the format of /proc/net/tcp
-    cat "$@" 2>/dev/null | awk '{ split($2, own, ":"); split($3, peer, ":") }
-        $4 == "0A" { listens[own[2]] }
-        $4 ~ /^0[134]$/ && own[1] "" != peer[1] "" { count[own[2]]++ }
-        END { for (port in listens) sum += count[port]; print sum + 0 }'
-}
-
-poll_connections() { # CONTAINER SECONDS
-    local count until=$((SECONDS + $2))
-    { look_at "$1" && facts_of "$1"; } || return 0
-    while count=$(count_connections "/proc/${FACT[pid]}/net/tcp"{,6}) && [ "$count" -gt 0 ]; do
-        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open connections: $count" && return; fi
-        sleep 0.2
-    done
-}
-
-wait_for_connections() { waiting_for "the open requests of $1 to end, for $2 s at most" '' poll_connections "$@"; } # CONTAINER SECONDS
-
-end_stand_in() { # CONTAINER
-    local seconds told
-    say "  remove the stand-in of $1"
-    if [ -n "$DRY" ]; then return; fi
-    if switch_rules "$1/" >/dev/null; then
-        change remove_switch "$1/" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t nat -S"
-        wait_for_connections "$STAND_IN$1" "$(stand_in_setting "$1" drain)"
-    fi
-    if docker inspect --type=container "$STAND_IN$1" >/dev/null 2>&1; then
-        seconds=$(stand_in_setting "$1" stop)
-        waiting_for "the stand-in of $1 to stop" '' change_quietly docker stop -t "${seconds:-10}" "$STAND_IN$1"
-        change_quietly docker rm -f "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
-    fi
-    change rm -rf "${STAND_INS:?}/$1"
-    change rmdir --ignore-fail-on-non-empty "$STAND_INS"
-}
-
-# Comes after the regular containers have passed their health checks.
-end_stand_ins() {
-    local name
-    for name in $(stand_ins); do is_held "$name" || end_stand_in "$name"; done
-}
-
-copy_stand_in_files() { # CONTAINER
-    local folder=$STAND_INS/$1 mode owner path image build
-    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
-    printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
-    while IFS=$TAB read -r mode owner path; do
-        install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
-    done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
-    # The tag stays with the running build, because a reboot would follow it.
-    read -r _ _ image build _ < <(pinned_containers | awk -v name="$1" '$2 == name') || return 0
-    replace_image "$folder/compose.yaml" "$(repository_of "$image"):rancher-gen-$build"
-}
-
-# Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
-# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
-create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
-    bash -ec '[ ! -e "$0/prepare.sh" ] || bash "$0/prepare.sh"
-        set -a
-        [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
-        exec "${@:2}" -f "$0/compose.yaml" up "$1"' "$@"
-}
-
-# shellcheck disable=SC2086
-create_stand_in() { run_with_secrets create_twin "$STAND_INS/$1" -d $COMPOSE -p "$(project_of "stand-in_$1")"; } # CONTAINER
-
-# It has the checks of this folder. No later check comes before its first client, so it also has to run for some seconds.
-stand_in_is_well() { ETC=$HERE HOLDER='' RANCHER_GEN_SECRETS=$STAND_INS/$1/secrets.env is_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]; } # CONTAINER
-
-poll_stand_in() { # CONTAINER
-    local until=$((SECONDS + PATIENCE))
-    until stand_in_is_well "$1"; do
-        if [ "${FACT[running]}" != true ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
-        sleep 0.5
-    done
-}
-
-give_up_stand_in() { # CONTAINER REASON
-    local lines
-    if lines=$(docker logs --tail 12 "$STAND_IN$1" 2>&1) && [ -n "$lines" ]; then
-        echo "install.sh: the last lines of the new $1:" >&2
-        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
-    fi
-    end_stand_in "$1"
-    die "the new version of $1 $2. The old container was not changed, and has all clients"
-}
-
-start_stand_in() { # CONTAINER
-    local told
-    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--stand-in needs the running host, and a container with \`update: start-first\`"; fi
-    prepare
-    refuse_old_data "$1"
-    refuse_lost_data "$1"
-    [ -z "$(anonymous_volumes "$1")" ] || die "a stand-in would lack the anonymous volume of $1"
-    if [ -e "$STAND_INS/$1" ]; then
-        if switch_rules "$1/" >/dev/null && ! is_well "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return; fi
-        end_stand_in "$1"
-    fi
-    say "  start a stand-in for $1"
-    if [ -n "$DRY" ]; then return; fi
-    create_folders
-    give_volumes "$1"
-    add_assets stand-in "$1"
-    change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$STAND_INS"; }
-    change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
-    look_at "$STAND_IN$1"
-    [ -z "$(anonymous_volumes "$STAND_IN$1")" ] ||
-        give_up_stand_in "$1" "has an anonymous volume, which would go with the stand-in. Name it in \`volumes\`, or write \`update: stop-first\`"
-    WHY=''
-    waiting_for "the new $1 to become healthy" '' poll_stand_in "$1" || give_up_stand_in "$1" "is not healthy: $WHY"
-    say "  lead the clients of $1 to its stand-in"
-    (exec </dev/null >/dev/null 2>&1 7>&- 8>&- && change remove_switch_with "$1" "${FACT[id]}") &
-    change add_switch "$1" || give_up_stand_in "$1" 'cannot get its ports'
-    wait_for_connections "$1" "$(stand_in_setting "$1" drain)"
-    unless_busy stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
-    report changed true
-    say "$NODE: the stand-in serves until an installation has replaced $1"
-}
-
-# --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
-# Owns the calls of acme.sh, and the check of lego.
-
-ACME=/etc/haproxy/acme.sh
-
-# Prints the script of this folder, if it has one.
-new_acme() {
-    local path
-    for path in "$HERE"/processes/*/files"$ACME"; do [ -e "$path" ] && echo "$path"; done
-}
-
-# Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
-lego_is_usable() {
-    local remedy="Put lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or give the listener a \`certificate-secret\`"
-    if [ -z "$(new_acme)" ]; then return; fi
-    if command -v lego >/dev/null 2>&1; then
-        [[ $(lego --help 2>&1) == *--http.webroot* ]] || die "$(command -v lego) is not lego 4, which the certificates need. $remedy"
-    elif ! command -v apt-get >/dev/null 2>&1; then
-        die "the certificates need lego, and this system has no package of it. $remedy"
-    fi
-}
-
-# A reload of HAProxy needs the placeholders of new domains.
-prepare_acme() {
-    if [ -z "$(new_acme)" ]; then remove_account_key && return; fi
-    change bash "$ACME" prepare || die "the placeholders of the certificates cannot be written"
-}
-
-# The other proxies answer every challenge for this key, so it would still get certificates.
-remove_account_key() {
-    if [ -e /etc/haproxy/acme/account.key ]; then run rm -f /etc/haproxy/acme/account.{key,map}; fi
-}
-
-# A plan needs the state for the new domains and the new directory.
-report_acme() {
-    local script=$ACME name state expiry problem account
-    if [ "$ACTION" = inspect ]; then script=$(new_acme); fi
-    if [ ! -e "$script" ]; then return; fi
-    if account=$(bash "$script" account); then report acme-account "$(json "$account")"; fi
-    while IFS=$TAB read -r name state expiry problem; do
-        report_row domains "$name" "$state" "${expiry#-}" "$problem"
-        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
-    done < <(bash "$script" status)
-}
-
-acme_action() { # export-key|import-key|order
-    local key
-    case $1 in
-    export-key) key=$(change bash "$ACME" "$1") && report acme-key "$(json "$key")" ;;
-    import-key) change bash "$ACME" "$1" ;;
-    order) { change bash "$ACME" "$1" || [ "$?" = 3 ]; } && report_acme ;;
-    *) usage ;;
-    esac || die "this failed: $ACME $1"
-}
-
-# A deployment orders the certificates itself.
-acme_to_do() {
-    if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
-        say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
-    fi
-}
-
-# --- problems ---------------------------------------------------------------------------------------------------------
-# Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
-
-# Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_promises check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
-FULL_PERCENT=90
-EXPIRY_DAYS=14
-PROBLEM_LINES=''
-
-# KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
-problem() { # KIND NAME TEXT
-    report_row problems "$@"
-    PROBLEM_LINES+="problem$TAB$1$TAB$2$TAB$3"$'\n'
-}
-
-# An open problem neither ends nor counts again.
-undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
-
-# In a reason, the output of other programs follows the first colon.
-service_problem() { # NAME REASON
-    local reason=${2%%:*}
-    problem service "$1" "$1 is not healthy: ${reason%%. *}"
-}
-
-check_job() { # JOB FIELDS of its report, EXIT_CODE|''
-    local code reason='its last run was interrupted, or could not start'
-    # A deployment can have gone back to a version whose job had succeeded before.
-    if [[ $2 == *'"other-version":true'* && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
-    case $2 in
-    *'"paused":true'*) reason="its timer is stopped for a copy of data, until \`deploy\` has finished" ;;
-    *'"running":true'*)
-        # A frequent job can be running at every check, so the run before it counts.
-        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! read -r _ _ code 2>/dev/null <"$JOBS/$1/previous" || [ -z "$code" ]; then
-            undecided job "$1" && return
-        fi
-        if [ "$code" = 0 ]; then return; fi
-        reason="its last run ended with exit code $code"
-        ;;
-    *'"timed-out":true'*) reason="its last run was stopped at its \`time-limit\`" ;;
-    *'"exit-code":0'*) return ;;
-    *'"exit-code":'*) reason="its last run ended with exit code $3" ;;
-    *'"started":'*) ;;
-    *) return ;;
-    esac
-    problem job "$1" "job $1: $reason"
-}
-
-check_expiry() { # NAME TIME
-    if is_older "$2" "-$((EXPIRY_DAYS * 86400))"; then
-        problem certificate "$1" "the certificate of $1 is valid only until $(date -ud "$2" +%F)"
-    fi
-}
-
-# Those of `certificate-secret`.
-check_proxy_certificates() {
-    local path expiry
-    for path in $(listed | grep '/haproxy/certs/.*\.pem$'); do
-        expiry=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
-        check_expiry "$(basename "$path" .pem)" "${expiry#*=}"
-    done
-}
-
-# Someone has asked for the maintenance, so `status` shows it, and no alert is sent.
-check_maintenance() {
-    local site
-    while IFS= read -r site; do
-        report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
-    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
-}
-
-check_disks() {
-    local paths space inodes place
-    mapfile -t paths < <(
-        printf '%s\n' / /var/log /var/lib/{docker,docker/volumes,containerd,rancher} "$STATE"
-        sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' "$DAEMON" 2>/dev/null
-        cut -f2 "$STATE/data" 2>/dev/null | grep ^/
-    )
-    while read -r space inodes place; do
-        if [[ $space == *[0-9]% && ${space%\%} -ge $FULL_PERCENT ]]; then
-            problem disk "$place" "the disk at $place is $space full"
-        elif [[ $inodes == *[0-9]% && ${inodes%\%} -ge $FULL_PERCENT ]]; then
-            problem disk "$place" "the disk at $place has used $inodes of its inodes"
-        fi
-    done < <(df --output=pcent,ipcent,target "${paths[@]}" 2>/dev/null | sort -ub -k3) # never empty
-}
-
-run_checks() {
-    local check
-    if is_installed; then for check in $CHECKS; do "$check"; done; fi
-}
-
-# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem` and `undecided`.
-list_problems() {
-    local number
-    if ! live; then die "--problems is for the running host, without --root"; fi
-    ACTION=status
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
-    report_services
-    report_details
-    report_acme
-    run_checks
-    if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
-    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
-    printf %s "$PROBLEM_LINES"
-}
-
-# --- the promises of an installed node -----------------------------------------------------------------------------------
-# Owns their list, and the checks of the firewall and the timers. `deploy`, `status` and the alerts all read these problems.
-
-FIREWALL_REPAIRED=/run/rancher-gen-firewall/repaired
-# An event is an alert for so many seconds, so that three rounds of the watcher see it. `status` shows it for a day.
-ALERT_SECONDS=600 WARNING_SECONDS=86400
-
-check_promises() {
-    # An inspection compares the firewall with the new rules anyway, and the memory does not affect its plan.
-    if [ "$ACTION" != inspect ]; then
-        check_firewall
-        check_memory
-    fi
-    check_docker_rules
-    check_data
-    check_builds
-    check_timers
-}
-
-# The text ends with the command, which the watcher repeats as the next step.
-broken_promise() { problem "$1" "$2" "$3. $4: $5"; } # KIND NAME "PROBLEM. CONSEQUENCE" ADVICE COMMAND
-
-past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
-    if [ "$1" -lt "$ALERT_SECONDS" ]; then
-        broken_promise "${@:2}"
-    elif [ "$1" -lt "$WARNING_SECONDS" ]; then
-        report_row problems "$2" "$3" "$4. $5: $6"
-    fi
-}
-
-operator_command() { echo "rancher-gen $1 FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}${2:+ $2}"; } # SUBCOMMAND [WORDS]
-
-check_firewall() {
-    local line fault='' repaired now
-    if [ ! -e "$FIREWALL" ]; then return; fi
-    while IFS= read -r line; do
-        case $line in
-        IPv?': loaded') ;;
-        IPv?': not loaded') fault='the firewall is not loaded' ;;
-        IPv?:*) : "${fault:=another program has changed the firewall}" ;;
-        *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
-        # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
-        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
+install_files() { # [firewall]: only the files that the firewall needs
+    local line target old=() folders=() staged=() rest=()
+    say "$NODE: files"
+    keep_originals
+    for line in ${PUT[@]+"${PUT[@]}"}; do
+        target=${line#*"$TAB"}
+        case ${1-}$target in
+        "firewall$ETC/iptables/"* | firewall/etc/profile.d/* | /*) staged+=("$line") ;;
+        *) rest+=("$line") ;;
         esac
-    done < <(bash "$FIREWALL" status 2>/dev/null)
-    if [ -n "$fault" ]; then
-        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
-    fi
-    if read -r repaired 2>/dev/null <"$FIREWALL_REPAIRED" && [[ $repaired =~ ^[0-9]+$ ]]; then
-        printf -v now '%(%s)T' -1
-        past_event "$((now - repaired))" gap firewall \
-            "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
-            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"
-    fi
-}
-
-# Docker can be told to leave iptables alone, or to use nftables.
-docker_uses_iptables() {
-    local pid settings
-    pid=$(property docker.service MainPID)
-    if [ "${pid:-0}" = 0 ] || ! systemctl -q is-active docker.service || [ ! -e /sys/class/net/docker0 ]; then return 1; fi
-    settings=$(cat "/proc/$pid/cmdline" "$DAEMON" 2>/dev/null | tr -d '"[:space:]\0')
-    [[ ! $settings =~ iptables[:=](false|0)|firewall-backend[:=]?nftables|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
-}
-
-# Only a start of Docker writes its chains, and that restarts the containers. So nothing here repairs them.
-check_docker_rules() {
-    local nat filter
-    if ! has_engine || ! nat=$(iptables -w -t nat -S PREROUTING 2>/dev/null) || ! filter=$(iptables -w -S FORWARD 2>/dev/null); then return; fi
-    if [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]] || ! docker_uses_iptables; then return; fi
-    broken_promise docker - "the iptables rules of Docker are gone. Containers can fail to connect out, to get their clients, and to start" \
-        'To write them again, which restarts the containers, run there' 'systemctl restart docker'
-}
-
-# `check_watcher` has the timer of the alerts, and `check_job` those that a copy of data has paused.
-check_timers() {
-    local path timers=() states position name consequence command
-    for path in "$UNITS"/rancher-gen-*.timer; do
-        name=${path##*@}
-        if [[ ! -e $path || $path == */rancher-gen-alerts.timer ]] || file_has_line "$PAUSED" "${name%.timer}"; then continue; fi
-        # A backup with `copy: stopped` starts the timer again, and makes up for its run.
-        if grep -qsF -- "${path##*/} " "$STATE"/backups/*/paused; then continue; fi
-        timers+=("${path##*/}")
     done
-    if [ -z "${timers[*]-}" ]; then return; fi
-    mapfile -t states < <(systemctl is-active "${timers[@]}" 2>/dev/null) # never empty
-    for position in "${!timers[@]}"; do
-        if [[ ! ${states[position]-} =~ ^(inactive|failed)$ ]]; then continue; fi
-        name=${timers[position]%.timer}
-        case $name in
-        rancher-gen-job@backup-*) consequence="${name#*@backup-} gets no backups" ;;
-        rancher-gen-job@*) consequence="The job ${name#*@} does not run" ;;
-        rancher-gen-guard@*) consequence='A lost firewall does not come back' ;;
-        *acme*) consequence='The certificates are not renewed' ;;
-        *) consequence='Its checks do not run' ;;
-        esac
-        command="systemctl start $name.timer"
-        # CentOS 7 cannot do both in one command.
-        if ! systemctl -q is-enabled "$name.timer"; then command="systemctl enable $name.timer; $command"; fi
-        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command"
+    mapfile -t old < <(list_lines)
+    for line in ${old[@]+"${old[@]}"}; do
+        if [[ $line == 'folder '* ]]; then folders+=("$line"); fi
     done
-}
-
-# --- the promise about the data -----------------------------------------------------------------------------------------
-# Owns the problems of services that lack their recorded data, or run on other data.
-
-GUARD_WAITING=/run/rancher-gen-waiting-for-data
-
-# guard.sh describes the list, and version 0.1.3 has none.
-need_for() { # SERVICE FOLDER
-    [ ! -e "$ETC/guarded.list" ] ||
-        folder=$2 awk -F"$TAB" -v service="$1" '$2 == service && $3 == ENVIRON["folder"] { print $4; exit }' "$ETC/guarded.list"
-}
-
-check_data() {
-    local service folder path state hidden='' mount
-    if [ ! -e "$STATE/data" ] || [ ! -e "$IDENTITIES" ]; then return; fi
-    if has_engine && mount=$(missing_mount_of_docker); then
-        broken_promise data docker "$mount is not mounted, so Docker lacks its containers and volumes. It does not start without them" \
-            'Attach the disk, and run there' "mount $mount"
+    folders+=(${FOLDERS[@]+"${FOLDERS[@]}"})
+    # Old and new files are both ours until all are in place, so that an interrupted run can be repeated.
+    write_list ${old[@]+"${old[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
+    stage_all ${staged[@]+"${staged[@]}"}
+    if [ -n "$NEW_RULES" ]; then
+        # If the host restarts before the new rules are loaded, the present ones return.
+        if live && [ -e "$HERE/iptables/firewall.sh" ]; then
+            change bash "$HERE/iptables/firewall.sh" prepare || die "the present firewall could not be saved, and nothing was changed"
+        fi
+        mark_rules_unloaded
+    else
+        mark_unfinished
+    fi
+    put_staged ${staged[@]+"${staged[@]}"}
+    if [ -n "${1-}" ]; then
+        PUT=(${rest[@]+"${rest[@]}"}) NEW_RULES=''
         return
     fi
-    # shellcheck disable=SC2046
-    if has_engine; then hidden=$(hidden_mounts $(installed_containers names)); fi
-    while IFS=$TAB read -r service folder; do
-        if ! recorded_identity "$folder" >/dev/null || ! path=$(locate_data "$folder"); then continue; fi
-        state=$(state_of_data "$folder" "$path")
-        # A container can have the only copy of some writes. No advice may replace that, so it comes first.
-        check_containers "$service" "$folder" "$state" "$hidden" || continue
-        check_folder "$service" "$folder" "$state" "$path"
-    done <"$STATE/data"
+    for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
+    if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
+    write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
+    forget_originals
 }
 
-# Fails if it has reported a problem.
-check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
-    local name folder view place code=0
-    while IFS=$TAB read -r name folder view; do
-        if [ "$folder" != "$2" ] || [ "$(service_of "$name")" != "$1" ]; then continue; fi
-        place=$(place_of "$2")
-        if [ "$3" = recorded ]; then
-            broken_promise mount "$name" "$name does not see the data in $place, because it started before that folder was there. It gets no backup, and a restart hides its writes so far" \
-                "Copy any that you need from $view, and then run there" "docker restart $name"
-        elif [ "$3" != unmounted ] && ! is_empty "$view"; then
-            broken_promise mount "$name" "$name still has its data, but that is no longer the folder in $place. It gets no backup, and a restart would take that data away" \
-                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data"
-        else
-            continue
-        fi
-        code=1
-    done < <(printf '%s\n' "$4")
-    return "$code"
+stage_all() { # SOURCE<tab>TARGET of each file
+    local line paths=()
+    for line; do
+        paths+=("$ROOT${line#*"$TAB"}.rancher-gen-new")
+        stage "${line%%"$TAB"*}" "${line#*"$TAB"}" && continue
+        change rm -f "${paths[@]}" # never empty
+        cannot_write "$ROOT${line#*"$TAB"}"
+    done
+    # Otherwise a power loss can leave an empty file in place of the earlier one.
+    [ "$#" = 0 ] || change sync "${paths[@]}" || cannot_write "${paths[0]%.rancher-gen-new}" # never empty
 }
 
-check_folder() { # SERVICE FOLDER STATE PATH
-    local mount place next_step
-    if [ "$3" = recorded ]; then return; fi
-    place=$(place_of "$2")
-    if [ -e "$ETC/backups/$1" ]; then
-        next_step=('If no disk has it, restore it' "$(operator_command restore "$1")")
+put_staged() { # SOURCE<tab>TARGET of each file
+    local target folders=()
+    for target in "${@#*"$TAB"}"; do
+        say "  put $target"
+        change mv -f "$ROOT$target.rancher-gen-new" "$ROOT$target" || die "$target cannot be written"
+        folders+=("$ROOT${target%/*}/")
+    done
+    [ "$#" = 0 ] || change sync "${folders[@]}" || cannot_write "$ROOT$target" # never empty
+}
+
+keep_originals() {
+    local target
+    while IFS= read -r target; do
+        if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
+        keep_original "$target"
+    done < <(process_targets)
+}
+
+# --- the plan for the files: SOURCE<tab>TARGET, a line each ----------------------------------------------------------
+# Owns the comparison of this folder with the installed files.
+
+goes() { # SOURCE TARGET
+    if [ -f "$1" ]; then printf '%s\t%s\n' "$1" "$2"; fi
+}
+
+files() {
+    local source name
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+        goes "$source" "$ETC/${source#"$HERE"/}"
+    done
+    for name in $SETS; do
+        source=$HERE/iptables/$name.ipset
+        if [ -e "$source" ]; then continue; fi
+        source=$HERE/../../cluster/iptables/$name.ipset
+        [ -e "$source" ] || die "the set $name is neither in this folder nor in ../../cluster/iptables: copy that too, or render with --node $NODE"
+        goes "$source" "$ETC/iptables/$name.ipset"
+    done
+    for source in "$HERE"/systemd/* "$HERE"/systemd/*.service.d/*; do
+        name=${source#"$HERE"/systemd/}
+        case $name in
+        rancher-gen-firewall.service | rancher-gen-firewall@* | docker.service.d/*-firewall.conf)
+            # Without the rules, the unit would fail and keep the engine from starting.
+            if [ ! -e "$HERE/iptables/firewall.sh" ]; then continue; fi
+            ;;
+        esac
+        goes "$source" "$UNITS/$name"
+    done
+    for name in server.conf agent.conf secrets.conf.example; do goes "$HERE/rancher/$name" "$RANCHER/$name"; done
+    if [ -e "$HERE/files.list" ]; then
+        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
+    fi
+    process_files
+    alert_files
+    # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
+    goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
+    goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
+    # It tells people at their login that the firewall waits for them.
+    goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
+    if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
+}
+
+# The engine's file can also say where its containers and volumes are, so a file that somebody else wrote stays as it is.
+engine_settings() {
+    local refusal
+    if [ -e "$ROOT$DAEMON" ] && ! ours "$DAEMON" &&
+        tr -d '[:space:]' <"$ROOT$DAEMON" | grep -q '"allow-direct-routing":true'; then
+        return
+    fi
+    # Docker does not start with a setting that it does not know.
+    if live && ! refusal=$(dockerd --validate --config-file "$HERE/docker/daemon.json" 2>&1); then
+        say "  leave out $DAEMON, because Docker would not start with it: $refusal" >&2
+        say "  no other host reaches containers at their own addresses: update Docker to 28.2 or later, then run this again" >&2
+    elif [ ! -e "$ROOT$DAEMON" ] || ours "$DAEMON"; then
+        goes "$HERE/docker/daemon.json" "$DAEMON"
     else
-        next_step=('Put the data back there. Or give up this one folder, and start with it empty' "$(operator_command deploy "--leave $1")")
+        die "$DAEMON lacks a setting without which no other host reaches containers at their own addresses: add \"allow-direct-routing\": true there, then: systemctl restart docker"
     fi
-    case $3/$(need_for "$1" "$2") in
-    unmounted/*)
-        mount=$(missing_mount_of "$4")
-        broken_promise data "$1" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
-            'Attach the disk, and run there' "mount $mount"
-        ;;
-    empty/own) broken_promise data "$1" "the data of $1 in $place is gone. It does not start without it, and gets no backup" "${next_step[@]}" ;; # never empty
-    empty/) broken_promise data "$1" "the data of $1 in $place is gone. Nothing keeps it from starting empty" "${next_step[@]}" ;; # never empty
-    empty/member)
-        broken_promise data "$1" "the data of $1 in $place is gone. This member does not start without it" \
-            'To start it with a copy from the other members' "$(operator_command deploy)"
-        ;;
-    replaced/own)
-        # The installation records the new folder.
-        if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
-        if [ -e "$ETC/backups/$1" ]; then
-            next_step[0]='If that folder is right, deploy again. Otherwise restore the data'
-        else
-            next_step=('Put the right data there, or keep this folder' "$(operator_command deploy)")
-        fi
-        broken_promise data "$1" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" "${next_step[@]}" # never empty
-        ;;
-    esac
 }
 
-# Each call of Docker would wait for that disk too.
-refuse_missing_disk_of_docker() {
-    local mount
-    if ! live || ! has_engine || [ ! -e "$IDENTITIES" ] || ! mount=$(missing_mount_of_docker); then return 0; fi
-    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: mount $mount"
+# Succeeds if a file has the mode and owner that it should have.
+has_mode() { # TARGET "MODE UID:GID" of the file
+    local owner=${OWNERS_OF["${1#"$ETC"/}"]-}
+    mode_of "$1"
+    [ "${2% *}" = "$FILE_MODE" ] && { [ -z "$owner" ] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
 }
 
-# Succeeds if guard.sh has kept a container or a process from starting.
-waits_for_guard() { [ -e "$GUARD_WAITING/$1" ]; } # NAME
+PUT=()     # SOURCE<tab>TARGET of files that are new or differ
+DROP=()    # targets that an earlier run installed and this folder does not have
+KEEP=()    # targets that somebody else made or edited
+NEW=()     # the list of files that will be installed
+FOLDERS=() # folders that will be made
 
-# --- the promise about the version --------------------------------------------------------------------------------------
-# Owns the record of the builds that an installation has left running, and its check. A boot starts whatever a tag names by then.
-# Shares: RUNNING_BUILDS
+# Set if a file of the firewall changes in more than its comments.
+NEW_RULES=''
 
-# NAME, Docker's id of the image, and its build, for each container. It is missing while an installation changes them.
-RUNNING_BUILDS=/var/lib/rancher-gen/running-builds
+without_comments() { # FILE
+    sed -E '/^[[:space:]]*#/d; /^-A /s/ -m comment --comment "([^"\\]|\\.)*"//' "$1"
+}
 
-# It needs the builds that `keep_running_builds` has read.
-record_running_builds() {
-    local name lines=''
-    for name in $(present_containers); do
-        if find_image_of "$name"; then lines+=${lines:+$'\n'}"$name $IMAGE_ID ${BUILD_OF[$IMAGE_ID]}"; fi
+differs_in_comments_only() { # SOURCE TARGET
+    [ -e "$ROOT$2" ] && [ "$(without_comments "$1")" = "$(without_comments "$ROOT$2")" ]
+}
+
+note_folders_of() { # TARGET
+    local folder=${1%/*}
+    while [ ! -d "$ROOT$folder/" ]; do
+        FOLDERS+=("folder  $folder")
+        folder=${folder%/*}
     done
-    if [ -n "$lines" ]; then put_setting "$RUNNING_BUILDS" "$lines"; else forget_running_builds; fi
 }
 
-forget_running_builds() { filter_lines "$RUNNING_BUILDS" true; }
-
-# Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
-last_deployment() { # number|result|version
-    local fields
-    # The maps of images can have a service with the name of a field.
-    fields=$(grep -os 'deployments":\[{.*' "$STATE/history" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+is_planned() { # TARGET
+    local IFS=$'\n'
+    [[ ${NEW[*]}$IFS == *"  $1$IFS"* ]]
 }
 
-check_builds() {
-    local name id build version command
-    if [ ! -e "$ETC/guard.sh" ]; then
-        report_row problems record - "an earlier release has installed it, so its builds are not recorded, and nothing guards its firewall and its data. To change that: $(operator_command deploy)"
+plan() {
+    local all source target sum paths
+    local -A sums=() modes=()
+    PUT=() DROP=() KEEP=() NEW=() FOLDERS=()
+    if live; then
+        load_secrets
+        fill_process_files
+        gate_new_config
     fi
-    if [ ! -e "$RUNNING_BUILDS" ] || docker_is_stopped; then return; fi
-    while read -r name id build; do
-        if ! facts_of "$name" || [ "${FACT[image_id]}" = "$id" ]; then continue; fi
-        # A build can have several ids.
-        read_images "${FACT[image_id]}"
-        if [ "${BUILD_OF[${FACT[image_id]}]-}" = "$build" ]; then continue; fi
-        command=$(operator_command deploy)
-        # After a deployment that failed or skipped a node, a rollback would take all nodes back.
-        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
-        broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
-            'To bring the nodes to one known version' "$command"
-    done <"$RUNNING_BUILDS"
-}
-
-# --- memory -------------------------------------------------------------------------------------------------------------
-# Owns the report of low memory, and of the services that the kernel has killed for it.
-
-MEMORY_INFO=/proc/meminfo
-LOW_MEMORY_PERCENT=10
-
-check_memory() {
-    local percent
-    percent=$(awk '$1 == "MemTotal:" { total = $2 } $1 == "MemAvailable:" { print int(100 * $2 / total) }' "$MEMORY_INFO")
-    if [ "${percent:-100}" -lt "$LOW_MEMORY_PERCENT" ]; then
-        broken_promise memory - "only $percent% of its memory is available. The kernel will kill services when it runs out" \
-            'To find the largest ones, run there' 'systemd-cgtop -m -n 1'
-    fi
-    check_memory_kills
-}
-
-# Docker forgets a kill when it restarts the container, so this reads the kernel's log. Linux 4.19 and later name the control group.
-check_memory_kills() {
-    local kills name group last now time cause advice
-    kills=$(dmesg 2>/dev/null | sed -n 's/^\[ *\([0-9]*\).*oom-kill:constraint=\([A-Z_]*\).*task_memcg=\([^,]*\).*/\1 \2 \3/p')
-    if [ -z "$kills" ]; then return; fi
-    IFS=. read -r now _ </proc/uptime
-    for name in $(installed_processes) $(installed_containers names); do
-        if is_process "$name"; then
-            group=/$(process_setting "$ETC" "$name" unit)
-        elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
-            group=${FACT[id]}
-        else
+    all=$(files) || exit 1
+    [ -n "$all" ] || die "there is nothing here to install"
+    # One process reads all files. It escapes unusual names, so `digest` reads those again.
+    mapfile -t paths <<<"${all//$TAB/$'\n'$ROOT}"
+    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done < <(sha256sum -- "${paths[@]}" 2>/dev/null) # never empty
+    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}" 2>/dev/null) # never empty
+    while IFS=$TAB read -r source target; do
+        sum=${sums[$source]-$(digest "$source")}
+        NEW+=("$sum  $target")
+        note_folders_of "$target"
+        if [ -e "$ROOT$target" ]; then
+            if [ "$sum" = "${sums[$ROOT$target]-$(digest "$ROOT$target")}" ]; then
+                if has_mode "$target" "${modes[$ROOT$target]-}"; then continue; fi
+            elif ! ours "$target" && ! is_package_default "$target"; then
+                KEEP+=("$target")
+            fi
+        fi
+        case $target in
+        "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
+        "$ETC"/compose*.yaml)
+            # A newer file restarts supervised containers, so new comments wait for the next change.
+            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
+                NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
+                continue
+            fi
+            ;;
+        esac
+        PUT+=("$source$TAB$target")
+    done <<<"$all"
+    note_folders_of "$STATE"
+    while IFS= read -r target; do
+        if is_planned "$target"; then continue; fi
+        if [ ! -e "$ROOT$target" ]; then
+            if has_original "$target"; then DROP+=("$target"); fi
             continue
         fi
-        last=$(grep -F -- "$group" <<<"$kills" | tail -n1)
-        if [ -z "$last" ]; then continue; fi
-        read -r time cause _ <<<"$last"
-        if [ "$cause" = CONSTRAINT_MEMCG ]; then
-            cause="$name had reached its memory limit" advice='Raise its mem-limit, and run'
-        else
-            cause='the node had no more memory' advice='Give the node more memory, or set mem-limit for its services and run'
+        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
+        DROP+=("$target")
+        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
+        ours "$target" || KEEP+=("$target")
+    done < <(listed)
+    if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
+        if has_empty_list; then
+            die "the list of installed files in $STATE is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
         fi
-        past_event "$((now - time))" memory "$name" \
-            "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost" \
-            "$advice" "$(operator_command deploy)"
+        echo "install.sh: these files were edited, or existed before, and nothing was changed:" >&2
+        printf '  %s\n' "${KEEP[@]}" >&2 # never empty
+        die "look at them, then run it again with --accept edited-files to replace them"
+    fi
+    if dropped "$FIREWALL" && refuses firewall-removal; then
+        die "this folder has no firewall, and the installed one would go; --accept firewall-removal removes it"
+    fi
+}
+
+dropped() { # TARGET
+    local IFS=$'\n'
+    has_line "${DROP[*]-}" "$1"
+}
+
+changed() { [ -n "${PUT[*]-}" ] || [ -n "${DROP[*]-}" ] || [ -n "$INTERRUPTED" ]; }
+
+show_differences() {
+    local line target
+    for line in ${PUT[@]+"${PUT[@]}"}; do
+        target=${line#*"$TAB"}
+        if has_secret "$target"; then
+            say "$target changes. It is not shown, because it contains a secret"
+        else
+            diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
+        fi
     done
 }
 
-# --- alerts -----------------------------------------------------------------------------------------------------------
-# Owns the installation, the check and the removal of the watcher.
-
-WATCHER_MEMORY=/run/rancher-gen-alerts
+process_files() { # SOURCE<tab>TARGET, a line each
+    local name path templates
+    for name in $PROCESSES; do
+        templates=$(process_setting "$HERE" "$name" template)
+        for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
+        for path in $(process_setting "$HERE" "$name" variable); do
+            goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
+        done
+        while IFS=$TAB read -r _ _ path; do
+            if [ -d "$ROOT$path" ]; then die "$path is a folder here, so it cannot be a file of $name"; fi
+            if has_line "$templates" "$path"; then
+                # --diff compares the template in place of the file.
+                goes "$HERE/processes/$name/files$path" "$ETC/processes/$name/files$path"
+                if live; then goes "$FILLED_FILES$path" "$path"; fi
+            elif [ -n "$FILLED_FILES" ] && [ -e "$FILLED_FILES$path" ]; then
+                goes "$FILLED_FILES$path" "$path"
+            else
+                goes "$HERE/processes/$name/files$path" "$path"
+            fi
+        done < <(process_setting "$HERE" "$name" file)
+    done
+}
 
 # The watcher has its own copy of this script, because the kept folder can be of an earlier release.
 alert_files() {
     local source
     if [ ! -d "$HERE/alerts" ]; then return; fi
     for source in "$HERE"/alerts/* "$HERE/install.sh"; do goes "$source" "$ETC/alerts/${source##*/}"; done
-}
-
-# Prints the names of the secrets with URLs. Only a reporter has some.
-alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
-
-alert_urls_are_valid() {
-    local name
-    for name in $(alert_secrets); do
-        [[ $(value_of_secret "$name") =~ ^https?://[[:graph:]]+$ ]] ||
-            die "the secret $name of \`alerts\` is not a URL, and nothing was changed. It has to start with https:// or http://, and have no spaces"
-    done
-}
-
-start_alerts() {
-    local unit=rancher-gen-alerts.socket
-    if [ ! -d "$HERE/alerts" ]; then forget_alerts; fi
-    if [ ! -e "$HERE/systemd/$unit" ]; then return; fi
-    if [[ -n $INTERRUPTED || ${PUT[*]-} == *"$unit"* ]]; then control restart "$unit"; else control start "$unit"; fi
-}
-
-forget_alerts() {
-    if [ ! -e "$WATCHER_MEMORY" ] && [ ! -e "$STATE/alerts" ]; then return; fi
-    # The timer can have started a last round.
-    change systemctl stop rancher-gen-alerts.service 2>/dev/null
-    change rm -rf "$WATCHER_MEMORY" "$STATE/alerts"
-}
-
-# The watcher does not read its own findings back.
-check_watcher() {
-    local unit kind name text
-    if [ ! -d "$ETC/alerts" ] || [ "$HERE" = "$ETC/alerts" ]; then return; fi
-    for unit in rancher-gen-alerts.{timer,socket}; do
-        if [ ! -e "$UNITS/$unit" ] || systemctl -q is-active "$unit"; then continue; fi
-        problem alerts "$unit" "the alerts do not work. Run there: systemctl start $unit"
-    done
-    if systemctl -q is-failed rancher-gen-alerts.service; then
-        problem alerts watcher 'the watcher of the alerts fails. Run there: journalctl -u rancher-gen-alerts'
-    fi
-    if [ ! -e "$WATCHER_MEMORY/findings" ]; then return; fi
-    while IFS=$TAB read -r kind name text; do problem "$kind" "$name" "$text"; done <"$WATCHER_MEMORY/findings"
-}
-
-test_alert() {
-    local told
-    if ! live; then die "--test-alert is for the running host, without --root"; fi
-    right_environment
-    grep -qs ^WEBHOOK= "$ETC/alerts/node.conf" || die "it is not installed as a reporter of alerts. Run \`rancher-gen deploy\` first"
-    # A message changes nothing on the node, so it waits for no deployment.
-    DRY=$DRY_RUN change_quietly bash "$ETC/alerts/watch.sh" test || die "$told"
-    say "$told"
-    report output "$(json "$told")"
-}
-
-# --- the machine -----------------------------------------------------------------------------------------------------
-# Owns the facts that tell this machine from others, whatever its name and address are.
-
-# Clones can share the first file, and some machines lack the second. machine-id(5) asks programs not to publish the id itself.
-MACHINE_ID=/etc/machine-id
-PRODUCT_ID=/sys/class/dmi/id/product_uuid
-
-# The kept folder is the last healthy one, so it counts only on a node without a firewall.
-installed_address() {
-    sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$ETC/iptables/firewall.conf" "$STATE/folder/node.conf" 2>/dev/null | grep -m1 .
-}
-
-installed_topology() { defined_topology "$ETC"; }
-
-report_machine() {
-    local ids address name
-    if name=$(installed_topology); then report topology "$(json "$name")"; fi
-    ids=$(cat "$MACHINE_ID" "$PRODUCT_ID" 2>/dev/null)
-    # Linux before 4.17 prints the UUID in capitals.
-    if [ -n "$ids" ]; then ids=$(digest_of rancher-gen "${ids,,}") && report machine "\"${ids:0:16}\""; fi
-    report architecture "$(json "$(uname -m)")"
-    while read -r _ _ _ address _; do
-        if [[ $address != 127.* ]]; then report_text addresses "${address%/*}"; fi
-    done < <(ip -o -4 address show 2>/dev/null)
-    if address=$(installed_address); then report installed-address "\"$address\""; fi
-}
-
-# --- the state of this node, for programs -------------------------------------------------------------------------
-# Owns the records of `rancher-gen deploy`, and the report of the installed version.
-# Shares: RECORD
-
-# The topology that this node runs, as `rancher-gen deploy` describes it. The first line is a digest of the list of installed
-# files, so the record is void after any other installation.
-RECORD=$STATE/record
-
-keep_record() {
-    local text
-    if [ ! -e "$HERE/record.json" ]; then return; fi
-    text=$(digest "$LIST")$'\n'$(<"$HERE/record.json")
-    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
-}
-
-is_installed() { [ -e "$STATE/node" ] || [ -n "$(installed_mode)" ]; }
-
-# The files hold JSON. They are reported as text, so that a damaged one spoils nothing else.
-report_file() { # KEY FILE
-    if [ -s "$2" ]; then report "$1" "$(json "$(tail -n1 "$2")")"; fi
-}
-
-report_state() {
-    if ! live; then die "this action is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
-    if [ -s "$STATE/cluster.json" ]; then report cluster "$(tr -d '\n' <"$STATE/cluster.json")"; fi
-    report_machine
-    report_data
-    report_lost_data
-    report_restores
-    report_retention
-    report_builds
-    if ! is_installed; then return; fi
-    report installed true
-    # A node that rancher-gen 0.1 installed has units and no record.
-    if [ -e "$STATE/folder/healthy" ] || [ ! -e "$STATE/node" ]; then report was-healthy true; fi
-    report_file history "$STATE/history"
-    if [ -s "$RECORD" ] && [ "$(head -n1 "$RECORD")" = "$(digest "$LIST")" ]; then report_file record "$RECORD"; fi
-    report_services
-}
-
-report_services() {
-    report_jobs
-    report_stand_ins
-    report_gates
-    report_health >/dev/null
-}
-
-# Reports the images that run, and when the certificates expire.
-report_details() {
-    local name started path
-    for name in $(present_containers); do
-        if [ -z "${FACTS[$name]+set}" ] && docker_is_stopped; then break; fi
-        facts_of "$name" || continue
-        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
-    done
-    if [ "$ACTION" = status ]; then report_crashes; fi
-    report_kubernetes_details
-    for path in "$CERTIFICATES"/*/tls.crt; do
-        [ -e "$path" ] || continue
-        started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
-        path=${path%/*}
-        report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
-        check_expiry "${path##*/}" "${started#*=}"
-    done
 }
 
 # Reports how this folder differs from the installed one. A program finds the changed containers in the installed compose files.
@@ -7569,258 +7624,6 @@ report_differences() {
         fi
     done
     for target in ${DROP[@]+"${DROP[@]}"}; do report_text remove "$target"; done
-}
-
-# Lines on standard input: `cluster JSON`, `history JSON`, `rerun JOB`, `forget-data FOLDER`, `build IMAGE BUILD [REGISTRY-DIGEST]`,
-# `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`, `keep-builds BUILDS` and `images NAMES`.
-# The last line can be `unlock`. A first boot sends `expect FOLDER`.
-write_records() {
-    local key value
-    while read -r key value; do
-        case $key in
-        cluster) [[ -e $STATE/cluster.json && $(<"$STATE/cluster.json") == "$value" ]] || write_private "$STATE/cluster.json" "$value" ;;
-        history) write_private "$STATE/history" "$value" ;;
-        expect) record_expected "$value" ;;
-        forget-data) forget_identity "$value" ;;
-        rerun) record_rerun "$value" ;;
-        build) record_pin "$value" ;;
-        backup-terms) put_setting "$BACKUPS/${value%% *}/terms" "${value#* }" ;;
-        installed)
-            keep_record
-            record_identities
-            forget_restores
-            keep_running_builds
-            # An installation that has failed leaves none, although its services can recover.
-            if [ ! -e "$RUNNING_BUILDS" ]; then record_running_builds; fi
-            ;;
-        keep-builds) drop_builds "$value" ;;
-        images) remove_old_images "$value" ;;
-        complete) forget_unused_data ;;
-        unlock) change_lock release_lock && report unlocked true ;;
-        esac
-    done
-}
-
-# --- the servers of a job -------------------------------------------------------------------------------------------
-# Owns the wait until they accept clients over TCP. It reads their sockets, so no server logs a failed connection.
-#
-# At its first start, the image of a database runs a server without a TCP port, or with one on a loopback address.
-# That server counts as running, and passes checks such as `pg_isready`.
-
-# The seconds that a server gets from its start to its first listener, in addition to PATIENCE.
-FIRST_START=240
-
-# A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
-job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
-
-# The kernel writes ports in hexadecimal, the bytes of an address in reverse order, and 0A for a listener.
-has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
-    local address port
-    while read -r _ address _; do
-        case $2/${address%:*} in
-        outside/??????7F | outside/0000000000000000FFFF0000??????7F | outside/00000000000000000000000001000000) continue ;;
-        esac
-        port=$((16#${address#*:}))
-        if [[ " $3 " == *" $port "* ]]; then return 0; fi
-    done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
-    return 1
-}
-
-# Sets `pid` and `started` of the caller. Fails if the server does not run.
-find_server() { # NAME
-    local unit
-    if is_process "$1"; then
-        unit=$(process_setting "$ETC" "$1" unit)
-        pid=$$ started=$(property "$unit" InactiveExitTimestamp)
-        [[ $(property "$unit" ActiveState) == activ* ]]
-        return
-    fi
-    look_at "$1"
-    facts_of "$1" && [ "${FACT[running]}" = true ] && pid=${FACT[pid]} started=${FACT[started]}
-}
-
-# A port in the topology can be wrong. So a server that has had its time delays no job, and the job's own result decides.
-poll_server() { # JOB NAME any|outside PORTS
-    local pid started limit=$((FIRST_START + PATIENCE)) begin=$SECONDS
-    while find_server "$2"; do
-        if has_listener "/proc/$pid/net" "$3" "$4"; then return; fi
-        # A server that keeps crashing has always just started.
-        if is_older "$started" "$limit" || [ "$((SECONDS - begin))" -ge "$limit" ]; then
-            say "  note: $limit s after its start, $2 does not listen on port ${4// / or }, so the job $1 waits no longer. If $2 needs more time, raise \`start-period\` in its \`health\`"
-            return
-        fi
-        sleep 1
-    done
-}
-
-# backup.sh writes `folders` before a dump or a copy, and `facts` after a dump.
-is_being_saved() { [[ -e $BACKUPS/$1/new/folders && ! -e $BACKUPS/$1/new/facts ]] && job_is_running "backup-$1"; } # SERVICE
-
-poll_dump() { while is_being_saved "$1"; do sleep 1; done; } # SERVICE
-
-# A migration would wait for the locks of a dump, and all clients would wait for the migration. The mark keeps a new dump from
-# starting during this deployment, and lets the next backup be checked.
-await_dump() { # JOB SERVICE
-    if [ ! -e "$ETC/backups/$2/backup.conf" ]; then return; fi
-    write_file "$BACKUPS/$2/migrated" "$HOLDER"
-    waiting_for "backup-$2 to finish its dump, before the job $1" "To end the dump instead, run on $NODE: systemctl stop $(job_unit "backup-$2")" poll_dump "$2"
-}
-
-await_servers() { # JOB
-    local job name addresses ports
-    if ! live; then die "--await-servers is for the running host, without --root"; fi
-    while IFS=$TAB read -r job name addresses ports; do
-        if [ "$job" != "$1" ]; then continue; fi
-        await_dump "$1" "${name%_[0-9]*}" </dev/null
-        waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
-    done < <(job_server_list)
-}
-
-# --- jobs, and the services that wait for them --------------------------------------------------------------------
-# Owns their runs and records, and the services that are held.
-# Shares: HELD ONLY_JOB
-
-# systemd runs each job as a unit. So a job outlives a lost connection, and never runs twice at the same time.
-# The services that this run leaves as they are.
-HELD=''
-# Set while a node is installed only as far as a job needs it, and while only the files of one job are installed.
-BEFORE_JOBS='' ONLY_JOB=''
-
-# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
-job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
-
-# A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
-wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
-
-job_field() { # JOB NUMBER
-    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
-}
-
-job_unit() { echo "rancher-gen-job@$1.service"; }
-
-image_of_job() { defined_in image "$ETC/compose.job@$1.yaml"; } # JOB that is installed
-
-installed_jobs() {
-    local path
-    for path in "$UNITS"/rancher-gen-job@*.service; do
-        if [ -e "$path" ]; then path=${path#*@} && echo "${path%.service}"; fi
-    done
-}
-
-# The stacks whose images, secrets and files have to be here.
-needed_stacks() {
-    started_stacks
-    [ ! -e "$HERE/jobs.list" ] || sed "s/^/job@/; s/$TAB.*//" "$HERE/jobs.list"
-}
-
-is_due() { # JOB
-    [ "$(job_field "$1" 3)" = once ] || return
-    [ ! -s "$JOBS/$1/succeeded" ] || ! grep -qsxF "$(job_field "$1" 2)" "$JOBS/$1/succeeded" "$JOBS/$1/before-rerun"
-}
-
-# Sets the successes of a job aside. They count again when job.sh has recorded a new one.
-record_rerun() { # JOB
-    [[ $1 =~ ^[[:alnum:]][[:alnum:]_.-]*$ ]] || die "expected \`rerun JOB\`, and not: rerun $1"
-    if [ ! -s "$JOBS/$1/succeeded" ]; then return; fi
-    append_lines "$JOBS/$1/before-rerun" "$(<"$JOBS/$1/succeeded")"
-    write_file "$JOBS/$1/succeeded"
-}
-
-due_jobs() {
-    local name
-    for name in $(job_list | cut -f1); do
-        if is_due "$name"; then echo "$name"; fi
-    done
-}
-
-job_is_running() { # JOB
-    systemctl show -p ActiveState -p Job "$(job_unit "$1")" | grep -Eq '^(ActiveState=(de)?activating|Job=[1-9])'
-}
-
-# A deployment names the jobs that have succeeded on all their nodes. Without one, the records of this node decide.
-has_succeeded() { # JOB VERSION NODE
-    if [ "$3" = "$NODE" ] && is_due "$1"; then return 1; fi
-    if [[ " $SUCCEEDED " == *" $1 "* ]]; then return 0; fi
-    [ "$JOB_OPTION" != hold ] && { [ "$3" = "$NODE" ] || grep -qsxF "$2" "$JOBS/$1/elsewhere"; }
-}
-
-# Prints the lines of `wait_list` whose job has not succeeded, without the version.
-open_waits() {
-    local name job version node
-    if [ "$JOB_OPTION" = skip-jobs ]; then return; fi
-    while IFS=$TAB read -r name job version node; do
-        has_succeeded "$job" "$version" "$node" || echo "$name $job $node"
-    done < <(wait_list)
-}
-
-record_successes_elsewhere() {
-    local job version node
-    while IFS=$TAB read -r _ job version node; do
-        if [ "$node" = "$NODE" ] || [[ " $SUCCEEDED " != *" $job "* ]] || grep -qsxF "$version" "$JOBS/$job/elsewhere"; then continue; fi
-        append_lines "$JOBS/$job/elsewhere" "$version"
-    done < <(wait_list)
-}
-
-on_hold() { [ ! -e "$HOLD" ] || paste -sd' ' "$HOLD"; }
-
-is_held() { [[ " $HELD " == *" $1 "* ]]; }
-
-# Prints the held containers that the installed compose files no longer have.
-kept_containers() {
-    local name
-    if [ ! -e "$HOLD" ]; then return; fi
-    for name in $(on_hold); do
-        if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
-        installed_containers names | grep -qxF -- "$name" || echo "$name"
-    done
-}
-
-exists_here() { # SERVICE
-    is_process "$1" || { has_engine && docker inspect --type=container "$1" >/dev/null 2>&1; }
-}
-
-servers_among() { # NAMES in this folder: those that have to run now
-    local name
-    for name; do
-        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then echo "$name"; fi
-    done
-}
-
-installed_servers_among() { # NAMES that are installed: those that have to run now
-    local name
-    for name; do
-        if [ -e "$UNITS/rancher-gen-job@$name.service" ] && is_process "$name"; then continue; fi
-        if [ -e "$HOLD" ] && grep -qxF -- "$name" "$HOLD" && ! exists_here "$name"; then continue; fi
-        echo "$name"
-    done
-}
-
-# Succeeds if no other service uses a file.
-belongs_to() { # SERVICE TARGET
-    local folder unit
-    case $2 in
-    "$ETC/files/$1"/* | "$ETC/processes/$1"/* | "$ETC/compose.job@$1.yaml" | "$ETC/prepare.job@$1.sh") return 0 ;;
-    "$UNITS/rancher-gen-job@$1.service" | "$UNITS/rancher-gen-job@$1.timer") return 0 ;;
-    esac
-    for folder in "$HERE" "$ROOT$ETC"; do
-        if [ ! -e "$folder/processes/$1" ]; then continue; fi
-        unit=$(process_setting "$folder" "$1" unit)
-        case $2 in "$UNITS/$unit" | "$UNITS/$unit.d"/*) return 0 ;; esac
-        if process_setting "$folder" "$1" file | cut -f3 | grep -qxF -- "$2"; then return 0; fi
-    done
-    return 1
-}
-
-is_of_held() { # TARGET
-    local name
-    for name in $HELD; do
-        if belongs_to "$name" "$1"; then return 0; fi
-    done
-    return 1
-}
-
-leaves_alone() { # SERVICE
-    is_held "$1" || [[ -n $ONLY_JOB && $1 != "$ONLY_JOB" ]]
 }
 
 # Takes the files of the services that still wait out of the plan. A dry run shows the changes that follow the jobs.
@@ -7841,11 +7644,981 @@ leave_out_held() {
     for line in "${NEW[@]}"; do is_of_held "${line:66}" || new+=("$line"); done # never empty
     while IFS= read -r line; do
         if is_of_held "${line:66}"; then new+=("$line"); fi
-    done < <(grep -sv '^folder ' "$LIST")
+    done < <(list_lines | grep -v '^folder ')
     PUT=(${put[@]+"${put[@]}"}) DROP=(${drop[@]+"${drop[@]}"}) NEW=("${new[@]}") # never empty
 }
 
-write_hold() { write_file "$HOLD" "$(printf '%s\n' "$@" | sort -u)"; } # NAMES
+here() { # the names of the units of this folder that are installed
+    local target of_processes=''
+    if [ -n "$PROCESSES" ]; then of_processes=$(process_targets); fi
+    for target in "${NEW[@]##*  }"; do # never empty
+        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then echo "${target##*/}"; fi
+    done
+}
+
+# A deployment saves this time if no unit changes.
+reloads_units() { [ -z "$HOLDER" ] || [ -n "$INTERRUPTED" ] || [[ "${PUT[*]-} ${DROP[*]-}" == *"$UNITS"/* ]]; }
+
+# --- secrets of services ---------------------------------------------------------------------------------------------
+# Owns the check that they have values, and the files of host processes that contain some.
+
+# An empty value would become an empty password.
+secrets_are_there() {
+    local row name stacks missing=()
+    stacks=$(needed_stacks)
+    for row in ${SECRETS[@]+"${SECRETS[@]}"}; do
+        name=${row#* }
+        # Host processes belong to no stack.
+        if [ "${row%% *}" != - ] && ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name") && report_text missing-secrets "$name"; fi
+    done
+    if [ -z "${missing[*]-}" ]; then return; fi
+    echo "install.sh: $KIND of this node need secrets that have no value in $SECRETS_FILE:" >&2
+    printf '  %s\n' "${missing[@]}" | sort -u >&2 # never empty
+    if [ ! -e "$SECRETS_FILE" ]; then
+        echo "to create the file: install -D -m 600 $HERE/secrets.env.example $SECRETS_FILE" >&2
+    fi
+    die "nothing was changed. Write each there as NAME=VALUE, or pass a file with the values: rancher-gen deploy --secrets FILE, or ansible-playbook -e @FILE. Then run this again"
+}
+
+fill_process_files() {
+    local name path
+    for name in $PROCESSES; do
+        while IFS= read -r path; do
+            provide_filled_files
+            insert_secrets <"$HERE/processes/$name/files$path"
+            { mkdir -p "$FILLED_FILES${path%/*}" && printf %s "$FILLED" >"$FILLED_FILES$path"; } || die "$FILLED_FILES cannot be written"
+        done < <(process_setting "$HERE" "$name" template)
+    done
+}
+
+# --- alerts ----------------------------------------------------------------------------------------------------------
+# Owns the start of the watcher, and the check of its URLs.
+
+alert_urls_are_valid() {
+    local name
+    for name in $(alert_secrets); do
+        [[ $(value_of_secret "$name") =~ ^https?://[[:graph:]]+$ ]] ||
+            die "the secret $name of \`alerts\` is not a URL, and nothing was changed. It has to start with https:// or http://, and have no spaces"
+    done
+}
+
+start_alerts() {
+    local unit=rancher-gen-alerts.socket
+    if [ ! -d "$HERE/alerts" ]; then forget_alerts; fi
+    if [ ! -e "$HERE/systemd/$unit" ]; then return; fi
+    if [[ -n $INTERRUPTED || ${PUT[*]-} == *"$unit"* ]]; then control restart "$unit"; else control start "$unit"; fi
+}
+
+# --- before anything is changed -----------------------------------------------------------------------------------
+# Owns the checks of the host, and the preparations that change no service.
+
+# A unit that runs a file which was not rendered would only fail later.
+units_are_whole() {
+    local unit line path pattern="($ETC/[^ ]*)(.*)"
+    for unit in $(here); do
+        case $unit in rancher-gen-run@* | rancher-gen-job@*) continue ;; esac
+        while IFS= read -r line; do
+            [[ $line == Exec* ]] || continue
+            while [[ $line =~ $pattern ]]; do
+                path=${BASH_REMATCH[1]} line=${BASH_REMATCH[2]}
+                is_planned "$path" || die "$unit runs $path, which was not rendered: render compose files and units together"
+            done
+        done <"$HERE/systemd/$unit"
+    done
+}
+
+# Without SELinux, getsebool is missing or fails.
+set_selinux_booleans() {
+    local name
+    for name in $SELINUX_BOOLEANS; do
+        if [[ $(getsebool "$name" 2>/dev/null) == *' off' ]]; then run setsebool -P "$name" on; fi
+    done
+}
+
+# A packet has to pass both firewalls. The rules of ufw belong to the administrator and can be right, so this is only a note.
+tell_ufw() {
+    ufw_blocks || return 0
+    say "  note: ufw is enabled, and blocks host processes, load balancers and containers with \`network: host\` unless it has rules for them too. The rendered docs/nodes/$NODE.md lists the ports. Once the rendered firewall is loaded, \`ufw disable\` leaves the filtering to it"
+}
+
+firewall_can_load() {
+    local told line
+    if ! told=$(bash "$HERE/iptables/firewall.sh" check 2>&1); then
+        echo "$told" >&2
+        die "the firewall could not be loaded here, and nothing was changed"
+    fi
+    while IFS= read -r line; do say "  note: $line"; done < <(sed -n 's/^rancher-gen firewall: //p' <<<"$told")
+}
+
+needed() {
+    local program mounts_are_checked=yes
+    for program in sha256sum systemctl flock; do
+        command -v "$program" >/dev/null 2>&1 || die "$program is missing: install it first"
+    done
+    if ! live; then
+        processes_can_start
+        return
+    fi
+    secrets_are_there
+    alert_urls_are_valid
+    backups_stay_readable
+    certificates_are_valid
+    lego_is_usable
+    files_are_there
+    check_mounts || mounts_are_checked=''
+    kubernetes_can_start
+    if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
+    install_kernel_modules
+    mount_disk
+    install_engine
+    install_packages
+    restic_is_usable
+    fetch_release
+    set_selinux_booleans
+    if [ -z "$mounts_are_checked$DRY" ]; then check_mounts finally; fi
+    discard_cut_transfer
+    provide_pinned_builds
+    built_images_are_there
+    # The remaining checks are slow. An installed folder has passed them, and a deployment needs them once.
+    if [ "$ACTION" = inspect ] && ! changed && [ -z "${RESULT[pull]-}" ] && was_healthy; then return; fi
+    if [ -n "$HOLDER" ] && [ -e "$HERE.checked" ]; then return; fi
+    # The remaining checks need the packages.
+    if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
+    processes_can_start
+    sysctls_exist
+    if grep -qs 'openssl s_client' "$HERE/health.sh" && ! command -v openssl >/dev/null; then
+        die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
+    fi
+    # Without Docker, this is a dry run.
+    if [ -n "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! $COMPOSE version >/dev/null 2>&1; then
+        die "\`$COMPOSE\` does not work here, and nothing was changed. $(compose_package)"
+    fi
+    # Docker's packages bring iptables.
+    if [ -n "$NEW_RULES" ] && [ -e "$HERE/iptables/firewall.sh" ] && { [ -z "$DRY" ] || [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; }; then
+        firewall_can_load
+    fi
+    images_are_there
+    if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
+}
+
+# Files that units or containers need and that only a person can put there.
+absent_files() {
+    local stack path name
+    for stack in $(needed_stacks); do
+        for path in $(setting AssertPathExists "rancher-gen-$stack.service"); do
+            if [ "$path" = "$SECRETS_FILE" ] && [ -s "$NEW_SECRETS" ]; then continue; fi
+            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then echo "$path"; fi
+        done
+        # Docker would make a folder of that name, and the container would fail.
+        if [ ! -e "$HERE/mounted" ]; then continue; fi
+        while IFS=$TAB read -r path name; do
+            if ! containers_of "$stack" | grep -qxF -- "$name"; then continue; fi
+            if [ ! -e "$ROOT$path" ]; then
+                echo "$path"
+            elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
+                echo "$path (now an empty folder, which Docker made: rmdir it first)"
+            fi
+        done <"$HERE/mounted"
+    done | sort -u
+}
+
+files_are_there() {
+    local absent
+    absent=$(absent_files)
+    if [ -z "$absent" ]; then return; fi
+    echo "install.sh: $KIND of this node need files that are not here:" >&2
+    printf '%s\n' "$absent" | sed 's/^/  /' >&2
+    die "nothing was changed. Put them there, then run this again"
+}
+
+# --- the data disk --------------------------------------------------------------------------------------------------
+# Owns the call of disk.sh.
+
+# The disk comes before the engine, the jobs and any copied data, which can all write into its folder.
+mount_disk() {
+    local told line
+    if [ ! -e "$HERE/disk.sh" ]; then return; fi
+    told=$(bash "$HERE/disk.sh" check 2>&1) || die "${told#disk.sh: }"
+    # A deployment prepares such a node in a step of its own.
+    if disk_is_new; then report pull true; fi
+    if [ -n "$DRY" ]; then return; fi
+    if lacks_nvme_tool; then install_packages; fi
+    waiting_for 'the data disk' '' change_quietly bash "$HERE/disk.sh" || die "${told#disk.sh: }"
+    while IFS= read -r line; do say "  $line"; done < <(grep . <<<"$told")
+}
+
+# --- Docker, where there is none ----------------------------------------------------------------------------------
+# Owns the installation of Docker and of the kernel modules that it needs.
+
+add_apt_repository() {
+    local release
+    release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+    if [ -n "$(apt-cache madison docker-ce)" ]; then return; fi
+    say "  add the package repository $ENGINE_REPOSITORY"
+    run "${APT[@]}" install ca-certificates # never empty
+    change mkdir -p /etc/apt/keyrings
+    waiting_for "$ENGINE_REPOSITORY" '' change download "$ENGINE_REPOSITORY/gpg" /etc/apt/keyrings/docker.asc ||
+        die "$ENGINE_REPOSITORY cannot be reached, and nothing was changed. Install Docker $ENGINE and its Compose plugin, then run this again"
+    write_file /etc/apt/sources.list.d/docker.list "deb [signed-by=/etc/apt/keyrings/docker.asc] $ENGINE_REPOSITORY $release stable"
+    run "${APT[@]}" update # never empty
+}
+
+install_with_apt() {
+    local version packages
+    run "${APT[@]}" update # never empty
+    version=$(apt_version docker.io)
+    if [ -n "$version" ]; then
+        packages=("docker.io=$version" ${ENGINE_PACKAGES[@]+"${ENGINE_PACKAGES[@]}"})
+        case " ${packages[*]} " in *" docker-compose-plugin "*) add_apt_repository ;; esac
+    else
+        add_apt_repository
+        version=$(apt_version docker-ce)
+        [ -n "$version" ] || die "no package has Docker $ENGINE. Write one of these as \`engine\`: $(apt-cache madison docker-ce | sed 's/.*| *5:\([0-9.]*\).*/\1/' | tr '\n' ' ')"
+        packages=("docker-ce=$version" "docker-ce-cli=$version" containerd.io docker-compose-plugin)
+    fi
+    run "${APT[@]}" install --no-install-recommends "${packages[@]}" # never empty
+}
+
+install_with_yum() {
+    local yum=yum
+    if command -v dnf >/dev/null 2>&1; then yum=dnf; fi
+    say "  add the package repository $ENGINE_REPOSITORY"
+    waiting_for "$ENGINE_REPOSITORY" '' change download "$ENGINE_REPOSITORY/docker-ce.repo" /etc/yum.repos.d/docker-ce.repo ||
+        die "$ENGINE_REPOSITORY cannot be reached, and nothing was changed. Install Docker $ENGINE and its Compose plugin, then run this again"
+    run "$yum" -y install "docker-ce-${ENGINE}[-.]*" "docker-ce-cli-${ENGINE}[-.]*" containerd.io docker-compose-plugin
+}
+
+# Without a version, dnf installs the modules of the newest kernel, which may not be the running one.
+install_kernel_modules() {
+    local package
+    if ! lacks_kernel_modules; then return; fi
+    package=$KERNEL_MODULES-$(uname -r)
+    say "$NODE: the kernel has no addrtype match for iptables. Install $package"
+    waiting_for dnf '' change dnf -qy install "$package" ||
+        die "$package cannot be installed, and nothing was changed. Run \`dnf install kernel $KERNEL_MODULES\`, reboot, then run this again"
+}
+
+compose_package() { # what to install where only Compose is missing
+    local name
+    case $COMPOSE in
+    */docker-compose) echo "Install docker-compose 1 as $COMPOSE" ;;
+    *)
+        name=$(printf '%s\n' ${ENGINE_PACKAGES[@]+"${ENGINE_PACKAGES[@]}"} docker-compose-plugin | grep -m1 compose)
+        echo "Install the package $name${ENGINE_REPOSITORY:+; docker-compose-plugin is in $ENGINE_REPOSITORY}"
+        ;;
+    esac
+}
+
+# An engine that is there stays as it is, whatever its version.
+install_engine() {
+    if [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; then return; fi
+    [ -n "$ENGINE_REPOSITORY" ] ||
+        die "Docker is not installed here, and no package repository has version $ENGINE for this system. Install it and Compose, then run this again"
+    say "$NODE: Docker is not installed here. Install version $ENGINE"
+    if [ -n "$DRY" ]; then return; fi
+    if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
+    run systemctl enable docker
+    start_engine
+}
+
+start_engine() {
+    local told
+    try_to_run systemctl start docker && return
+    explain_unit docker.service
+    die "$told"
+}
+
+# --- the firewall ----------------------------------------------------------------------------------------------------
+# Owns the calls of firewall.sh that load it.
+
+# Succeeds if rules have to be loaded: they are new, or an interrupted run did not come so far.
+firewall_changes() {
+    if [ -z "$WAY_BACK" ] && waits_for_confirmation; then return 0; fi
+    if ! live || [ ! -e "$HERE/iptables/firewall.sh" ]; then return 1; fi
+    if [ -n "$NEW_RULES" ] || ! bash "$FIREWALL" status >/dev/null 2>&1; then return 0; fi
+    has_unloaded_rules
+}
+
+load_firewall() {
+    local words=() told
+    if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
+    say "  firewall.sh load ${words[*]-}"
+    # Its message about the confirmation would leave out the containers.
+    told=$(change bash "$FIREWALL" load ${words[@]+"${words[@]}"} 2>&1) || die "the firewall could not be loaded: $told"
+    mark_rules_loaded
+}
+
+remind() { # [SECONDS]: until the old rules come back
+    store_options
+    report next '"confirm"'
+    report changed true
+    say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
+}
+
+# --- read-only mounts ------------------------------------------------------------------------------------------------
+# Owns the check that their sources exist. Docker would create an empty folder, and the service would look healthy.
+
+# Prints the paths that the services and the certificates of this folder create.
+written_paths() {
+    local row kind source
+    for row in "${MOUNTS[@]}"; do # never empty
+        IFS=: read -r _ _ kind source <<<"$row"
+        if [ "$kind" != read-only ]; then echo "$source"; fi
+    done
+    cut -f2 "$HERE/data" 2>/dev/null
+    certificate_list | cut -f5
+}
+
+will_be_created() { # PATH
+    local path
+    case ${1#/var}/ in
+    /run/docker* | /run/containerd/* | /lib/docker/*) return 0 ;;
+    # systemd creates the folders for sockets and logs when a unit starts.
+    /run/* | /log/*) if [ -n "$PROCESSES" ]; then return 0; fi ;;
+    esac
+    if is_planned "$1" || [[ "${NEW[*]-}" == *"  $1/"* ]]; then return 0; fi
+    while IFS= read -r path; do
+        if [[ $path == /* && ($path/ == "$1"/* || $1 == "$path"/*) ]]; then return 0; fi
+    done < <(written_paths)
+    return 1
+}
+
+missing_mounts() {
+    local row name kind source stack
+    for row in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
+        IFS=: read -r name _ kind source <<<"$row"
+        if [[ $kind != read-only || $source != /* || -e $source ]] || will_be_created "$source"; then continue; fi
+        for stack in $(needed_stacks); do
+            if has_line "$(containers_of "$stack")" "$name"; then echo "$name mounts $source read-only, but it does not exist"; fi
+        done
+    done
+}
+
+# Fails if it is too early to tell, because a package or the data disk can still bring a folder.
+check_mounts() { # [finally]
+    local missing line
+    missing=$(missing_mounts)
+    if [ -z "$missing" ]; then return; fi
+    if [ -z "${1-}" ] && { [ -n "${PROCESSES:+$(missing_packages)}" ] || disk_is_new; }; then return 1; fi
+    if refuses missing-mount; then
+        die "no service was changed, because files are missing on $NODE:
+  ${missing//$'\n'/$'\n'  }
+Put them there, or list them under \`files\` of the service. To start with an empty folder, add --accept missing-mount"
+    fi
+    while IFS= read -r line; do say "  note: $line, so Docker creates an empty folder"; done <<<"$missing"
+}
+
+# --- packages of host processes -------------------------------------------------------------------------------------
+# Owns their installation, during which no service of a package may start.
+
+POLICY=/usr/sbin/policy-rc.d
+NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
+
+missing_packages() {
+    local name names installed=''
+    names=$(for name in $PROCESSES; do process_setting "$HERE" "$name" package; done)
+    if [ -n "$names" ]; then
+        if command -v dpkg-query >/dev/null 2>&1; then
+            installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
+        fi
+        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+    fi
+    # A minimal system of the Red Hat family has no tar, which copies of data need too.
+    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
+    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
+    if lacks_nvme_tool; then echo nvme-cli; fi
+    # On other nodes, the packages of the engine bring iptables.
+    if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
+        command -v iptables >/dev/null 2>&1 || echo iptables
+        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || echo ipset
+    fi
+}
+
+# Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.
+# Sources: /usr/share/doc/init-system-helpers/README.policy-rc.d.gz; pg_createcluster(1), `create_main_cluster`.
+forbid_starts() {
+    if [ -e "$POLICY" ] || [ -L "$POLICY" ]; then mv "$POLICY" "$POLICY.before-rancher-gen" || return; fi
+    # It affects only this run, so it does no harm if a power loss leaves it behind.
+    printf '%s\n' '#!/bin/sh' "[ -z \"\$RANCHER_GEN_INSTALLS\" ] || exit 101" \
+        "[ ! -x $POLICY.before-rancher-gen ] || exec $POLICY.before-rancher-gen \"\$@\"" >"$POLICY.rancher-gen-new" &&
+        chmod 755 "$POLICY.rancher-gen-new" && mv "$POLICY.rancher-gen-new" "$POLICY" || return
+    # The package's own unit runs the cluster `main`.
+    if grep -qs "^unit${TAB}postgresql[@.]" "$HERE"/processes/*/settings; then return; fi
+    mkdir -p "${NO_CLUSTER%/*}" && echo 'create_main_cluster = false' >"$NO_CLUSTER"
+}
+
+# Also cleans up after an interrupted run.
+finish_packages() {
+    local unit
+    if ! is_installing_packages; then return; fi
+    if grep -qs RANCHER_GEN_INSTALLS "$POLICY"; then change rm -f "$POLICY"; fi
+    change mv "$POLICY.before-rancher-gen" "$POLICY" 2>/dev/null
+    change rm -f "$NO_CLUSTER"
+    change rmdir "${NO_CLUSTER%/*}" "${NO_CLUSTER%/*/*}" 2>/dev/null
+    # The next boot would start them with the settings of their packages.
+    if [ "${1-}" = now ]; then
+        for unit in $(newly_enabled_services); do attempt systemctl disable "$unit"; done
+    fi
+    forget_enabled_services
+}
+
+fetch_packages() { # NAMES
+    if command -v apt-get >/dev/null 2>&1; then
+        forbid_starts || return
+        export RANCHER_GEN_INSTALLS=yes
+        # One repository that is down need not stop the installation.
+        "${APT[@]}" update # never empty
+        # An interrupted run leaves packages unconfigured.
+        DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a
+        # Ubuntu's needrestart would restart other services.
+        NEEDRESTART_SUSPEND=yes "${APT[@]}" install --no-install-recommends --no-remove -o Dpkg::Options::=--force-confold "$@" # never empty
+    else
+        "$(command -v dnf || echo yum)" -y install "$@"
+    fi
+}
+
+# restic 0.11 passes the check of a damaged backup. An installed node only gets a note, so that it can still be repaired.
+restic_is_usable() {
+    local version text
+    if [ ! -d "$HERE/backups" ] || { [ -d "$ETC/backups" ] && [ "$ACTION" != inspect ]; }; then return; fi
+    read -r _ version _ < <(restic version 2>/dev/null) && [[ $version =~ ^0\.([0-9]|1[0-3])\. ]] || return 0
+    text="backups need restic 0.14 or later, and this is $version. Put a newer one from github.com/restic/restic/releases into /usr/local/bin"
+    if [ -d "$ETC/backups" ]; then say "  note: $text"; else die "$text"; fi
+}
+
+# Packages that are there stay as they are, whatever their version.
+install_packages() {
+    local names target told failed='' absent=()
+    finish_packages
+    names=$(missing_packages | paste -sd' ')
+    if [ -z "$names" ]; then return; fi
+    say "$NODE: install packages, without starting them: $names"
+    if [ -n "$DRY" ]; then return; fi
+    command -v apt-get dnf yum >/dev/null 2>&1 ||
+        die "this host has neither apt nor dnf. Install the packages yourself and remove them from \`packages\`"
+    while IFS= read -r target; do [ -e "$target" ] || absent+=("$target"); done < <(process_targets)
+    record_enabled_services
+    # shellcheck disable=SC2086 # names of packages
+    waiting_for 'the package manager, which first waits for any other run of it' '' change_quietly fetch_packages $names </dev/null || failed=yes
+    finish_packages now
+    # The package manager does not know the files that a package's scripts write.
+    for target in ${absent[@]+"${absent[@]}"}; do keep_original "$target"; done
+    if [ -n "$failed" ]; then
+        printf '%s\n' "$told" | tail -n 12 | sed 's/^/    /' >&2
+        if [[ " $names " == *' restic '* ]] && ! command -v apt-get >/dev/null 2>&1; then
+            echo "    The Red Hat family has restic in EPEL. On Rocky Linux and AlmaLinux: dnf install epel-release" >&2
+        fi
+        die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
+    fi
+    change systemctl daemon-reload
+    plan
+}
+
+# --- ports that other programs hold ----------------------------------------------------------------------------------
+# Owns the comparison of the ports that services need with the open sockets of this host.
+#
+# ports.list has a line for each: the container or process, the protocol, the first and the last port, and the address.
+# The address is `all` for every one, and `unknown` if the service's own settings choose it.
+
+is_running_here() { # CONTAINER or PROCESS
+    local id
+    if is_process "$1"; then
+        unit_is_active "$(process_setting "$ETC" "$1" unit)"
+        return
+    fi
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        if [ "${NAME_OF[$id]}/${RUNS[$id]}" = "$1/true" ]; then return 0; fi
+    done
+    return 1
+}
+
+# Prints the lines of ports.list whose ports their services do not have yet.
+new_port_claims() {
+    local line name containers
+    containers=$(started_containers)
+    while IFS= read -r line; do
+        name=${line%% *}
+        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$containers" "$name"; then continue; fi
+        # Earlier releases have no list. A helper of a running service can hold its port.
+        if is_kept_port "$line" || { ! has_kept_ports && [[ $line == *' unknown' ]]; }; then
+            if is_running_here "$name"; then continue; fi
+        fi
+        echo "$line"
+    done <"$HERE/ports.list"
+}
+
+addresses_collide() { # OURS THEIRS
+    case $1 in
+    all) true ;;
+    # A resolver on 127.0.0.53 leaves room for a server on the node's address.
+    unknown) [[ $2 == all || $2 == 127.0.0.1 || " $ADDRESSES " == *" $2 "* ]] ;;
+    *) [[ $2 == all || $2 == "$1" ]] ;;
+    esac
+}
+
+describe_rival() { # ID
+    if is_rival "$1"; then echo "$(described "$1") has it. To replace it, write \`takes-over: [$(entry_of "$1")]\` in the pool of $NODE"; fi
+}
+
+# Prints who holds a socket, and the remedy. It prints nothing if the socket is ours, or if this installation replaces its holder.
+describe_holder() { # CLAIMANT PROTOCOL PORT PID|'' PROGRAM
+    local groups id unit claimant_unit
+    claimant_unit=$(process_setting "$HERE" "$1" unit)
+    if [ -z "$4" ]; then
+        # The unit of WireGuard or NFS asks the kernel to listen.
+        if [ -z "$claimant_unit" ] || ! unit_is_active "$claimant_unit"; then echo 'the kernel has it. Choose another port'; fi
+        return
+    fi
+    if [ "$4" = 1 ]; then
+        if [ -n "$claimant_unit" ] && [[ $(property "$claimant_unit" TriggeredBy) == *.socket* ]]; then return; fi
+        echo "systemd has it for a socket unit, which \`systemctl list-sockets\` names. Disable that unit, or choose another port"
+        return
+    fi
+    if [[ $5 == docker* ]] && id=$(container_with_port "$2" "$3"); then
+        # `find_conflicts` has judged this for a container that does not run yet.
+        if [ -n "$claimant_unit" ] || is_running_here "$1"; then describe_rival "$id"; fi
+        return
+    fi
+    # If Docker does not answer, the container can be ours.
+    if [[ $5 == docker-proxy && -z ${NAME_OF[*]-} ]]; then return; fi
+    groups=$(control_groups_of "$4")
+    if [[ $groups =~ [0-9a-f]{64} ]] && [ -n "${NAME_OF[${BASH_REMATCH[0]}]-}" ]; then
+        describe_rival "${BASH_REMATCH[0]}"
+    elif [[ $groups =~ /system\.slice/([^/]*\.slice/)?([^/[:space:]]*\.service) ]]; then
+        unit=${BASH_REMATCH[2]}
+        is_unit_of_process "$unit" || echo "$5 (process $4 of $unit) has it. Choose another port, or disable that unit and stop it: systemctl stop $unit"
+    else
+        echo "$5 (process $4) has it. Choose another port, or stop that program"
+    fi
+}
+
+port_conflicts() { # CLAIMS
+    local sockets name protocol first last address their_address port process program holder
+    sockets=$(open_sockets)
+    while read -r name protocol first last address; do
+        while read -r _ their_address port process program; do
+            addresses_collide "$address" "$their_address" || continue
+            holder=$(describe_holder "$name" "$protocol" "$port" "$process" "$program")
+            if [ -n "$holder" ]; then echo "$name needs the port $port/$protocol, but $holder"; fi
+        done < <(awk -v protocol="$protocol" -v first="$first" -v last="$last" '$1 == protocol && $3 >= first && $3 <= last' <<<"$sockets")
+    done <<<"$1" | awk '!seen[$0]++'
+}
+
+# Comes after `check_neighbours`, which has read the containers of a node that needs Docker.
+check_ports() {
+    local claims conflicts line
+    if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
+    claims=$(new_port_claims)
+    if [ -z "$claims" ]; then return; fi
+    if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
+    conflicts=$(port_conflicts "$claims")
+    if [ -z "$conflicts" ]; then return; fi
+    if refuses port-in-use; then
+        die "no service was changed, because ports are in use on $NODE:
+  ${conflicts//$'\n'/$'\n'  }
+If both programs can have the port, for example on different addresses, add --accept port-in-use"
+    fi
+    while IFS= read -r line; do say "  note: ${line%%. *}"; done <<<"$conflicts"
+}
+
+# --- kernel parameters ----------------------------------------------------------------------------------------------
+# Owns the values of the running kernel.
+
+# systemd skips an unknown name at boot without an error.
+sysctls_exist() {
+    local name
+    while read -r name _; do
+        [ -e "/proc/sys/${name//.//}" ] ||
+            die "this kernel has no parameter $name, and no service was changed. Correct \`sysctls\`, or load its module, also in /etc/modules-load.d"
+    done < <(sysctls)
+}
+
+has_sysctl() { # NAME VALUE
+    [ "$(tr -s '\t' ' ' <"/proc/sys/${1//.//}")" = "$(tr -s ' ' <<<"$2")" ]
+}
+
+# systemd's own program reads all files in their order, so the node gets the value that it has after the next boot.
+set_sysctls() {
+    local name value
+    while read -r name value; do
+        if has_sysctl "$name" "$value"; then continue; fi
+        run /lib/systemd/systemd-sysctl "--prefix=/${name//.//}"
+        if [ -n "$DRY" ] || has_sysctl "$name" "$value"; then
+            mark_changed
+        else
+            say "  note: $name is $(cat "/proc/sys/${name//.//}"), and not $value. A later file can set it: grep -rF $name /etc/sysctl.conf /etc/sysctl.d"
+        fi
+    done < <(sysctls)
+}
+
+# --- units -----------------------------------------------------------------------------------------------------------
+# Owns the links that enable units, their start and their removal.
+
+# Stops a unit and its containers, and disables it.
+retire() { # UNIT
+    local project
+    # The engine would stop with its firewall or its disk.
+    if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
+        attempt systemctl stop "$1"
+        reset_failed_units "$1"
+        project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
+        if [ -n "$project" ]; then remove_containers "$project"; fi
+    fi
+    if can_be_enabled "$1"; then attempt "${SYSTEMCTL[@]}" disable "$1"; fi
+}
+
+# Enables or disables a unit, and mentions it if that changes something. `read_links` has to follow.
+HAS_NEW_LINKS=''
+
+set_enabled() { # enable|disable UNIT
+    local told
+    if [ -z "$DRY" ]; then
+        told=$(change "${SYSTEMCTL[@]}" "$1" "$2" --no-reload 2>&1) || die "this failed: systemctl $1 $2: $told"
+        if [ -z "$told" ]; then return; fi
+        HAS_NEW_LINKS=yes
+    fi
+    say "  systemctl $1 $2"
+}
+
+# systemd reads all its units again, so this happens once for all links.
+read_links() {
+    if live && [ -n "$HAS_NEW_LINKS" ]; then change systemctl daemon-reload || die "this failed: systemctl daemon-reload"; fi
+    HAS_NEW_LINKS=''
+}
+
+enable_units() {
+    local unit action state
+    for unit in $(here); do
+        if ! can_be_enabled "$unit"; then continue; fi
+        case $unit in
+        "rancher-gen-$MODE.target") action=enable ;;
+        *.target) action=disable ;;
+        *) action=enable ;;
+        esac
+        # A deployment touches only the links that change.
+        if ! reloads_units; then
+            if unit_is_enabled "$unit"; then state=enable; else state=disable; fi
+            if [ "$state" = "$action" ]; then continue; fi
+        fi
+        set_enabled "$action" "$unit"
+    done
+    read_links
+}
+
+control() { # ACTION UNIT: ends when systemd has done it
+    # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
+    case $1 in
+    start) if [ "$ACTION" != inspect ] && ! unit_is_active "$2"; then say "  systemctl $1 $2"; fi ;;
+    *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
+    esac
+    waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
+    # Somebody restarts the unit at the same time: then that is what to wait for.
+    if unit_has_state "$2" 'activating|deactivating|reloading'; then
+        announce_wait "$2, which is being restarted by somebody else"
+        change systemctl start "$2" && return
+    fi
+    unit_failed "$2"
+}
+
+unit_failed() { # UNIT
+    explain_unit "$1"
+    advise
+}
+
+# --- images that come and go -----------------------------------------------------------------------------------------
+# Owns the pulls, the tags that keep a build when its own tag moves, and the removal of old images.
+
+cannot_pull() { # IMAGE
+    fail_transfer "the image $1 cannot be pulled, and no service was changed. Check its name, and whether this host reaches the registry and may read there"
+}
+
+# An image that cannot be had is found out while the old containers still run.
+images_are_there() {
+    local row image stacks images=() absent=()
+    # A stopped engine starts with the containers, and pulls their images then.
+    if ! engine_answers; then return; fi
+    stacks=$(needed_stacks)
+    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+        if find_image "${row##* }"; then continue; fi
+        if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
+    done
+    if [ -n "${images[*]-}" ] && ! docker_has image "${images[@]}"; then # never empty
+        for image in "${images[@]}"; do # never empty
+            docker_has image "$image" || absent+=("$image")
+        done
+    fi
+    if [ -n "${absent[*]-}" ]; then begin_transfer "${absent[@]}"; fi # never empty
+    pull_private_images
+    for image in ${absent[@]+"${absent[@]}"}; do
+        if docker_has image "$image"; then continue; fi
+        say "  docker pull $image"
+        report pull true
+        waiting_for "the image $image" '' change pull_image "$image" || cannot_pull "$image"
+    done
+    if [ -z "${absent[*]-}" ]; then return; fi
+    end_transfer "${absent[@]}" # never empty
+    add_pulled_images "${absent[@]}" # never empty
+}
+
+# Pulls a tag or a digest with the login and the platform of an image of this folder.
+pull_like() { # IMAGE REFERENCE
+    local row told
+    for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+        if [ "${row##* }" != "$1" ] || [ ! -e "$HERE/prepare.${row%% *}.sh" ]; then continue; fi
+        told=$(prepare_images "${row%% *}" "$1" "$2") || return
+        # The script prints nothing for an image that needs neither.
+        if [ -n "$told" ]; then return; fi
+    done
+    pull_image "$2"
+}
+
+keep_build() { # IMAGE ID
+    local tag IMAGE_ID
+    tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
+    add_kept_tag "$tag"
+    if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
+}
+
+# A job has no container between its runs, so its tag counts.
+keep_running_builds() {
+    local name
+    if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
+    for name in $(installed_jobs); do
+        name=$(image_of_job "$name")
+        if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
+    done
+    for name in $(present_containers); do
+        if find_image_of "$name"; then keep_build "${FACT[image]}" "$IMAGE_ID"; fi
+    done
+}
+
+# Docker removes an image with its last tag. The builds of containers always stay.
+drop_builds() { # BUILDS that stay
+    local name tag told staying=" $1 " kept=()
+    if ! has_kept_tags || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
+    for name in $(present_containers); do
+        if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
+    done
+    while read -r tag; do
+        find_image "$tag" || continue
+        if [[ $staying == *" ${tag##*-} "* ]] || ! change_quietly docker rmi "$tag"; then
+            kept+=("$tag")
+        elif [[ $told == *Deleted:* ]]; then
+            name=${tag##*-}
+            report_text removed-images "${tag%:*} (build ${name:0:12})"
+        fi
+    done < <(kept_tags)
+    write_kept_tags ${kept[@]+"${kept[@]}"}
+}
+
+# Only images that this script has pulled are removed, and Docker keeps those that a container uses.
+remove_old_images() { # NAMES of the images that stay
+    local image kept=()
+    if ! has_pulled_images; then return; fi
+    while read -r image; do
+        if [[ " $1 " != *" $image "* ]] && [ -z "$DRY" ] && change docker rmi "$image" >/dev/null 2>&1; then
+            report_text removed-images "$image"
+        elif docker_has image "$image"; then
+            kept+=("$image")
+        fi
+    done < <(pulled_images | sort -u)
+    write_pulled_images ${kept[@]+"${kept[@]}"}
+}
+
+prepare_images() { run_with_secrets bash "$HERE/prepare.$1.sh" --pull "${2-}" "${3-}"; } # STACK [IMAGE REFERENCE]
+
+pull_private_images() {
+    local stack
+    for stack in $(needed_stacks); do
+        if [ ! -e "$HERE/prepare.$stack.sh" ]; then continue; fi
+        waiting_for 'images from private registries' '' change prepare_images "$stack" || fail_transfer "an image cannot be pulled, and no service was changed"
+    done
+}
+
+# A registry can have anything under the name of such an image, so the name is never pulled.
+built_images_are_there() {
+    local row image stacks IMAGE_ID
+    if [ -z "$BUILT" ] || ! engine_answers; then return 0; fi
+    stacks=$(needed_stacks)
+    for row in "${CONTAINERS[@]}"; do # never empty
+        image=${row##* }
+        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if find_image "$image" || docker_has image "$image"; then continue; fi
+        [ "$ACTION" = inspect ] ||
+            die "$NODE lacks the image $image, which is built from source, and no service was changed. Run \`rancher-gen deploy\`, or bring the image here with \`docker save\` and \`docker load\`"
+        report pull true
+        report changed true
+    done
+}
+
+# It needs the builds that `keep_running_builds` has read.
+record_running_builds() {
+    local name lines=''
+    for name in $(present_containers); do
+        if find_image_of "$name"; then lines+=${lines:+$'\n'}"$name $IMAGE_ID ${BUILD_OF[$IMAGE_ID]}"; fi
+    done
+    write_running_builds "$lines"
+}
+
+# --- the builds that a deployment has chosen -------------------------------------------------------------------------
+# Owns the move of each tag to its build. Compose then replaces the containers that have another image.
+
+# The containers that this run replaces because of their build.
+REBUILT=''
+# The id and the tag that a job has moved away from running containers.
+BORROWED_TAG=()
+
+pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
+    local problem="$NODE does not have the build ${2:0:12} of $1, and no service was changed"
+    local remedy="If another machine has it, copy it with \`docker save\` and \`docker load\`. Otherwise deploy another version, or the present build of the tag with --pull"
+    [ -n "$3" ] || die "$problem. No registry is known to have that build. $remedy"
+    say "  docker pull $3"
+    begin_transfer "$3"
+    waiting_for "the image $1" '' change pull_like "$1" "$3" || fail_transfer "$problem. $3 cannot be pulled. $remedy"
+    end_transfer "$3"
+    read_images "$3"
+    # With our tag, a wrong build is removed later too.
+    if find_image "$3"; then keep_build "$1" "$IMAGE_ID"; fi
+    find_build "$2" || die "$problem. $3 is another build here, for example because of another processor"
+}
+
+# Gets the builds while the old containers still run. It creates missing tags, so that nothing pulls them, and moves none.
+provide_pinned_builds() {
+    local image build source id
+    if ! has_pins || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
+    engine_answers || start_engine
+    keep_running_builds
+    while read -r image build source; do
+        find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null
+        id=$IMAGE_ID
+        keep_build "$image" "$id"
+        if find_image "$image"; then continue; fi
+        add_pulled_images "$image"
+        add_tag "$id" "$image"
+    done < <(pinned_containers | cut -d' ' -f3- | sort -u)
+}
+
+point_tag() { # IMAGE BUILD
+    local id
+    find_pinned "$1" "$2" || return 0
+    id=$IMAGE_ID
+    if find_image "$1" && [ "$IMAGE_ID" = "$id" ]; then return; fi
+    if [ -n "$IMAGE_ID" ] && [ "${BUILD_OF[$IMAGE_ID]}" != "$2" ]; then
+        keep_build "$1" "$IMAGE_ID"
+        say "  point $1 at the build ${2:0:12}"
+        mark_changed
+    fi
+    add_tag "$id" "$1"
+}
+
+use_pinned_builds() {
+    local stack name image build
+    if [ -n "$DRY" ]; then return; fi
+    while read -r stack name image build _; do
+        if is_held "$name"; then continue; fi
+        point_tag "$image" "$build"
+        if [[ $stack == job@* ]]; then forget_borrowed_tag "${stack#job@}"; fi
+        if [[ $stack != job@* ]] && runs_other_build "$name" "$build"; then REBUILT+=" $name" && mark_changed; fi
+    done < <(pinned_containers)
+}
+
+has_rebuilt_container() { # STACK
+    local name
+    for name in $REBUILT; do
+        if has_line "$(containers_of "$1")" "$name"; then return 0; fi
+    done
+    return 1
+}
+
+# Somebody can move a tag during the installation.
+check_pinned_builds() {
+    local stack name image build
+    while read -r stack name image build _; do
+        if [[ $stack == job@* ]] || is_held "$name" || ! runs_other_build "$name" "$build"; then continue; fi
+        die "$name does not run the build ${build:0:12} of $image. If the tag was moved meanwhile, run this again"
+    done < <(pinned_containers)
+}
+
+borrow_tag() { # JOB
+    local image build
+    forget_borrowed_tag "$1"
+    read -r _ _ image build _ < <(pinned_containers | awk -v stack="job@$1" '$1 == stack') || return 0
+    if find_image "$image" && find_running "$image" "${BUILD_OF[$IMAGE_ID]}"; then BORROWED_TAG=("$IMAGE_ID" "$image"); fi
+    point_tag "$image" "$build"
+    # Once the tag is back, only this tells a one-off command which build the job has.
+    if [ -n "${BORROWED_TAG[*]-}" ] && find_image "$image" && [ "$IMAGE_ID" != "${BORROWED_TAG[0]}" ]; then
+        record_borrowed_tag "$1" "$image" "$IMAGE_ID"
+    fi
+}
+
+# Otherwise a reboot would give the services the new build before their turn, even after a failed migration.
+return_tag() {
+    if [ -n "${BORROWED_TAG[*]-}" ]; then add_tag "${BORROWED_TAG[@]}"; fi # never empty
+}
+
+# --- images on their way to the disk ---------------------------------------------------------------------------------
+# Owns the begin and the end of a load or a pull. Docker lists an image before its files are on the disk, so a power loss can leave empty files.
+
+begin_transfer() { # NAMES
+    if [ -n "$DRY" ]; then return; fi
+    discard_cut_transfer
+    record_transfer "$*" "$(print_from_docker images -aq --no-trunc)"
+}
+
+end_transfer() { # NAMES or IDS
+    local image folder
+    if [ -n "$DRY" ] || ! has_transfer; then return; fi
+    for folder in "$(docker_setting DockerRootDir)" /var/lib/containerd; do
+        if [ -d "$folder" ]; then change sync_disk_of "$folder" || die "the images cannot be written to $folder, and no service was changed"; fi
+    done
+    # Docker uses a layer again that the cut transfer has left without an image.
+    if has_cut_transfer; then
+        for image; do
+            is_damaged "$image" || continue
+            attempt docker rmi "$image"
+            die "the image $image has files that a power loss has damaged. It was removed, and no service was changed. Run the same command again"
+        done
+    fi
+    forget_transfer
+}
+
+# An open record would count as a power loss after the next boot.
+fail_transfer() { # MESSAGE
+    end_transfer
+    # On a new node, the record was the only file there.
+    change rmdir "$STATE" 2>/dev/null
+    die "$1"
+}
+
+# Removes the images that were arriving when the node went down, so that they arrive again.
+discard_cut_transfer() {
+    local names id told
+    if [ -n "$DRY" ] || ! has_transfer; then return; fi
+    engine_answers || start_engine
+    # Only the installer has ended, so the kernel still has the files.
+    if is_transfer_of_this_boot; then end_transfer && return; fi
+    names=$(transferred_names)
+    record_cut_transfer "$names"
+    for id in $(arrived_images "$names"); do
+        if was_here_before_transfer "$id"; then continue; fi
+        # A boot can have started a container on it.
+        if try_to_run docker rmi "$id" || ! is_damaged "$id"; then continue; fi
+        die "a power loss has damaged an image that is in use, and no service was changed. To remove its containers, run on $NODE: docker rm -f \$(docker ps -aq --filter ancestor=$id)
+Then run the same command again"
+    done
+    forget_transfer
+}
+
+# --- jobs, and the services that wait for them -----------------------------------------------------------------------
+# Owns their installation and their runs.
+
+# Set while a node is installed only as far as a job needs it, and while only the files of one job are installed.
+BEFORE_JOBS='' ONLY_JOB=''
+
+leaves_alone() { # SERVICE
+    is_held "$1" || [[ -n $ONLY_JOB && $1 != "$ONLY_JOB" ]]
+}
 
 # A new hold begins before the files change, and an old one ends after that. So no restart of the host starts a service too early.
 before_files_change() {
@@ -7862,7 +8635,7 @@ before_files_change() {
 after_files_changed() {
     local name stack
     if [ -n "$DRY" ]; then
-        if [ -e "$HOLD" ] || [ -e "$ROOT$PAUSED" ]; then mark_changed; fi
+        if has_hold || has_paused_jobs; then mark_changed; fi
         return
     fi
     if live; then resume_jobs; fi
@@ -7875,14 +8648,10 @@ after_files_changed() {
         done
     done
     # shellcheck disable=SC2086
-    if [ -n "$HELD" ]; then write_hold $HELD; else change rm -f "$HOLD"; fi
+    if [ -n "$HELD" ]; then write_hold $HELD; else forget_hold; fi
     if ! live; then return; fi
     for name in $(job_list | cut -f1); do is_held "$name" || install_job_secrets "$name"; done
-    # The other records of a removed job stay, because a rollback can bring it back.
-    for name in "$JOBS"/*/secrets.env; do
-        name=${name%/*}
-        if [ -z "$(job_field "${name##*/}" 1)" ]; then change rm -f "$name/secrets.env"; fi
-    done
+    forget_secrets_of_removed_jobs
 }
 
 # A job has its own copy, so that it gets new secrets before the services do.
@@ -7894,7 +8663,7 @@ install_job_secrets() { # JOB
             if [ "${row%% *}" = "job@$1" ]; then printf '%s\n' "${SECRET_LINES[${row#* }]}"; fi
         done
     )
-    if [ -z "$text" ]; then change rm -f "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$text"; fi
+    write_job_secrets "$1" "$text"
 }
 
 # Installs what belongs to a job alone. Nothing starts these files at boot.
@@ -7907,52 +8676,22 @@ install_job() { # JOB
     # The job was an ordinary host process before, and its new settings replace the only record of that unit.
     unit=$(process_setting "$ETC" "$1" unit)
     if [ -n "$unit" ] && [ "$unit" != "$(job_unit "$1")" ]; then retire "$unit"; fi
-    if [ "$(head -n1 "$RECORD" 2>/dev/null)" = "$(digest "$LIST")" ]; then has_record=yes; fi
+    if record_is_valid; then has_record=yes; fi
     for line in ${own[@]+"${own[@]}"}; do
         target=${line#*"$TAB"}
         if [[ $target != "$ETC"/* ]] && ! listed | grep -qxF -- "$target"; then is_original "$target" 2>/dev/null || keep_original "$target"; fi
-        mapfile -t old <"$LIST"
+        mapfile -t old < <(list_lines)
         write_list "${old[@]}" ${FOLDERS[@]+"${FOLDERS[@]}"} "$(digest "${line%%"$TAB"*}")  $target" # never empty
         stage_all "$line"
         put_staged "$line"
     done
     # The services of the record still run.
-    if [ -n "$has_record" ]; then write_private "$RECORD" "$(digest "$LIST")" "$(tail -n1 "$RECORD")"; fi
+    if [ -n "$has_record" ]; then renew_record; fi
     install_job_secrets "$1"
     create_folders
     give_volumes "$1"
     ONLY_JOB=$1 install_certificates
     run systemctl daemon-reload
-}
-
-# Prints when the last run began, in seconds since 1970, and its exit code if it has one.
-last_run() { # JOB
-    local began code
-    read -r _ began code 2>/dev/null <"$JOBS/$1/last" || return
-    # Old versions of systemd skip the last command of a unit that has failed.
-    if [ -z "$code" ] && systemctl -q is-failed "$(job_unit "$1")"; then code=$(property "$(job_unit "$1")" ExecMainStatus | grep -vx 0); fi
-    echo "$began $code"
-}
-
-has_timed_out() { [ "$(property "$(job_unit "$1")" Result)" = timeout ]; } # JOB
-
-# Prints the last lines of a job's log, without the values of secrets.
-job_log() { # JOB LINES OPTIONS of journalctl
-    local file
-    for file in "$SECRETS_FILE" "$JOBS/$1/secrets.env"; do
-        if [ -e "$file" ]; then read_secrets "$file"; fi
-    done
-    journalctl --sync 2>/dev/null
-    journalctl -u "$(job_unit "$1")" "${@:3}" -q -o cat --no-pager 2>&1 | tail -n 200 | without_secrets | tail -n "$2"
-}
-
-# Shortens the output of a job for a deployment. Its secrets are masked already, so no cut leaves a part of one.
-last_lines_of_job() { # JOB
-    awk -v job="$1" -v most=30 -v width=300 '{ lines[NR] = length($0) > width ? substr($0, 1, width) " ..." : $0 }
-        END {
-            if (NR > most) print "... (`rancher-gen logs FILE " job "` has the earlier lines)"
-            for (number = NR > most ? NR - most + 1 : 1; number <= NR; number++) print lines[number]
-        }'
 }
 
 # Starts the installed job unless it is running, and waits for its end.
@@ -7982,86 +8721,6 @@ start_job() { # JOB
     die "the job $1 $ending"
 }
 
-# Runs a job of this folder if it is due, and installs nothing else.
-job_all() { # JOB
-    local job node service
-    if ! live; then die "--job is for the running host, without --root"; fi
-    [ "$(job_field "$1" 3)" = once ] || die "$NODE has no job $1 without a schedule"
-    if job_is_running "$1" && [ -z "$DRY" ]; then
-        announce_wait "the job $1, which is still running" "$(job_remedy "$1")"
-        while job_is_running "$1"; do sleep 1; done
-    fi
-    if ! is_due "$1"; then say "$NODE: this version of the job $1 has succeeded already" && return; fi
-    if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
-    is_installed || die "the job $1 needs an installed node. Run $HERE/install.sh --hold first"
-    read -r _ job node < <(open_waits | awk -v name="$1" '$1 == name') && die "$(awaits "$1" "$job" "$node")"
-    prepare
-    refuse_old_data "$1"
-    refuse_lost_data "$1"
-    if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
-    if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
-    say "$NODE: job $1"
-    await_servers "$1"
-    # Otherwise guard.sh would refuse the folders that --leave has given up.
-    forget_former_identities
-    install_job "$1"
-    borrow_tag "$1"
-    start_job "$1"
-}
-
-run_now() { # JOB
-    if ! live; then die "--run is for the running host, without --root"; fi
-    right_environment
-    installed_jobs | grep -qxF -- "$1" || die "the job $1 is not installed on $NODE"
-    if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
-    if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
-    # A long run must not hold up an installation.
-    exec 8>&-
-    start_job "$1"
-}
-
-awaits() { # SERVICE JOB NODE
-    if [ "$3" = "$NODE" ]; then
-        echo "$1 waits for the job $2. To run it: $HERE/install.sh"
-    else
-        echo "$1 waits for the job $2 on $3. Use \`rancher-gen deploy\`, or run this with \`--succeeded $2\` once the job has succeeded there"
-    fi
-}
-
-servers_are_well() { # JOB
-    local name
-    is_installed || return 1
-    # Before a take-over, an old container can have the name of a server.
-    [ -z "$TAKES_OVER" ] || (choose_mode && check_neighbours && ! takes_over_now) >/dev/null 2>&1 || return 1
-    for name in $(job_field "$1" 4); do is_well "$name" || return 1; done
-}
-
-# Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
-run_due_jobs() {
-    local name job node
-    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
-    if [ -n "$DRY" ]; then
-        if [ -n "$JOB_OPTION" ]; then return; fi
-        for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done
-        return
-    fi
-    right_host
-    record_successes_elsewhere
-    if [ -n "$JOB_OPTION" ]; then return; fi
-    # A new service can wait. An installed one would keep its old version, and this run would still succeed.
-    while read -r name job node; do
-        if [ "$node" != "$NODE" ] && exists_here "$name"; then die "nothing was changed: $(awaits "$name" "$job" "$node")"; fi
-    done < <(open_waits)
-    for job in $(due_jobs); do
-        if open_waits | cut -d' ' -f1 | grep -qxF -- "$job" || data_missing_for "$job" >/dev/null; then continue; fi
-        if ! servers_are_well "$job"; then
-            (trap 'rm -rf "$FILLED_FILES"' EXIT && BEFORE_JOBS=yes install_all) || exit 1
-            if waits_for_confirmation; then exit 0; fi
-        fi
-        (trap 'rm -rf "$FILLED_FILES"' EXIT && job_all "$job") || exit 1
-    done
-}
-
 jobs_to_do() {
     local name job node
     if ! live && [ -n "$(job_list && wait_list)" ]; then
@@ -8071,596 +8730,60 @@ jobs_to_do() {
     fi
 }
 
-report_jobs() {
-    local name began code version fields
-    # A service that waits for data has its reason in the report of health.
-    for name in $(on_hold); do
-        if is_held_back "$name"; then continue; fi
-        report_text held "$name"
-        service_problem "$name" 'it waits for an unfinished deployment'
-    done
-    for name in $(installed_jobs); do
-        fields="\"name\":\"$name\",\"image\":$(json "$(image_of_job "$name")")"
-        if grep -qsxF -- "$name" "$PAUSED"; then fields+=',"paused":true'; fi
-        if job_is_running "$name"; then fields+=',"running":true'; fi
-        if read -r began code < <(last_run "$name"); then
-            fields+=",\"started\":\"$(date -ud "@$began" '+%F %T')\"${code:+,\"exit-code\":$code}"
-            if [ "$code" != 0 ] && has_timed_out "$name"; then fields+=',"timed-out":true'; fi
-            read -r version _ <"$JOBS/$name/last"
-            grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
-        fi
-        check_job "$name" "$fields" "${code-}"
-        report_item jobs "{$fields}"
-    done
-}
-
-# --- one-off commands: a new container with the installed definition of a service or job ------------------------------
-# Owns their folders, and the script that runs and removes such a container.
-# Shares: ONE_OFF UNFINISHED_ONE_OFF
+# --- the servers of a job -------------------------------------------------------------------------------------------
+# Owns the wait until they accept clients over TCP. It reads their sockets, so no server logs a failed connection.
 #
-# The container is a Compose project of its own, so no unit and no installation takes it for the service.
+# At its first start, the image of a database runs a server without a TCP port, or with one on a loopback address.
+# That server counts as running, and passes checks such as `pg_isready`.
 
-# The start of each folder's path. It is in memory, because it holds secrets.
-ONE_OFF=/run/rancher-gen-one-off
-UNFINISHED_ONE_OFF=''
+# The seconds that a server gets from its start to its first listener, in addition to PATIENCE.
+FIRST_START=240
 
-is_one_off() { # CONTAINER by name or id
-    [[ $(docker inspect --type=container -f '{{.Name}}' "$1" 2>/dev/null) == "/${ONE_OFF##*/}"-* ]]
-}
-
-one_off_containers() { docker ps -a --filter "name=${ONE_OFF##*/}-" --format '{{.Names}}' 2>/dev/null; }
-
-# Their commands end with their containers.
-remove_one_offs() {
-    local name
-    for name in $(one_off_containers); do attempt docker rm -fv "$name"; done
-    change rm -rf "$ONE_OFF"-*
-}
-
-remove_abandoned_one_offs() {
-    local mark name
-    # Their callers have lost the connection before the start.
-    while IFS= read -r mark; do change rm -rf "${mark%/*}"; done < <(find "$ONE_OFF"-*/prepared -mmin +60 2>/dev/null)
-    # A reboot has ended their commands. Docker's record of a container has its secrets.
-    for name in $(one_off_containers); do
-        if [ ! -d "${ONE_OFF%/*}/$name" ]; then attempt docker rm -fv "$name"; fi
-    done
-}
-
-# Sets `unit` and `file` of the caller.
-find_definition() { # CONTAINER|JOB
-    unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
-    if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
-    [ -n "$unit" ] && file=$(compose_file_of "$unit")
-}
-
-# Prints the secrets that a unit gives to Compose. A file can be edited by hand, so no shell reads it directly.
-secrets_of_unit() { # UNIT
-    local path name
-    while IFS= read -r path; do
-        if [ -e "$path" ]; then read_secrets "$path"; fi
-    done < <(sed -n 's/^EnvironmentFile=-\?//p' "$UNITS/$1")
-    [ -z "$SECRET_PROBLEMS" ] || die "the secrets cannot be read:"$'\n'"$SECRET_PROBLEMS"
-    for name in "${!SECRET_LINES[@]}"; do printf '%s\n' "${SECRET_LINES[$name]}"; done
-}
-
-# A job gets its volumes, secret files and networks when it starts, and it may never have run.
-provide_for_job() { # JOB FOLDER
-    local script=$ETC/prepare.job@$1.sh network creation told
-    if job_is_running "$1"; then return; fi
-    if [ -e "$script" ]; then
-        # shellcheck disable=SC2016 # the inner bash expands it
-        change_quietly bash -c 'set -a; HOME=/root; . "$0"; exec bash "$1"' "$2/secrets.env" "$script" ||
-            die "the job $1 cannot be prepared: $(without_secrets <<<"$told")"
+# Sets `pid` and `started` of the caller. Fails if the server does not run.
+find_server() { # NAME
+    local unit
+    if is_process "$1"; then
+        unit=$(process_setting "$ETC" "$1" unit)
+        pid=$$ started=$(property "$unit" InactiveExitTimestamp)
+        [[ $(property "$unit" ActiveState) == activ* ]]
+        return
     fi
-    if [ -e "$ETC/guard.sh" ]; then change bash "$ETC/guard.sh" networks; fi
-    while read -r network creation; do
-        if docker network inspect "$network" >/dev/null 2>&1; then continue; fi
-        change_quietly xargs env <<<"$creation" || die "the network $network cannot be created: $told"
-    done < <(sed -n "s/^ExecStartPre=.*'docker network inspect [^']*' //p" "$UNITS/$(job_unit "$1")")
+    look_at "$1"
+    facts_of "$1" && [ "${FACT[running]}" = true ] && pid=${FACT[pid]} started=${FACT[started]}
 }
 
-# Sets `image` and `id` of the caller. During an unfinished deployment, a tag can be of another build than its user.
-find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definition
-    local found
-    image=$(defined_in image "$3") id=''
-    if [ "$2" = "$(job_unit "$1")" ]; then
-        if [ -e "$JOBS/$1/borrowed" ]; then id=$(awk -v image="$image" '$1 == image { print $2 }' "$JOBS/$1/borrowed"); fi
-    elif found=$(docker inspect --type=container -f '{{.Config.Image}} {{.Image}}' "$1" 2>/dev/null); then
-        read -r image id <<<"$found"
-    fi
-    id=$(docker inspect --type=image -f '{{.Id}}' "${id:-$image}" 2>/dev/null) ||
-        die "the image $image of $1 is not on $NODE. \`rancher-gen deploy\` brings it there"
-}
-
-# A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.
-leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
-    local source
-    while IFS= read -r source; do
-        if [[ $source != "$ETC"/* && $source != "$STATE"/* ]] || [ -e "$source" ]; then continue; fi
-        say "  note: the container lacks $source, which $1 only gets when it starts"
-        change remove_mount "$2" "$source"
-    done <<<"$(defined_in mount "$2")"
-}
-
-# What a command wrote to such data would be lost.
-refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
-    local source
-    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. Run \`rancher-gen restore\` again"; fi
-    while IFS= read -r source; do
-        if [ -n "$(state_of_copy "$source")" ] && ! is_claimed "$source"; then
-            die "$1 gets no container, because $NODE does not have the newest data in $(place_of "$source"). \`rancher-gen status\` shows where $1 runs"
+# A port in the topology can be wrong. So a server that has had its time delays no job, and the job's own result decides.
+poll_server() { # JOB NAME any|outside PORTS
+    local pid started limit=$((FIRST_START + PATIENCE)) begin=$SECONDS
+    while find_server "$2"; do
+        if has_listener "/proc/$pid/net" "$3" "$4"; then return; fi
+        # A server that keeps crashing has always just started.
+        if is_older "$started" "$limit" || [ "$((SECONDS - begin))" -ge "$limit" ]; then
+            say "  note: $limit s after its start, $2 does not listen on port ${4// / or }, so the job $1 waits no longer. If $2 needs more time, raise \`start-period\` in its \`health\`"
+            return
         fi
-        # Its first file would make the folder count as the data.
-        if is_lost "$source"; then die "$1 gets no container, because the data in $(place_of "$source") is gone or not mounted. \`rancher-gen status\` shows how to bring it back"; fi
-    done < <(defined_in writable "$2")
-}
-
-warn_of_shared_data() { # CONTAINER COMPOSE-FILE
-    local source sources=''
-    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(defined_in writable "$2")
-    if [ -n "$sources" ] && [ "$(docker inspect --type=container -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]; then
-        say "  note: $1 is running, and also writes to $sources. If it is a database, do not start a second server there"
-    fi
-}
-
-# Runs until the command or its connection has ended. Without a terminal, sshd sends no signal for a lost connection.
-watch_one_off() { # FOLDER CONTAINER, and the process ids of the SCRIPT and its LOGIN
-    trap '' HUP INT
-    while [ -d "/proc/$3" ] && [ -d "/proc/$4" ]; do sleep 1; done
-    # Compose can still be creating the container.
-    while [ -d "$1" ]; do
-        docker stop "$2"
-        docker rm -fv "$2"
-        if [ ! -d "/proc/$3" ]; then rm -rf "$1"; fi
         sleep 1
     done
 }
 
-# The body of run.sh, which has no other function than `watch_one_off`.
-run_one_off() { # FOLDER COMPOSE terminal|pipe COMMAND...
-    local folder=$1 name=${1##*/} login=$PPID options=(--rm) code
-    mv "$folder/prepared" "$folder/started" || return
-    while [ "$(cat "/proc/$login/comm")" = sudo ]; do login=$(awk '$1 == "PPid:" { print $2 }' "/proc/$login/status"); done
-    setsid bash -c "$(declare -f watch_one_off); watch_one_off \"\$@\"" watch "$folder" "$name" "$$" "$login" </dev/null >/dev/null 2>&1 &
-    if [ "$3" != terminal ]; then options+=(-T); fi
-    # A secret can have the name of a variable of this script, so the command is complete before they are read.
-    # shellcheck disable=SC2016,SC2086
-    HOME=/root bash -c 'set -a; . "$0"; exec "$@"' "$folder/secrets.env" \
-        $2 -p "$name" -f "$folder/compose.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
-    code=$?
-    docker rm -fv "$name" >/dev/null 2>&1
-    rm -rf "$folder"
-    return "$code"
+poll_dump() { while is_being_saved "$1"; do sleep 1; done; } # SERVICE
+
+# A migration would wait for the locks of a dump, and all clients would wait for the migration. The mark keeps a new dump from
+# starting during this deployment, and lets the next backup be checked.
+await_dump() { # JOB SERVICE
+    if [ ! -e "$ETC/backups/$2/backup.conf" ]; then return; fi
+    record_migration "$2"
+    waiting_for "backup-$2 to finish its dump, before the job $1" "To end the dump instead, run on $NODE: systemctl stop $(job_unit "backup-$2")" poll_dump "$2"
 }
 
-fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
-    local definition=$2/compose.yaml image id compose variables='' secrets
-    if [ "$3" = "$(job_unit "$1")" ]; then
-        secrets=$(secrets_of_unit "$3") || exit 1
-        write_private "$2/secrets.env" "$secrets"
-        provide_for_job "$1" "$2"
-    elif has_line "$(on_hold | tr ' ' '\n')" "$1"; then
-        # The compose file can already be that of the next version.
-        variables=$(docker inspect --type=container -f '{{json .Config.Env}}' "$1" 2>/dev/null)
-    fi
-    secrets=$(secrets_of_unit "$3") || exit 1
-    write_private "$2/secrets.env" "$secrets"
-    write_private "$definition" "$(one_off_definition "$4" "$1" "$variables")"
-    refuse_superseded_data "$1" "$definition"
-    find_one_off_image "$1" "$3" "$definition"
-    change replace_image "$definition" "$id"
-    leave_out_absent_files "$1" "$definition"
-    warn_of_shared_data "$1" "$definition"
-
-    compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
-    write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
-    id=${id#sha256:}
-    report one-off-image "$(json "$image (${id:0:12})")"
-}
-
-# Writes a script that runs one command. The caller starts it, because the input of this run is taken by its files.
-prepare_one_off() { # CONTAINER|JOB
-    local unit file folder
-    if ! live || [ -n "$DRY" ]; then die "--one-off is for the running host, without --root and --dry-run"; fi
-    right_environment
-    find_definition "$1" || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
-    if docker_is_stopped || ! engine_answers; then die "Docker is stopped. To start it: systemctl start docker"; fi
-    if is_held_back "$1"; then die "$1 gets no container: $(why_held_back "$1")"; fi
-    remove_abandoned_one_offs
-
-    # The name is also that of the project, which has no capital letters.
-    folder=$ONE_OFF-$(od -An -N6 -tx1 /dev/urandom | tr -d ' ')
-    change mkdir -m 700 "$folder" || cannot_write "$folder"
-    write_private "$folder/prepared" "$1"
-    # A failure must leave no secrets behind.
-    UNFINISHED_ONE_OFF=$folder
-    fill_one_off "$1" "$folder" "$unit" "$file"
-    UNFINISHED_ONE_OFF=''
-    report one-off-script "$(json "$folder/run.sh")"
-    say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
-}
-
-# --- backups, and their restore. The present data is set aside, and never deleted ---------------------------------------
-# Owns the calls of backup.sh, and the exchange of the folders.
-# Shares: BACKUPS
-
-# A folder for each service. Beside the records of backup.sh, it has these files:
-#   staged      the choice that the scratch copy has
-#   chosen      that choice, until a deployment has ended. So a repeated restore continues with it
-#   restoring   exists while the data must not serve
-#   aside       FOLDER<tab>PATH<tab>IMAGE for the data before the last restore, with the path `-` for an empty folder.
-#               It is `aside.next` until a deployment has ended, so that a repeated restore does not replace it
-#   migrated    the holder of the last deployment that has run a job against the service
-BACKUPS=$STATE/backups
-
-# Prints a variable of a service's backup.conf, with a line for each value.
-# shellcheck disable=SC2016 # the inner bash expands it
-backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
-
-# Sets `told` of the caller to the output without the notes, which it passes on if the call succeeds.
-call_backup() { # SUBJECT, WORDS for backup.sh
-    local code=0 note settings=(LC_ALL=C "OTHER_STORAGE=$(other_storage)" "PINNED_IMAGE=${PINNED_IMAGE-}")
-    if accepts backup-differs; then settings+=(ACCEPTS_DIFFERENCES=yes); fi
-    if accepts failed-statements; then settings+=(LENIENT=yes); fi
-    waiting_for "$1" '' change_quietly run_with_secrets env "${settings[@]}" bash "$HERE/backup.sh" "${@:2}" || code=$? # never empty
-    told=$(printf %s "$told" | without_secrets | sed 's/backup\.sh: //g')
-    if [ "$code" != 0 ]; then return "$code"; fi
-    while IFS= read -rd '' note; do say "  note: $note"; done < <(notes_in <<<"$told")
-}
-
-# Prints each line `note: …` with the indented lines after it, and a NUL character.
-notes_in() {
-    local line note=''
-    while IFS= read -r line || { [ -z "$note" ] || printf '%s\0' "$note"; false; }; do
-        if [[ -n $note && $line == '    '* ]]; then note+=$'\n'$line && continue; fi
-        [ -z "$note" ] || printf '%s\0' "$note"
-        if [[ $line == 'note: '* ]]; then note=${line#note: }; else note=''; fi
-    done
-}
-
-# `restore --from-environment` brings this file. It is outside this folder, because the node keeps a copy of that.
-other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${HERE%/nodes/*}/other-storage.env"; fi; }
-
-list_backups() { # SERVICE
-    local told time id data bytes cluster term number node machine fields
-    if ! command -v restic >/dev/null; then
-        if [ -n "$DRY" ]; then report pull true && return; fi
-        install_packages
-    fi
-    restic_is_usable
-    told=$(run_with_secrets env "OTHER_STORAGE=$(other_storage)" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) ||
-        die "$(why_not_listed "$1" "$(printf %s "$told" | without_secrets)")"
-    while read -r time id data bytes _ _ cluster term number node machine _; do
-        fields="\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes"
-        if is_ahead "$time"; then fields+=',"is-ahead":true'; fi
-        if [ "${number:-0}" != 0 ]; then
-            fields+=",\"cluster\":$(json "$cluster"),\"term\":$term,\"number\":$number,\"node\":$(json "$node"),\"machine\":$(json "$machine")"
-        fi
-        report_item snapshots "{$fields}"
-    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
-}
-
-why_not_listed() { # SERVICE MESSAGES
-    local remedy='Check the server and its login'
-    case $2 in
-    *'wrong password'*) remedy='BACKUP_PASSWORD does not open them' ;;
-    *'does not exist'* | *'no such file'*)
-        remedy='Its repository does not exist. Either it has had no backup yet, or the service, the cluster or its environment has a new name: then rename that folder in the storage'
-        ;;
-    esac
-    if [ -n "$(other_storage)" ]; then remedy+='. --from-secrets passes the secrets of the other environment'; fi
-    echo "the backups of $1 cannot be listed. $remedy. restic says:"
-    grep -v '^Is there a repository' <<<"$2" | sed 's/^/  /'
-}
-
-stage_backup() { # SERVICE CHOICE
-    local told name image build PINNED_IMAGE=''
-    prepare
-    name=$(backup_setting "$HERE" "$1" CONTAINER)
-    if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
-    if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
-        PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build
-    fi
-    if [ "$2" = undo ] && [ "$(aside_to_undo "$1")" != "$BACKUPS/$1/aside" ]; then change mv -f "$BACKUPS/$1/aside.next" "$BACKUPS/$1/aside"; fi
-    if [ "$2" != undo ]; then change rm -f "$BACKUPS/$1/undone"; fi
-    call_backup "the scratch copy of $1" stage "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
-    write_file "$BACKUPS/$1/chosen" "$2"
-}
-
-# A repeated restore sets the half-restored data aside too. `--undo` needs the data from before the first attempt.
-# shellcheck disable=SC2016 # awk expands it
-record_aside() { # SERVICE FOLDER PATH
-    local file=$BACKUPS/$1/aside.next folder path
-    if [ -e "$file" ]; then
-        while IFS=$TAB read -r folder path _; do
-            if [[ $folder == "$2" && ($path == - || -e $path) ]]; then return; fi
-        done <"$file"
-    fi
-    folder=$2 filter_lines "$file" awk -F"$TAB" '$1 != ENVIRON["folder"]'
-    append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
-}
-
-# An undo that is repeated has to take the same folders again.
-aside_to_undo() { # SERVICE
-    if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi
-}
-
-report_aside() { # SERVICE
-    local file path image
-    file=$(aside_to_undo "$1")
-    [ -e "$file" ] || return 0
-    while IFS=$TAB read -r _ path image; do
-        if [[ $path == /* && -d $path ]]; then report_row set-aside "$path" "$image"; fi
-    done <"$file"
-}
-
-# Gives a folder the contents of its scratch copy. A mount point cannot be renamed, so its contents are copied.
-exchange_folder() { # PATH COPY ASIDE
-    if mountpoint -q "$1"; then
-        is_empty "$1" || { cp -aT "$1" "$3.partial" && sync && mv -T "$3.partial" "$3" && sync; } || { rm -rf "$3.partial" && return 1; }
-        remove_partial_copy "$1" && cp -aT "$2" "$1" && rm -rf "$2"
-    else
-        { [ ! -e "$1" ] || rmdir "$1" 2>/dev/null || mv -T "$1" "$3"; } && mv -T "$2" "$1"
-    fi && sync
-}
-
-replace_data() { # SERVICE
-    local at folder folders path paths=() aside told
-    mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
-    with_installed_clients remember_addresses
-    for folder in "${folders[@]}"; do # never empty
-        [[ $folder == /* ]] || docker volume inspect "$folder" >/dev/null 2>&1 || run docker volume create --name "$folder"
-        stop_writers "$folder"
-        path=$(path_of "$folder") || exit 1
-        paths+=("$(readlink -m "$path")")
-    done
-    begin_restore "$1"
-    change rm "$BACKUPS/$1/staged"
-    for at in "${!folders[@]}"; do
-        path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)
-        while [ -e "$aside" ]; do aside+=+; done
-        record_aside "$1" "${folders[at]}" "$(if is_empty "$path"; then echo -; else echo "$aside"; fi)"
-        waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(readlink "$BACKUPS/$1/scratch/data/$at")" "$aside" ||
-            die "$path cannot be replaced: $told"
-        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it. \`restore --undo\` brings it back"; fi
-        [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
-        forget_identity "${folders[at]}"
-        record_received "$1" "${folders[at]}"
-    done
-    change rm -rf "$BACKUPS/$1/scratch"
-    report changed true
-}
-
-load_backup() { # SERVICE
-    local told
-    call_backup "$1 to load its dump" load "$1" </dev/null
-    case $? in
-    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back" ;;
-    3) ;;
-    *) die "$told" ;;
-    esac
-}
-
-begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
-
-end_restore() { filter_lines "$BACKUPS/$1/restoring" true; } # SERVICE
-
-backup_action() { # ACTION OPERANDS
-    local told
-    if ! live; then die "--backup is for the running host, without --root"; fi
-    right_host
-    if [ "${1-}" = stop ]; then stop_clients "${@:2}" && return; fi
-    if [ "${1-}" = resume ]; then resume_backups "${@:2}" && return; fi
-    [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
-    case $1/$# in
-    list/2) load_secrets && list_backups "$2" ;;
-    stage/3) stage_backup "$2" "$3" ;;
-    aside/2) report_aside "$2" ;;
-    receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
-    freeze/2) load_secrets && make_last_dump "$2" ;;
-    begin/2) begin_restore "$2" ;;
-    end/2) end_restore "$2" ;;
-    replace/3 | load/3)
-        if [ -n "$DRY" ]; then return; fi
-        load_secrets
-        pause_jobs
-        # The weekly check uses the same folders.
-        grep -qsxF -- "$3" "$BACKUPS/$2/staged" || die "the scratch copy of $2 is gone, and its data was not changed"
-        if [ "$1" = load ]; then load_backup "$2"; else replace_data "$2"; fi
-        ;;
-    *) usage ;;
-    esac
-}
-
-unfinished_restores() {
-    local path
-    for path in "$BACKUPS"/*/restoring; do
-        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
-    done
-}
-
-refuse_unfinished_restores() {
-    local service
-    # `rancher-gen deploy` decides from the report.
-    if ! live || [ ! -d "$BACKUPS" ] || [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
-    for service in $(unfinished_restores); do
-        is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
-        end_restore "$service"
-    done
-}
-
-# Comes after a deployment, which has finished these restores or accepted their data.
-forget_restores() {
-    local service path
-    if [ ! -d "$BACKUPS" ]; then return; fi
-    for service in $(unfinished_restores); do end_restore "$service"; done
-    for path in "$BACKUPS"/*/chosen; do
-        [ -e "$path" ] || continue
-        path=${path%/*}
-        [ ! -e "$path/aside.next" ] || change mv -f "$path/aside.next" "$path/aside"
-        change rm -f "$path"/{chosen,undone}
-    done
-}
-
-report_restores() {
-    local service path
-    if [ ! -d "$BACKUPS" ]; then return; fi
-    for service in $(unfinished_restores); do report_text restoring "$service"; done
-    for path in "$BACKUPS"/*/chosen; do
-        service=${path%/*}
-        if [ -e "$path" ]; then report_row unfinished-choices "${service##*/}" "$(<"$path")"; fi
-    done
-}
-
-# The node can have the only copy of the password that the repositories know.
-backups_stay_readable() {
-    local path
-    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
-    for path in "$BACKUPS"/*/last; do
-        path=${path%/*}
-        if [ ! -e "$HERE/backups/${path##*/}" ] || run_with_secrets bash "$HERE/backup.sh" list "${path##*/}" >/dev/null 2>&1; then continue; fi
-        refuses backup-password || continue
-        die "the new BACKUP_PASSWORD does not open the backups of ${path##*/}, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic ${path##*/} key add
-To replace the password anyway, add: --accept backup-password"
-    done
-}
-
-# --- the stops before a restore or an upgrade ---------------------------------------------------------------------------
-# Owns the stop of the clients and of the writers, and the last dump of a database whose version changes.
-
-# A client that waits for a migration is removed, because the units start a held container that exists, also at boot.
-stop_clients() { # NAMES
-    local name
-    pause_jobs
-    for name; do
-        exists_here "$name" || continue
-        if is_process "$name"; then
-            control_users stop "$(process_setting "$ETC" "$name" unit)"
-        elif has_line "$(wait_list | cut -f1)" "$name"; then
-            # shellcheck disable=SC2046
-            write_hold "$name" $(on_hold)
-            remove_container "$name"
-        else
-            control_users stop "$name"
-        fi
-    done
-}
-
-# After a failed restore, the other jobs stay paused, because they can use the data. It reports what does not run.
-resume_backups() { # NAMES of containers and processes
-    local name paused=()
-    if [ -e "$PAUSED" ]; then mapfile -t paused <"$PAUSED"; fi
-    for name in ${paused[@]+"${paused[@]}"}; do
-        if [[ $name =~ ^(check-)?backup-(.+) && -d $ETC/backups/${BASH_REMATCH[2]} ]] && change systemctl start "rancher-gen-job@$name.timer"; then
-            filter_lines "$PAUSED" sed "/^$name\$/d"
-        else
-            report_text paused "$name"
-        fi
-    done
-    for name; do
-        if is_process "$name"; then
-            systemctl -q is-active "$(process_setting "$ETC" "$name" unit)" || report_text stopped "$name"
-        elif ! facts_of "$name" || [ "${FACT[running]}" != true ]; then
-            report_text stopped "$name"
-        fi
-    done
-}
-
-# From here until the next installation, nothing starts the writers of a folder, also at boot.
-stop_writers() { # FOLDER|VOLUME
-    local path users
-    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
-    fence "$1"
-    # shellcheck disable=SC2046
-    if [ -n "$users" ]; then control_users stop $(users_of "$path"); fi
-}
-
-make_last_dump() { # SERVICE
-    local folder told
-    [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
-    # An installer of 0.1.3 starts the service again, and leaves that dump.
-    if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then change rm -rf "$BACKUPS/$1/final"; fi
-    with_installed_clients remember_addresses
-    while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
-    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
-}
-
-# The last dump has all writes only as long as the service cannot start. So this comes before the fences go.
-end_upgrades() {
-    local path service
-    for path in "$BACKUPS"/*; do
-        service=${path##*/}
-        # A killed backup.sh has left its server on the data.
-        if [ -e "$path/scratch/on-real-data" ]; then
-            attempt docker stop -t 900 "rancher-gen-scratch.$service"
-            attempt docker rm -f "rancher-gen-scratch.$service"
-            change rm -rf "$path/scratch"
-        fi
-        [ -e "$path/final" ] || continue
-        if grep -qsx upgrade "$path/chosen"; then end_restore "$service"; fi
-        # After a power loss, the folder is either complete or gone.
-        { change rm -rf "$path/used" && change mv -T "$path/final" "$path/used" && change sync "$path"; } || cannot_write "$path/final"
-        change rm -rf "$path/used"
-    done
-}
-
-# --- the age of backups ---------------------------------------------------------------------------------------------
-# Owns the report of the times that backup.sh has recorded.
-
-# The clocks of two nodes can differ by so many seconds without a report.
-CLOCK_TOLERANCE=600
-
-is_ahead() { # TIME
-    local now
-    printf -v now '%(%s)T' -1
-    [ "$1" -gt "$((now + CLOCK_TOLERANCE))" ]
-}
-
-# Sets AGE to the seconds, which are negative for a time in the future, or to null.
-backup_age() { # SERVICE last|oldest|proven REPOSITORY
-    local time repository now
-    AGE=null
-    read -r time repository 2>/dev/null <"$BACKUPS/$1/$2" && [[ $time =~ ^[1-9][0-9]*$ && $repository == "$3" ]] || return
-    printf -v now '%(%s)T' -1
-    AGE=$((now - time))
-    if [ "$AGE" -lt 0 ] && ! is_ahead "$time"; then AGE=0; fi
-}
-
-check_backups() {
-    local path service repository overdue proven AGE
-    for path in "$ETC"/backups/*/backup.conf; do
-        [ -e "$path" ] || continue
-        service=${path%/*} service=${service##*/}
-        repository=$(backup_setting "$ETC" "$service" REPOSITORY) overdue=$(backup_setting "$ETC" "$service" OVERDUE)
-        backup_age "$service" proven "$repository"
-        proven=${AGE/#-*/null}
-        if ! backup_age "$service" last "$repository"; then
-            if is_older "@$(stat -c %Y "$path")" "$overdue"; then problem backup "$service" "$service has never had a backup"; fi
-        elif [ "$AGE" -lt 0 ]; then
-            problem backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
-            AGE=0
-        elif [ "$AGE" -gt "$overdue" ]; then
-            problem backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
-        fi
-        report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
-    done
-    for service in $(unfinished_restores); do problem restore "$service" "a restore of $service has not finished"; done
-}
-
-# Reports the installed `keep`, and the age of the oldest backup. 0.1.3 has not recorded that age.
-report_retention() {
-    local path service repository fields AGE
-    for path in "$ETC"/backups/*/backup.conf; do
-        [ -e "$path" ] || continue
-        service=${path%/*} service=${service##*/}
-        repository=$(backup_setting "$ETC" "$service" REPOSITORY)
-        fields="\"service\":\"$service\",\"days\":$(backup_setting "$ETC" "$service" KEEP_DAYS)"
-        if backup_age "$service" last "$repository"; then fields+=',"has-backups":true'; fi
-        backup_age "$service" oldest "$repository"
-        report_item retention "{$fields,\"oldest\":${AGE/#-*/null}}"
-    done
+await_servers() { # JOB
+    local job name addresses ports
+    if ! live; then die "--await-servers is for the running host, without --root"; fi
+    while IFS=$TAB read -r job name addresses ports; do
+        if [ "$job" != "$1" ]; then continue; fi
+        await_dump "$1" "${name%_[0-9]*}" </dev/null
+        waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
+    done < <(job_server_list)
 }
 
 # --- the phases of an installation ----------------------------------------------------------------------------------
@@ -8678,7 +8801,7 @@ refuse_wrong_data() {
 
 # Marks the node with its environment, and tells what will change. Sets `firewall`.
 announce_installation() {
-    if live && [ -n "$ENVIRONMENT" ]; then write_private "$STATE/environment" "$ENVIRONMENT"; fi
+    record_environment
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then
         tell_ufw
@@ -8726,7 +8849,7 @@ update_files() {
 # With --root, nothing starts.
 finish_image() {
     enable_processes
-    change rm -f "$UNFINISHED"
+    mark_finished
     if [ -n "$STILL" ]; then say "$NODE: nothing to do"; else say "$NODE: done"; fi
     still_to_do
 }
@@ -8735,6 +8858,8 @@ finish_image() {
 # shellcheck disable=SC2086
 note_state_before_change() {
     keep_record
+    # Its repair can have been among the files.
+    if [ -n "$COMPOSE" ] && ! engine_answers; then start_engine; fi
     names=$(started_containers)
     # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
     if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
@@ -8766,13 +8891,13 @@ change_services() {
 # It ends the run if a service does not become healthy.
 await_services() {
     finish_unless_replacing
-    change rm -f "$STOPPED"
+    forget_stopped_users
     remove_secret_files
     restart_broken
     # shellcheck disable=SC2086
     wait_until_healthy $PROCESSES $names
     # The unit that has replaced the last container can need a moment to end.
-    change rm -f "$UNFINISHED"
+    mark_finished
 }
 
 settle_healthy_version() {
@@ -8808,18 +8933,13 @@ announce_end() { # SNAPSHOTS from before and after the change
     fi
 }
 
-is_enabled() {
-    [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ] || unit_is_enabled "rancher-gen-$MODE.target"
-}
-
-logs_to_files() { has_line "$(defined_in log-driver "$1"/compose*.yaml)" json-file; } # FOLDER
-
 # Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
 tell_log_driver() {
     local driver
     # A deployment shows this with the plan that first brings such containers.
     if [ -n "$HOLDER" ] && { [ -z "$DRY" ] || logs_to_files "$ETC"; }; then return; fi
-    driver=$(docker info -f '{{.LoggingDriver}}' 2>/dev/null)
+    engine_answers || return 0
+    driver=$(docker_setting LoggingDriver)
     case $driver in '' | json-file) return ;; esac
     if logs_to_files "$HERE"; then
         say "  note: Docker sends logs to $driver here, and these containers write files instead. To keep $driver, write \`logging: {}\` at the top of the topology file"
@@ -8846,7 +8966,7 @@ install_the_rest() {
         if [ -z "$WAY_BACK" ] && firewall_changes; then load_firewall; fi
     fi
     enable_units
-    record
+    record_node
 }
 
 still_to_do() {
@@ -8854,7 +8974,7 @@ still_to_do() {
     jobs_to_do
     acme_to_do
     if [ -n "$AWAITING" ]; then
-        [ -s "$STATE/restart" ] || report next '"quorum"'
+        has_restarts || report next '"quorum"'
         echo "  still to do: install the other members of the quorum, then run this again. Not healthy yet:$AWAITING"
     fi
     if ! live && grep -Eqs "^(secret|variable|template)$TAB" "$HERE"/processes/*/settings; then
@@ -8868,15 +8988,11 @@ still_to_do() {
         fi
     fi
     if live; then
-        # The firewall can be open for an update, or unconfirmed.
-        if [ -s "$STATE/firewall/notice" ]; then cat "$STATE/firewall/notice"; fi
+        print_firewall_notice
     else
         absent_files | while IFS= read -r path; do say "  still to do: put $path there before this node starts"; done
     fi
 }
-
-# --- what can be asked for ----------------------------------------------------------------------------------------
-# Owns the order of the phases of an installation, and of the actions that do a part of it.
 
 prepare() {
     if live; then right_host; fi
@@ -8900,7 +9016,560 @@ prepare() {
     provide_assets
 }
 
-# The phases are in phases.sh, and share these variables.
+# --- host processes --------------------------------------------------------------------------------------------------
+# Owns their start, restart and removal.
+
+# Units and users come with packages, so this runs after their installation.
+processes_can_start() {
+    local name unit owner
+    for name in $PROCESSES; do
+        while read -r owner; do
+            numeric_owner "$owner" >/dev/null ||
+                die "$name needs the user or group ${owner%:0}, which does not exist here. Add its package to \`packages\`, or create it, then run this again"
+        done < <(
+            process_setting "$HERE" "$name" user
+            process_setting "$HERE" "$name" file | cut -f2
+            certificate_list | awk -F"$TAB" -v name="$name" '$1 == name { print $3 }'
+        )
+        unit=$(process_setting "$HERE" "$name" unit)
+        if ! live || is_planned "$UNITS/$unit" || is_planned "$UNITS/${unit%@*}@.service"; then continue; fi
+        case $(property "$unit" LoadState) in
+        not-found) die "$name needs the unit $unit, which does not exist here. Add its package to \`packages\`, or correct \`unit\`" ;;
+        masked) die "$name needs the unit $unit, which is masked. If it may run here: systemctl unmask $unit" ;;
+        esac
+        # systemd does not enable a unit by an alias.
+        [ "$(property "$unit" Id)" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: $(property "$unit" Id)\`"
+        # The firewall starts after these targets, and systemd breaks an ordering cycle by leaving out any of its units.
+        if [[ " $(property "$unit" Before) " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
+            die "$unit starts before ${BASH_REMATCH[1]}, so it cannot wait for the firewall: the next boot could leave out the network or the firewall. Remove $name from the topology, or start its program with \`run\`"
+        fi
+        if ! is_process "$name" && unit_is_active "$unit"; then
+            say "  note: $unit runs already. It restarts with the settings of $name and keeps its data, which can be that of a cluster of one"
+        fi
+    done
+}
+
+# Stops the installed processes that this folder does not have. Their packages and their data stay.
+retire_processes() { # [all]
+    local name unit units=() member=''
+    for name in $(installed_processes); do
+        unit=$(process_setting "$ROOT$ETC" "$name" unit)
+        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
+        member+=$(process_setting "$ROOT$ETC" "$name" quorum)
+        attempt "${SYSTEMCTL[@]}" disable "$unit"
+        if live && [ "$(property "$unit" LoadState)" != not-found ]; then units+=("$unit"); fi
+        forget_process "$name"
+        if [ "$unit" = haproxy.service ]; then forget_gates; fi
+    done
+    # A new name can belong to the running quorum of a removed one, so `awaits_quorum` must not excuse it in any later run.
+    if live && [ -z "${1-}" ] && [ -n "$member" ]; then
+        for name in $PROCESSES; do record_applied "$name" healthy once; done
+    fi
+    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
+    if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
+}
+
+enable_processes() {
+    local name unit
+    # shellcheck disable=SC2086
+    for name in $(servers_among $PROCESSES); do
+        unit=$(process_setting "$HERE" "$name" unit)
+        if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
+    done
+    read_links
+}
+
+# Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
+change_process() { # PROCESS
+    local unit secrets definition contents line action='' draining=''
+    unit=$(process_setting "$HERE" "$1" unit)
+    if [ "$1" = "$KUBERNETES" ]; then set_up_kubernetes; fi
+    secrets=$(secrets_of "$1")
+    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
+    contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
+    if [[ $(property "$unit" ActiveState) =~ ^(inactive|failed|)$ ]]; then
+        action=start
+    elif [ "$definition" != "$(applied "$1" definition)" ]; then
+        action=restart
+    elif [ "$contents" = "$(applied "$1" contents)" ]; then
+        return
+    elif ! unit_is_active "$unit"; then
+        action=restart
+    elif [ -z "$(process_setting "$HERE" "$1" reloads)" ]; then
+        say "  note: $1 is not restarted for the new values of its references. It reads them at its next start: systemctl restart $unit"
+    elif [ "$(property "$unit" CanReload)" = yes ]; then
+        action=reload
+    else
+        say "  note: $unit cannot reload, so it restarts"
+        action=restart
+    fi
+    mark_changed
+    if [ -n "$action" ]; then report_text "${action}s" "$1"; fi
+    record_applied "$1" secrets.env "$(secrets_of "$1" && variables_with_secrets "$1")"
+    if [[ $1 == haproxy && -n $action && -z $DRY ]]; then draining=$(draining_process); fi
+    case $action in
+    reload)
+        record_applied "$1" contents unknown
+        control reload "$unit"
+        ;;
+    *start)
+        record_applied "$1" definition unknown
+        # The start of etcd, for example, ends only when a majority of its members runs.
+        run systemctl "$action" --no-block "$unit"
+        ;;
+    esac
+    if [ -n "$draining" ]; then keep_drains "$draining"; fi
+    record_applied "$1" definition "$definition"
+    record_applied "$1" contents "$contents"
+}
+
+change_processes() { # early|late: before or after the containers
+    local name
+    # shellcheck disable=SC2086
+    for name in $(servers_among $PROCESSES); do
+        if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
+    done
+}
+
+# The first members of a new quorum, and their clients, cannot be healthy before other nodes are installed.
+awaits_quorum() { # NAME, with its WHY
+    # Nodes of Kubernetes join one after another.
+    if [ -n "$KUBERNETES" ] && [ -n "$NO_WAIT" ]; then return; fi
+    if [ -n "$KUBERNETES" ] && [[ $1 == "$KUBERNETES" || $1 == keepalived ]]; then return 1; fi
+    [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
+        [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
+}
+
+# --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
+# Owns the calls of acme.sh, and the check of lego.
+
+# Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
+lego_is_usable() {
+    local remedy="Put lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or give the listener a \`certificate-secret\`"
+    if [ -z "$(new_acme)" ]; then return; fi
+    if command -v lego >/dev/null 2>&1; then
+        [[ $(lego --help 2>&1) == *--http.webroot* ]] || die "$(command -v lego) is not lego 4, which the certificates need. $remedy"
+    elif ! command -v apt-get >/dev/null 2>&1; then
+        die "the certificates need lego, and this system has no package of it. $remedy"
+    fi
+}
+
+# A reload of HAProxy needs the placeholders of new domains.
+prepare_acme() {
+    if [ -z "$(new_acme)" ]; then remove_account_key && return; fi
+    change bash "$ACME" prepare || die "the placeholders of the certificates cannot be written"
+}
+
+# The other proxies answer every challenge for this key, so it would still get certificates.
+remove_account_key() {
+    if [ -e /etc/haproxy/acme/account.key ]; then run rm -f /etc/haproxy/acme/account.{key,map}; fi
+}
+
+acme_action() { # export-key|import-key|order
+    local key
+    case $1 in
+    export-key) key=$(change bash "$ACME" "$1") && report acme-key "$(json "$key")" ;;
+    import-key) change bash "$ACME" "$1" ;;
+    order) { change bash "$ACME" "$1" || [ "$?" = 3 ]; } && report_acme ;;
+    *) usage ;;
+    esac || die "this failed: $ACME $1"
+}
+
+# A deployment orders the certificates itself.
+acme_to_do() {
+    if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
+        say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
+    fi
+}
+
+# --- the targets of HAProxy ------------------------------------------------------------------------------------------
+# Owns their drain and their return.
+
+# Stops new clients from reaching a node, and waits until its sessions have ended. A listener keeps its last healthy target.
+drain_node() { # ADDRESS SECONDS
+    local targets target drained=()
+    targets=$(haproxy_targets)
+    if [ -z "$targets" ]; then say "  note: HAProxy does not answer at $HAPROXY_SOCKET, so no target is drained" && return; fi
+    mapfile -t drained < <(drained_targets "$1")
+    while read -r target; do
+        if has_other_target "$target" "$targets"; then
+            drained+=("$target")
+        elif ! is_fallback "$target"; then
+            say "${target##*/} keeps its clients on port $(cut -d: -f2 <<<"${target%/*}"), because no other healthy node could take them"
+        fi
+    done < <(awk -v address="$1" '$2 == address && $3 == "in" { print $1 }' <<<"$targets")
+    if [ -z "${drained[*]-}" ] || [ -n "$DRY" ]; then return; fi
+    # The record comes first, so that no target is out without one.
+    record_drain "$1" "$2" "${drained[@]}" # never empty
+    if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- & fi
+    for target in "${drained[@]}"; do # never empty
+        is_fallback "$target" || say "  draining $target"
+        set_target "$target" drain || die "HAProxy did not drain $target"
+    done
+    report changed true
+    wait_for_sessions "$1" "$2"
+}
+
+wait_for_sessions() { waiting_for "the open sessions of $1 to end, for $2 s at most" '' poll_sessions "$@"; } # ADDRESS SECONDS
+
+poll_sessions() { # ADDRESS SECONDS
+    local sessions until=$((SECONDS + $2))
+    while sessions=$(count_sessions "$1") && [ "$sessions" -gt 0 ]; do
+        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open sessions: $sessions" && return; fi
+        sleep 0.2
+    done
+    while has_old_processes "$2"; do
+        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, clients from before a reload of HAProxy can still reach $1" && return; fi
+        sleep 0.2
+    done
+}
+
+# A reload of HAProxy forgets all drains, and marks all targets as down. This fails while a target has to stay, because no other
+# one has passed its check yet.
+drain_again() { # ADDRESS
+    local targets target stays=''
+    targets=$(haproxy_targets)
+    for target in $(drained_targets "$1"); do
+        if [[ $'\n'$targets != *$'\n'"$target "* ]]; then continue; fi
+        if has_other_target "$target" "$targets"; then set_target "$target" drain; else stays=yes; fi
+    done
+    [ -z "$stays" ]
+}
+
+# HAProxy and one of its targets can change in the same installation. Then the target has to be out before it stops.
+keep_drains() { # PROCESS ID before a reload or restart
+    local address until=$((SECONDS + 10))
+    while [[ $(draining_process) =~ ^($1|)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 0.05; done
+    for address in $(drained_addresses); do
+        until with_drains_locked drain_again "$address" || [ "$SECONDS" -ge "$until" ]; do sleep 0.1; done
+    done
+    for address in $(drained_addresses); do
+        if is_drained "$address"; then wait_for_sessions "$address" "$(seconds_of_drain "$address")"; fi
+    done
+}
+
+# Runs in the background. It keeps the target out during the deployment, and returns it if the deployment fails or loses its connection.
+undrain_after_deployment() { # ADDRESS
+    trap '' HUP
+    while [ "$(holder_of_drain "$1")" = "$HOLDER" ]; do
+        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1 && with_drains_locked drain_again "$1"; else undrain_node "$1" 0 && return; fi
+    done
+}
+
+# Returns the targets that this script has drained, and waits until they pass their health check. Targets that an administrator
+# has drained stay out. A reload of HAProxy can remove targets.
+undrain_node() { # ADDRESS SECONDS
+    local targets
+    if ! is_drained "$1" || [ -n "$DRY" ]; then return; fi
+    targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$1")")
+    with_drains_locked return_targets "$1" "$targets"
+    report changed true
+    waiting_for "$1 to pass the health checks of HAProxy, for $2 s at most" '' poll_targets "$targets" "$2"
+}
+
+return_targets() { # ADDRESS TARGETS
+    local target
+    for target in $2; do set_target "$target" ready || die "HAProxy did not take $target back"; done
+    forget_drain "$1"
+}
+
+poll_targets() { # TARGETS SECONDS
+    local target waiting until=$((SECONDS + $2))
+    while waiting=$(haproxy_targets | awk '$3 == "out" { print $1 }' | grep -xF -- "$1") && [ "$SECONDS" -lt "$until" ]; do
+        sleep 0.2
+    done
+    for target in $(printf '%s\n' "$waiting" | sed 's|:busy/|/|' | sort -u); do
+        say "$target does not pass its health check"
+        report_text failing-listeners "${target%/*}"
+    done
+}
+
+# --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended ------------------
+# Owns their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
+
+# Prints a configuration with these gates alone. The answers for the certificate authority come before `option forwardfor`.
+with_gates() { # CONFIGURATION ROWS
+    awk 'function insert(place) { printf "%s", lines[frontend, place]; lines[frontend, place] = "" }
+        NR == FNR { if (split($0, row, "\t") == 3) lines[row[1], row[2]] = lines[row[1], row[2]] "    " row[3] " # gate\n"; next }
+        / # gate$/ { next }
+        /^[a-z]/ { frontend = $1 == "frontend" ? $2 : ""; is_http = 0 }
+        $1 == "mode" { is_http = $2 == "http" }
+        is_http && $1 == "option" && $2 == "forwardfor" { insert("first") }
+        is_http && $1 ~ /^(use|default)_backend$/ { insert("first"); insert("last") }
+        { print }' - "$1" <<<"$2"
+}
+
+write_gated_config() { # CONFIGURATION ROWS: it goes into FILLED_FILES
+    provide_filled_files
+    { mkdir -p "$FILLED_FILES${HAPROXY_CONFIG%/*}" && with_gates "$@" >"$FILLED_FILES$HAPROXY_CONFIG"; } || die "$FILLED_FILES cannot be written"
+}
+
+# An installation keeps the gates.
+gate_new_config() {
+    local source
+    for source in "$HERE"/processes/*/files"$HAPROXY_CONFIG"; do
+        if has_gates && [ -e "$source" ]; then write_gated_config "$source" "$(gate_rows)"; fi
+    done
+}
+
+runs_our_proxy() { has_line "$(listed)" "$HAPROXY_CONFIG"; }
+
+# The new file is ours before it is in place, and the services of the record still run.
+put_gated_config() {
+    local old line has_record='' file=$FILLED_FILES$HAPROXY_CONFIG$TAB$HAPROXY_CONFIG
+    if record_is_valid; then has_record=yes; fi
+    line="$(digest "$FILLED_FILES$HAPROXY_CONFIG")  $HAPROXY_CONFIG" old=$(list_lines)
+    stage_all "$file"
+    write_list "$old" "$line"
+    put_staged "$file"
+    write_list "$(grep -v "  $HAPROXY_CONFIG\$" <<<"$old")" "$line"
+    if [ -n "$has_record" ]; then renew_record; fi
+}
+
+reload_proxy() {
+    local before until=$((SECONDS + 60))
+    unit_is_active haproxy.service || return 0
+    before=$(haproxy_process)
+    control reload haproxy.service
+    while [[ $(haproxy_process) =~ ^($before|)$ ]]; do
+        [ "$SECONDS" -lt "$until" ] || die "HAProxy has not reloaded. See: journalctl -u haproxy"
+        sleep 0.1
+    done
+}
+
+# One websocket keeps the earlier process alive, so a long `idle-timeout` must not hold the deployment.
+poll_old_proxies() {
+    local until=$((SECONDS + 65))
+    while [ "$SECONDS" -lt "$until" ] && has_old_processes 5; do sleep 0.2; done
+}
+
+add_gates() { # the rows, on standard input
+    local rows told
+    if ! live || [ -n "$DRY" ]; then usage; fi
+    rows=$({ gate_rows; cat; } | awk '!seen[$0]++')
+    load_secrets
+    fill_process_files
+    copy_gate_files "$rows"
+    if runs_our_proxy; then
+        write_gated_config "$HAPROXY_CONFIG" "$rows"
+        told=$(haproxy -c -f "$FILLED_FILES$HAPROXY_CONFIG" 2>&1) ||
+            die "HAProxy does not accept the rules that close a site: $told"$'\n'"Deploy the new rules alone first, and then the rest"
+    fi
+    write_gate_rows "$rows"
+    runs_our_proxy || return 0
+    put_gated_config
+    reload_proxy
+    # The earlier process would answer one more request of each idle client with the old rules.
+    waiting_for 'the connections from before the new rules to end' '' poll_old_proxies
+}
+
+remove_gates() {
+    if ! live || [ -n "$DRY" ]; then usage; fi
+    if has_gates && runs_our_proxy; then
+        write_gated_config "$HAPROXY_CONFIG" ''
+        put_gated_config
+        reload_proxy
+    fi
+    forget_gates
+}
+
+# --- install.sh --backup ---------------------------------------------------------------------------------------------
+# Owns the steps of `rancher-gen restore`.
+
+backup_action() { # ACTION OPERANDS
+    local told
+    if ! live; then die "--backup is for the running host, without --root"; fi
+    right_host
+    if [ "${1-}" = stop ]; then stop_clients "${@:2}" && return; fi
+    if [ "${1-}" = resume ]; then resume_backups "${@:2}" && return; fi
+    [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
+    case $1/$# in
+    list/2) load_secrets && list_backups "$2" ;;
+    stage/3) stage_backup "$2" "$3" ;;
+    aside/2) report_aside "$2" ;;
+    receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
+    freeze/2) load_secrets && make_last_dump "$2" ;;
+    begin/2) begin_restore "$2" ;;
+    end/2) end_restore "$2" ;;
+    replace/3 | load/3)
+        if [ -n "$DRY" ]; then return; fi
+        load_secrets
+        pause_jobs
+        # The weekly check uses the same folders.
+        is_staged "$2" "$3" || die "the scratch copy of $2 is gone, and its data was not changed"
+        if [ "$1" = load ]; then load_backup "$2"; else replace_data "$2"; fi
+        ;;
+    *) usage ;;
+    esac
+}
+
+backup_option() { # WORDS
+    local words=()
+    read -ra words <<<"$1"
+    backup_action ${words[@]+"${words[@]}"}
+}
+
+# --- install.sh --drain and --undrain --------------------------------------------------------------------------------
+# Owns the check of their operands.
+
+drain_option() { # ADDRESS SECONDS
+    if ! live || [[ ! "$*" =~ ^[0-9]+(\.[0-9]+){3}\ (0|[1-9][0-9]*)$ ]]; then usage; fi
+    if [ "$ACTION" = drain ]; then drain_node "$1" "$2"; else undrain_node "$1" "$2"; fi
+}
+
+# --- the way back ---------------------------------------------------------------------------------------------------
+# Owns the return of the containers that were taken over.
+
+# --uninstall keeps a container with an anonymous volume. Here its name and its networks have to become free.
+remove_own_containers() {
+    local id volume
+    for id in ${OWN[@]+"${OWN[@]}"}; do
+        for volume in $(anonymous_volumes "${NAME_OF[$id]}"); do say "  note: the anonymous volume of ${NAME_OF[$id]} stays as $volume"; done
+        run docker rm -f "${NAME_OF[$id]}"
+    done
+    remove_network
+}
+
+# Prints each folder or volume that a taken-over container writes to, and each one that has replaced an anonymous volume.
+data_of_old_containers() {
+    local row id volume folder
+    for row in ${THEIR_DATA[@]+"${THEIR_DATA[@]}"}; do
+        IFS=$US read -r id volume folder _ <<<"$row"
+        if is_recorded container "$id"; then echo "${volume:-$folder}"; fi
+    done
+    copied_targets
+}
+
+# Each step can be repeated. A failure does not keep the other containers from starting.
+hand_back() {
+    local fields=() failed='' removed
+    if ! live; then die "--hand-back is for the running host, without --root"; fi
+    is_recorded container || is_recorded network || die "nothing was taken over on this host, so there is nothing to hand back"
+    engine_answers || die "Docker does not answer, and nothing was changed"
+    removed=$(removed_containers | paste -sd' ')
+    if [ -n "$removed" ] && refuses removed-containers; then
+        die "these old containers were removed, so nothing was changed: $removed. To uninstall $NODE anyway, and create them again with Compose yourself, add --accept removed-containers"
+    fi
+    read_containers
+    refuse_moved_data < <(data_of_old_containers)
+    if has_list; then
+        installed_here
+        (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
+    fi
+    say "$NODE: hand-back"
+    read_containers
+    [ -n "$DRY" ] || remove_own_containers
+    while IFS=$US read -ra fields; do
+        case ${fields[0]} in
+        network)
+            docker_has network "${fields[1]}" || (run docker network create "${fields[@]:2}" "${fields[1]}") || failed=yes
+            ;;
+        member)
+            if [[ -z ${NAME_OF[${fields[2]}]-} || " $(members_of "${fields[1]}") " == *" ${fields[2]} "* ]]; then continue; fi
+            (run docker network connect "${fields[@]:3}" "${fields[1]}" "${NAME_OF[${fields[2]}]}") || failed=yes
+            ;;
+        copied | former) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
+        esac
+    done < <(valid_records)
+    while IFS=$US read -ra fields; do
+        if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
+    done < <(take_over_records)
+    [ -z "$failed" ] || die "the hand-back is not complete. Correct the cause, then run this again: $HERE/install.sh --hand-back"
+    if [ -n "$DRY" ]; then return; fi
+    forget_way_back
+    forget_folder
+    change rmdir --ignore-fail-on-non-empty "$STATE"
+    report changed true
+    say "$NODE: done. The services and the firewall of the topology are removed"
+}
+
+restore_container() { # ID NAME POLICY RUNNING
+    if [ -z "${NAME_OF[$1]-}" ]; then
+        say "  still to do: the container $2 was removed, so create it again: \`docker compose up -d\` in the folder of its project"
+        return
+    fi
+    if [ "${NAME_OF[$1]}" != "$2" ]; then run docker rename "${NAME_OF[$1]}" "$2"; fi
+    run docker update --restart="$3" "$2"
+    if [ "$4" = true ]; then run docker start "$2"; fi
+}
+
+# --- install.sh --fetch, --layers, --load and --save -----------------------------------------------------------------
+# Owns the way of images into and out of Docker. Built images travel without a name, so no tag moves before its containers change.
+
+# A new node gets Docker first.
+report_layers() {
+    local layers
+    right_host
+    if ! engine_answers; then
+        install_kernel_modules
+        mount_disk
+        install_engine
+        start_engine
+    fi
+    discard_cut_transfer
+    while read -r layers; do
+        if [[ $layers == '['* ]]; then report_item layers "$layers"; fi
+    done < <(layers_of_images)
+}
+
+# With the image store of containerd, `docker load` succeeds although layers are missing.
+load_build() { # IMAGE BUILD
+    local told id
+    # The standard input is the archive.
+    begin_transfer </dev/null
+    change_quietly docker load -q || fail_transfer "the image $1 cannot be loaded, and no service was changed: $told"
+    if [ -n "$DRY" ]; then return; fi
+    id=$(sed -n 's/^Loaded image ID: //p' <<<"$told" | head -n1)
+    [ -n "$id" ] || fail_transfer "the image $1 cannot be loaded, and no service was changed: $told"
+    read_images "$id"
+    if [[ $told == *'Error unpacking'* ]] || ! find_build "$2" || ! has_all_layers "$id"; then
+        change docker rmi "$id" >/dev/null 2>&1
+        fail_transfer "the image $1 has not arrived as the build ${2:0:12}, and no service was changed. Docker said: $told"
+    fi
+    end_transfer "$id"
+    keep_build "$1" "$IMAGE_ID"
+}
+
+save_build() { # BUILD
+    local IMAGE_ID
+    { look_at_builds && find_build "$1"; } || die "$NODE does not have the build ${1:0:12}"
+    print_image "$IMAGE_ID" || die "the build ${1:0:12} cannot be sent from $NODE"
+}
+
+# Docker cannot pull a tag without moving it, so the tag moves back at once.
+fetch_image() { # IMAGE
+    local tagged='' fetched='' told
+    if ! live || [ -n "$DRY" ]; then die "--fetch is for the running host, without --root and --dry-run"; fi
+    right_host
+    [[ "${CONTAINERS[*]-} " == *" $1 "* ]] || die "no container of $NODE has the image $1"
+    engine_answers || die "Docker does not answer on $NODE, so $1 cannot be fetched"
+    load_secrets
+    begin_transfer "$1"
+    keep_running_builds
+    if find_image "$1"; then tagged=$IMAGE_ID && keep_build "$1" "$tagged"; fi
+    say "  docker pull $1"
+    # A lost connection must not end this run while the tag is moved.
+    trap '' HUP PIPE
+    waiting_for "the image $1" '' change pull_like "$1" "$1" || cannot_pull "$1"
+    # Without an answer nothing changes any more, so the tag goes back before the other questions.
+    if try_docker inspect --type=image -f '{{.Id}}' "$1"; then fetched=$ANSWER; fi
+    if [ -n "$tagged" ] && [ "$tagged" != "$fetched" ]; then add_tag "$tagged" "$1"; fi
+    [ -n "$fetched" ] || cannot_pull "$1"
+    end_transfer "$fetched"
+    read_images "$fetched"
+    keep_build "$1" "$fetched"
+    if [[ -z $tagged && $1 != *@* ]]; then change_quietly docker rmi "$1"; fi
+    report fetched "\"${BUILD_OF[$fetched]}\""
+    say "$NODE: the registry has the build ${BUILD_OF[$fetched]:0:12} of $1"
+    report_builds
+}
+
+# --- install.sh without an action, and the actions that do a part of it ---------------------------------------------
+# Owns the order of the phases of an installation, and of the actions that do a part of it.
+
+install_node() { refuse_missing_disk_of_docker && install_all; }
+
+# The phases are in changes/phases.sh, and share these variables.
 install_all() {
     local firewall='' names before
     # Jobs come first, because a service must not get its new version before its job has succeeded.
@@ -8983,59 +9652,92 @@ restart_all() {
     record_restarts
 }
 
-health_all() {
-    if ! live; then die "--health is for the running host, without --root"; fi
-    report_kubernetes
-    if ! is_installed; then
-        say "$NODE: nothing is installed here"
-        exit 3
+# Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
+run_due_jobs() {
+    local name job node
+    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
+    if [ -n "$DRY" ]; then
+        if [ -n "$JOB_OPTION" ]; then return; fi
+        for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done
+        return
     fi
-    report installed true
-    report_health || exit 1
-    say "$NODE: all $KIND are healthy"
+    right_host
+    record_successes_elsewhere
+    if [ -n "$JOB_OPTION" ]; then return; fi
+    # A new service can wait. An installed one would keep its old version, and this run would still succeed.
+    while read -r name job node; do
+        if [ "$node" != "$NODE" ] && exists_here "$name"; then die "nothing was changed: $(awaits "$name" "$job" "$node")"; fi
+    done < <(open_waits)
+    for job in $(due_jobs); do
+        if open_waits | cut -d' ' -f1 | grep -qxF -- "$job" || data_missing_for "$job" >/dev/null; then continue; fi
+        if ! servers_are_well "$job"; then
+            (trap 'rm -rf "$FILLED_FILES"' EXIT && BEFORE_JOBS=yes install_all) || exit 1
+            if waits_for_confirmation; then exit 0; fi
+        fi
+        (trap 'rm -rf "$FILLED_FILES"' EXIT && job_all "$job") || exit 1
+    done
 }
 
-inspect_all() {
+servers_are_well() { # JOB
     local name
-    report_targets
-    report_active
-    report_reboot_need
-    report_acme
-    report_state
-    report_empty_data
-    report_tunnel
-    report_versions
-    if is_installed; then check_promises; fi
-    install_all
-    report_new_secrets
-    report_kubernetes
-    # Nothing but the firewall changes before the confirmation.
-    if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
-    # shellcheck disable=SC2046,SC2086
-    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
-    if [ -z "$STILL" ]; then report_details; fi
-    if [ -d "$ETC/files" ] && has_engine && ! docker_is_stopped; then
-        for name in $(waiting_for_restart); do report_text outdated "$name"; done
+    is_installed || return 1
+    # The installation can be the repair of Docker.
+    if [ -n "$COMPOSE" ] && ! engine_answers; then return 1; fi
+    # Before a take-over, an old container can have the name of a server.
+    [ -z "$TAKES_OVER" ] || (choose_mode && check_neighbours && ! takes_over_now) >/dev/null 2>&1 || return 1
+    for name in $(job_field "$1" 4); do is_well "$name" || return 1; done
+}
+
+pull_all() {
+    prepare
+    report_builds
+}
+
+revert_firewall() { if waits_for_confirmation; then run bash "$FIREWALL" way-back && report changed true; fi; }
+
+# --- install.sh --job and --run --------------------------------------------------------------------------------------
+# Owns the order of a job's run.
+
+# Runs a job of this folder if it is due, and installs nothing else.
+job_all() { # JOB
+    local job node service
+    if ! live; then die "--job is for the running host, without --root"; fi
+    [ "$(job_field "$1" 3)" = once ] || die "$NODE has no job $1 without a schedule"
+    if job_is_running "$1" && [ -z "$DRY" ]; then
+        announce_wait "the job $1, which is still running" "$(job_remedy "$1")"
+        while job_is_running "$1"; do sleep 1; done
     fi
+    if ! is_due "$1"; then say "$NODE: this version of the job $1 has succeeded already" && return; fi
+    if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
+    is_installed || die "the job $1 needs an installed node. Run $HERE/install.sh --hold first"
+    read -r _ job node < <(open_waits | awk -v name="$1" '$1 == name') && die "$(awaits "$1" "$job" "$node")"
+    prepare
+    refuse_old_data "$1"
+    refuse_lost_data "$1"
+    if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
+    if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
+    say "$NODE: job $1"
+    await_servers "$1"
+    # Otherwise guard.sh would refuse the folders that --leave has given up.
+    forget_former_identities
+    install_job "$1"
+    borrow_tag "$1"
+    start_job "$1"
+}
+
+run_now() { # JOB
+    if ! live; then die "--run is for the running host, without --root"; fi
+    right_environment
+    installed_jobs | grep -qxF -- "$1" || die "the job $1 is not installed on $NODE"
+    if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
+    if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
+    # A long run must not hold up an installation.
+    exec 8>&-
+    start_job "$1"
 }
 
 # --- maintenance of the installed version ---------------------------------------------------------------------------
 # Owns the updates of the system, the reboot, and restarts on request.
-
-# A reboot removes both files. The first marks a node whose turn is still to come, the second one whose reboot is under way.
-REBOOT_DUE=/run/rancher-gen-reboot-due
-REBOOTING=/run/rancher-gen-rebooting
-
-is_rebooting() { [ -e "$REBOOTING" ]; }
-
-# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
-needs_reboot() {
-    if [ -e "$REBOOT_DUE" ] || [ -e /run/reboot-required ]; then return 0; fi
-    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
-    [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
-}
-
-report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }
 
 # The topology names the version of Docker, and the rendered files depend on it. Source: apt_preferences(5).
 apt_preferences() {
@@ -9074,23 +9776,6 @@ wait_for_running_jobs() {
     for name in $(installed_jobs); do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
 }
 
-# The delay lets the answer leave the node. A unit of its own outlasts the connection.
-# shellcheck disable=SC2016 # the inner shell expands it
-reboot_after() { # SECONDS
-    local told
-    say "  systemctl reboot"
-    change_quietly systemd-run --description='Reboot for rancher-gen' /bin/sh -c 'touch "$0"; sleep "$1"; systemctl reboot || unlink "$0"' "$REBOOTING" "$1" ||
-        die "the reboot cannot be started: $told"
-    # The unit may not have begun yet.
-    change touch "$REBOOTING"
-}
-
-# Docker starts containers before our units, which can still replace them. A unit of another program may never finish its start.
-poll_boot() {
-    local until=$((SECONDS + PATIENCE))
-    while [[ $(systemctl is-system-running 2>/dev/null) =~ ^(initializing|starting)$ ]] && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
-}
-
 wait_for_installed() {
     waiting_for 'the end of the boot' '' poll_boot
     # shellcheck disable=SC2046
@@ -9126,7 +9811,7 @@ maintain() { # WORK
     if ! live || [ -n "$DRY" ]; then die "--maintain is for the running host, without --root and --dry-run"; fi
     right_host
     case $1 in
-    due) change touch "$REBOOT_DUE" || die "$REBOOT_DUE cannot be written" ;;
+    due) mark_reboot_due ;;
     jobs) wait_for_running_jobs ;;
     upgrade) upgrade_system ;;
     reboot=[1-9] | reboot=[1-9][0-9]) reboot_after "${1#*=}" ;;
@@ -9138,37 +9823,424 @@ maintain() { # WORK
     esac
 }
 
+# --- install.sh --send, --receive, --checksum, --moved and --resume --------------------------------------------------
+# Owns the copy of data, and the checks before and after it. Only incomplete copies are deleted.
+
+print_checksum() { # FOLDER|VOLUME
+    local path sum
+    path=$(path_of "$1") || exit 1
+    sum=$(checksum "$path") || die "$path could not be read"
+    report checksum "\"$sum\""
+    say "$sum"
+}
+
+# With --dry-run, it only checks that the data can be sent, and reports its size in KiB.
+send_data() { # FOLDER|VOLUME
+    local path users name
+    path=$(path_of "$1") || exit 1
+    [ -d "$path" ] || die "$path is not a folder on $NODE"
+    if [ -n "$(state_of_copy "$1")" ] && ! is_claimed "$1"; then die "$NODE does not have the newest data in $(place_of "$1")"; fi
+    if [ -n "$DRY" ]; then
+        users_of "$path" >/dev/null
+        report size "$(du -sk "$path/" 2>/dev/null | cut -f1)"
+        return
+    fi
+    # The standard output is for the archive.
+    {
+        pause_jobs
+        users=$(users_of "$path" "$(claims | cut -f2)") || exit 1
+        for name in $users; do
+            # Its stop removes a one-off container, so nothing could start it again.
+            if ! is_one_off "$name"; then add_stopped_user "$name" "$1"; fi
+        done
+        with_installed_clients remember_addresses
+        # shellcheck disable=SC2086
+        control_users stop $users
+        add_sent "$(fingerprint "$path")" "$1"
+    } >&2
+    tar -C "$path" "${ATTRIBUTES[@]}" --sparse --anchored --exclude=./lost+found -cf - . || die "$path could not be read" # never empty
+}
+
+# Reports the file system that a folder is on or would be on, with its free KiB.
+report_room() { # PATH [partial]
+    local place=$1 free mount
+    while [ ! -e "$place/" ]; do place=${place%/*}; done
+    read -r free mount < <(df -k --output=avail,target "$place/" | tail -n1)
+    # A new copy replaces an incomplete one.
+    if [ -n "${2-}" ]; then free=$((free + $(du -sk "$1/" | cut -f1))); fi
+    report room "[$(json "$mount"),$free]"
+}
+
+# With --dry-run, it only checks that the data can be received, and reports the room for it.
+receive_data() { # FOLDER|VOLUME
+    local path users is_partial='' earlier='' owners=--numeric-owner
+    if [[ $1 != /* ]] && ! docker_has volume "$1"; then
+        run docker volume create --name "$1"
+        if [ -n "$DRY" ]; then
+            path=$(docker_setting DockerRootDir)
+            report_room "${path:-/var/lib/docker}/volumes"
+            return
+        fi
+    fi
+    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
+    [ -z "$users" ] || die "a service on $NODE uses $1 already"
+    if [ ! -d "$path" ]; then
+        [ ! -e "$path" ] || die "$path is not a folder on $NODE"
+    elif [ "$(state_of_copy "$1")" = partial ] && ! is_claimed "$1"; then
+        is_partial=yes
+    elif has_files "$path"; then
+        earlier=$path.before-$(date +%Y-%m-%d-%H%M%S)
+        # The folder can be a file system of its own, which has no other name.
+        if mountpoint -q "$path"; then die "$path has other data: move it away"; fi
+    fi
+    if [ -n "$DRY" ]; then report_room "$path" "$is_partial" && return; fi
+    pause_jobs
+    if [ -n "$is_partial" ]; then remove_partial_copy "$path"; fi
+    if [ -n "$earlier" ]; then
+        run mv -T "$path" "$earlier"
+        change sync "${path%/*}/"
+        say "  note: the earlier contents of $path are in $earlier now. No service uses them, and they stay until you remove them"
+    fi
+    drop_claims "$1"
+    record_copy "$1" partial
+    # The user of a package has another number on each node. The user of an image has the same.
+    if grep -qsxF "data$TAB$1" "$HERE"/processes/*/settings; then owners=--same-owner; fi
+    if ! change unpack "$path" "$owners"; then
+        # Otherwise the disk can stay full.
+        remove_partial_copy "$path" && record_copy "$1" stale
+        resume_jobs
+        die "$path could not be written"
+    fi
+    resume_jobs
+}
+
+# The last step passes the data to the new node. Until then, the next update copies it again.
+record_moved() { # SERVICE FOLDER|VOLUME
+    local path users sent
+    { path=$(path_of "$2") && users=$(users_of "$path"); } || exit 1
+    [ -z "$users" ] || die "$1 started again while its data was copied"
+    sent=$(sent_fingerprint "$2")
+    # A subfolder has no line, because it was sent with the folder around it.
+    if has_restarted_since_copy; then die "$NODE has restarted since the copy, so $1 can have changed its data"; fi
+    if [ -n "$sent" ] && [ "$sent" != "$(fingerprint "$path")" ]; then die "$path has changed since its copy began"; fi
+    fence "$2"
+    record_copy "$2" stale
+    forget_users_of "$2"
+    drop_claims "$2" "$1"
+    resume_jobs staying
+}
+
+# Reports the data, because a move can have been recorded although its answer was lost.
+resume_users() {
+    report_data
+    resume_jobs
+    if ! has_stopped_users; then return; fi
+    # shellcheck disable=SC2046
+    control_users start $(stopped_users)
+    with_installed_clients settle_clients
+    forget_stopped_users
+    forget_sent
+    report changed true
+}
+
+# --- one-off commands: a new container with the installed definition of a service or job ------------------------------
+# Owns their folders, and the script that runs and removes such a container.
+#
+# The container is a Compose project of its own, so no unit and no installation takes it for the service.
+
+UNFINISHED_ONE_OFF=''
+
+remove_abandoned_one_offs() {
+    local mark name
+    # Their callers have lost the connection before the start.
+    while IFS= read -r mark; do change rm -rf "${mark%/*}"; done < <(find "$ONE_OFF"-*/prepared -mmin +60 2>/dev/null)
+    # A reboot has ended their commands. Docker's record of a container has its secrets.
+    for name in $(one_off_containers); do
+        if [ ! -d "${ONE_OFF%/*}/$name" ]; then attempt docker rm -fv "$name"; fi
+    done
+}
+
+# Sets `unit` and `file` of the caller.
+find_definition() { # CONTAINER|JOB
+    unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
+    if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
+    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
+    [ -n "$unit" ] && file=$(compose_file_of "$unit")
+}
+
+# Prints the secrets that a unit gives to Compose. A file can be edited by hand, so no shell reads it directly.
+secrets_of_unit() { # UNIT
+    local path name
+    while IFS= read -r path; do
+        if [ -e "$path" ]; then read_secrets "$path"; fi
+    done < <(sed -n 's/^EnvironmentFile=-\?//p' "$UNITS/$1")
+    [ -z "$SECRET_PROBLEMS" ] || die "the secrets cannot be read:"$'\n'"$SECRET_PROBLEMS"
+    for name in "${!SECRET_LINES[@]}"; do printf '%s\n' "${SECRET_LINES[$name]}"; done
+}
+
+# A job gets its volumes, secret files and networks when it starts, and it may never have run.
+provide_for_job() { # JOB FOLDER
+    local script=$ETC/prepare.job@$1.sh network creation told
+    if job_is_running "$1"; then return; fi
+    if [ -e "$script" ]; then
+        # shellcheck disable=SC2016 # the inner bash expands it
+        change_quietly bash -c 'set -a; HOME=/root; . "$0"; exec bash "$1"' "$2/secrets.env" "$script" ||
+            die "the job $1 cannot be prepared: $(without_secrets <<<"$told")"
+    fi
+    if [ -e "$ETC/guard.sh" ]; then change bash "$ETC/guard.sh" networks; fi
+    while read -r network creation; do
+        if docker_has network "$network"; then continue; fi
+        change_quietly xargs env <<<"$creation" || die "the network $network cannot be created: $told"
+    done < <(sed -n "s/^ExecStartPre=.*'docker network inspect [^']*' //p" "$UNITS/$(job_unit "$1")")
+}
+
+# Sets `image` and `id` of the caller. During an unfinished deployment, a tag can be of another build than its user.
+find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definition
+    image=$(defined_in image "$3") id=''
+    if [ "$2" = "$(job_unit "$1")" ]; then
+        id=$(borrowed_build "$1" "$image")
+    elif ask_docker inspect --type=container -f '{{.Config.Image}} {{.Image}}' "$1"; then
+        read -r image id <<<"$ANSWER"
+    fi
+    id=$(id_of_image "${id:-$image}") ||
+        die "the image $image of $1 is not on $NODE. \`rancher-gen deploy\` brings it there"
+}
+
+# A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.
+leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
+    local source
+    while IFS= read -r source; do
+        if [[ $source != "$ETC"/* && $source != "$STATE"/* ]] || [ -e "$source" ]; then continue; fi
+        say "  note: the container lacks $source, which $1 only gets when it starts"
+        change remove_mount "$2" "$source"
+    done <<<"$(defined_in mount "$2")"
+}
+
+# What a command wrote to such data would be lost.
+refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
+    local source
+    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. Run \`rancher-gen restore\` again"; fi
+    while IFS= read -r source; do
+        if [ -n "$(state_of_copy "$source")" ] && ! is_claimed "$source"; then
+            die "$1 gets no container, because $NODE does not have the newest data in $(place_of "$source"). \`rancher-gen status\` shows where $1 runs"
+        fi
+        # Its first file would make the folder count as the data.
+        if is_lost "$source"; then die "$1 gets no container, because the data in $(place_of "$source") is gone or not mounted. \`rancher-gen status\` shows how to bring it back"; fi
+    done < <(defined_in writable "$2")
+}
+
+warn_of_shared_data() { # CONTAINER COMPOSE-FILE
+    local source sources=''
+    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(defined_in writable "$2")
+    if [ -n "$sources" ] && container_runs "$1"; then
+        say "  note: $1 is running, and also writes to $sources. If it is a database, do not start a second server there"
+    fi
+}
+
+fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
+    local definition=$2/compose.yaml image id compose variables='' secrets
+    if [ "$3" = "$(job_unit "$1")" ]; then
+        secrets=$(secrets_of_unit "$3") || exit 1
+        write_private "$2/secrets.env" "$secrets"
+        provide_for_job "$1" "$2"
+    elif is_on_hold "$1"; then
+        # The compose file can already be that of the next version.
+        variables=$(print_from_docker inspect --type=container -f '{{json .Config.Env}}' "$1")
+    fi
+    secrets=$(secrets_of_unit "$3") || exit 1
+    write_private "$2/secrets.env" "$secrets"
+    write_private "$definition" "$(one_off_definition "$4" "$1" "$variables")"
+    refuse_superseded_data "$1" "$definition"
+    find_one_off_image "$1" "$3" "$definition"
+    change replace_image "$definition" "$id"
+    leave_out_absent_files "$1" "$definition"
+    warn_of_shared_data "$1" "$definition"
+
+    compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
+    write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
+    id=${id#sha256:}
+    report one-off-image "$(json "$image (${id:0:12})")"
+}
+
+# Writes a script that runs one command. The caller starts it, because the input of this run is taken by its files.
+prepare_one_off() { # CONTAINER|JOB
+    local unit file folder
+    if ! live || [ -n "$DRY" ]; then die "--one-off is for the running host, without --root and --dry-run"; fi
+    right_environment
+    find_definition "$1" || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
+    if docker_is_stopped || ! engine_answers; then die "Docker is stopped. To start it: systemctl start docker"; fi
+    if is_held_back "$1"; then die "$1 gets no container: $(why_held_back "$1")"; fi
+    remove_abandoned_one_offs
+
+    # The name is also that of the project, which has no capital letters.
+    folder=$ONE_OFF-$(od -An -N6 -tx1 /dev/urandom | tr -d ' ')
+    change mkdir -m 700 "$folder" || cannot_write "$folder"
+    write_private "$folder/prepared" "$1"
+    # A failure must leave no secrets behind.
+    UNFINISHED_ONE_OFF=$folder
+    fill_one_off "$1" "$folder" "$unit" "$file"
+    UNFINISHED_ONE_OFF=''
+    report one-off-script "$(json "$folder/run.sh")"
+    say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
+}
+
+# --- install.sh --record ---------------------------------------------------------------------------------------------
+# Owns the lines that `rancher-gen deploy` sends.
+
+# Lines on standard input: `cluster JSON`, `history JSON`, `rerun JOB`, `forget-data FOLDER`, `build IMAGE BUILD [REGISTRY-DIGEST]`,
+# `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`, `keep-builds BUILDS` and `images NAMES`.
+# The last line can be `unlock`. A first boot sends `expect FOLDER`.
+write_records() {
+    local key value
+    while read -r key value; do
+        case $key in
+        cluster) write_cluster_record "$value" ;;
+        history) write_history "$value" ;;
+        expect) record_expected "$value" ;;
+        forget-data) forget_identity "$value" ;;
+        rerun) record_rerun "$value" ;;
+        build) record_pin "$value" ;;
+        backup-terms) record_terms "${value%% *}" "${value#* }" ;;
+        installed)
+            keep_record
+            record_identities
+            forget_restores
+            keep_running_builds
+            # An installation that has failed leaves none, although its services can recover.
+            if ! has_running_builds; then record_running_builds; fi
+            ;;
+        keep-builds) drop_builds "$value" ;;
+        images) remove_old_images "$value" ;;
+        complete) forget_unused_data ;;
+        unlock) change_lock release_lock && report unlocked true ;;
+        esac
+    done
+}
+
+# --- install.sh --status, --inspect and --problems -------------------------------------------------------------------
+# Owns the order of their reports.
+
+report_state() {
+    if ! live; then die "this action is for the running host, without --root"; fi
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers names)
+    report_cluster_record
+    report_machine
+    report_data
+    report_lost_data
+    report_restores
+    report_retention
+    report_builds
+    if ! is_installed; then return; fi
+    report installed true
+    # A node that rancher-gen 0.1 installed has units and no record.
+    if was_healthy || ! has_node_record; then report was-healthy true; fi
+    report_history
+    report_services
+}
+
+report_services() {
+    report_jobs
+    report_stand_ins
+    report_gates
+    report_health >/dev/null
+}
+
+# Reports the images that run, and when the certificates expire.
+report_details() {
+    local name started path
+    for name in $(present_containers); do
+        if ! has_looked_at "$name" && { docker_is_stopped || ! can_ask_docker; }; then break; fi
+        facts_of "$name" || continue
+        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
+    done
+    if [ "$ACTION" = status ]; then report_crashes; fi
+    report_kubernetes_details
+    for path in "$CERTIFICATES"/*/tls.crt; do
+        [ -e "$path" ] || continue
+        started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
+        path=${path%/*}
+        report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
+        check_expiry "${path##*/}" "${started#*=}"
+    done
+}
+
+inspect_all() {
+    local name
+    refuse_missing_disk_of_docker
+    report_targets
+    report_active
+    report_reboot_need
+    report_acme
+    report_state
+    report_empty_data
+    report_tunnel
+    report_versions
+    if is_installed; then check_promises; fi
+    install_all
+    report_new_secrets
+    report_kubernetes
+    # Nothing but the firewall changes before the confirmation.
+    if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
+    # shellcheck disable=SC2046,SC2086
+    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
+    if [ -z "$STILL" ]; then report_details; fi
+    if [ -d "$ETC/files" ] && ! docker_is_stopped && engine_answers; then
+        for name in $(waiting_for_restart); do report_text outdated "$name"; done
+    fi
+}
+
+# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem` and `undecided`.
+list_problems() {
+    local number
+    if ! live; then die "--problems is for the running host, without --root"; fi
+    ACTION=status
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers names)
+    report_services
+    report_details
+    report_acme
+    run_checks
+    if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
+    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
+    printf %s "$PROBLEM_LINES"
+}
+
+status_all() {
+    # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
+    if [ -z "$HOLDER" ]; then right_environment; fi
+    report_state
+    report_details
+    report_installed_secrets
+    report_acme
+    run_checks
+    report_kubernetes
+}
+
+# --- install.sh --test-alert -----------------------------------------------------------------------------------------
+# Owns the call of the watcher.
+
+test_alert() {
+    local told
+    if ! live; then die "--test-alert is for the running host, without --root"; fi
+    right_environment
+    grep -qs ^WEBHOOK= "$ETC/alerts/node.conf" || die "it is not installed as a reporter of alerts. Run \`rancher-gen deploy\` first"
+    # A message changes nothing on the node, so it waits for no deployment.
+    DRY=$DRY_RUN change_quietly bash "$ETC/alerts/watch.sh" test || die "$told"
+    say "$told"
+    report output "$(json "$told")"
+}
+
 # --- uninstalling ---------------------------------------------------------------------------------------------------
 # Owns the removal of units, containers, networks and files. Data stays.
-
-# Containers that starters started run on without these, and would be open to all without the firewall.
-remove_started() {
-    local name
-    for name in $STARTED; do
-        if docker inspect "$name" >/dev/null 2>&1; then run docker rm -f "$name"; fi
-    done
-}
-
-# Removes our networks that no container is in. A stopped container needs its network to start again.
-remove_network() { # [NAMES of those that stay]
-    local name names used
-    names=$(docker network ls 2>/dev/null | grep -Eo ' rancher-gen(-[0-9.]*-[0-9]*|_[^ ]*) ' | tr -d ' ' | grep -vxF -- "$(printf '%s\n' "$@")")
-    if [ -z "$names" ]; then return; fi
-    # shellcheck disable=SC2046
-    used=$(docker inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{println $name}}{{end}}' $(docker ps -aq) 2>/dev/null)
-    for name in $names; do
-        if ! printf '%s\n' "$used" | grep -qxF "$name"; then attempt docker network rm "$name"; fi
-    done
-}
 
 # Takes the node's name from what is installed, and refuses another node's folder.
 installed_here() {
     local installed
     if [ -n "$ENVIRONMENT" ]; then right_environment; fi
-    if [ -s "$STATE/node" ]; then
-        installed=$(cat "$STATE/node")
+    if installed=$(recorded_node); then
         if [ "$installed" != "$NODE" ] && [ -z "$ANY_HOST" ]; then
-            die "this host is $installed, and this folder is of $NODE. To uninstall $installed: $STATE/folder/install.sh --uninstall"
+            die "this host is $installed, and this folder is of $NODE. To uninstall $installed: $KEPT_INSTALLER --uninstall"
         fi
         NODE=$installed
     else
@@ -9178,10 +10250,14 @@ installed_here() {
 
 uninstall_all() {
     local target kept=() folders=()
-    if [ ! -e "$LIST" ]; then say "$NODE: nothing is installed here" && return; fi
+    if ! has_list; then say "$NODE: nothing is installed here" && return; fi
     if live; then installed_here; fi
-    [ -s "$LIST" ] || die "the list of installed files, $LIST, is empty, so nothing tells which files to remove. Run install.sh --accept edited-files, and then --uninstall"
-    mapfile -t folders < <(grep '^folder ' "$LIST")
+    ! has_empty_list || die "the list of installed files in $STATE is empty, so nothing tells which files to remove. Run install.sh --accept edited-files, and then --uninstall"
+    # Docker would start the containers later, without the firewall.
+    if live && has_engine && command -v docker >/dev/null && ! engine_answers; then
+        die "Docker is down, so its containers cannot be removed, and nothing was changed. Run \`systemctl start docker\`, or remove Docker's package"
+    fi
+    mapfile -t folders < <(listed_folders)
     say "$NODE: units"
     retire_processes all
     # Targets first: they stop what they started.
@@ -9200,24 +10276,19 @@ uninstall_all() {
             take_away "$target"
         else
             say "  keep $target: it was edited"
-            kept+=("$(grep -F "  $target" "$LIST")")
+            kept+=("$(list_lines | grep -F "  $target")")
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
     remove_fences
-    change rm -rf "$UNFINISHED" "$HOLD" "$JOBS" "$ROOT$PAUSED" "$ROOT$STOPPED"
     if live; then
         run systemctl daemon-reload
         reset_failed_units 'rancher-gen-*'
-        forget_addresses
         remove_account_key
-        change rm -rf "$BACKUPS"/*/cache "$STATE/assets"
         forget_alerts
         drop_builds ''
-        change rm -f "$KEPT_TAGS" "$IDENTITIES" "$EXPECTED" "$HELD_BACK" "$FORMER_SECRETS" "$RUNNING_BUILDS"
-        forget_cut_transfer
-        change rm -f "$STATE/node" "$STATE/environment" "$STATE/data" "$STATE/left" "$STATE/cluster.json" "$STATE/restart" "$RECORD" "$STATE/history" "$STATE/images"
     fi
+    forget_records
     remove_secret_files
     remove_certificates ''
     if [ -n "${kept[*]-}" ]; then
@@ -9226,118 +10297,16 @@ uninstall_all() {
         take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
         die "some files were edited and are still there; --accept edited-files removes them"
     fi
-    change rm -f "$LIST"
+    forget_list
     forget_originals
-    if live; then change rm -rf "$STATE/update"; fi
+    if live; then forget_updates; fi
     # A hand-back that fails is run again from this folder.
     if live && [ "$ACTION" = uninstall ]; then
-        change rm -rf "$STATE/folder"
+        forget_folder
         forget_take_over
     fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
-}
-
-# --- the start ------------------------------------------------------------------------------------------------------
-# Owns the order of a run, and the lock that allows one change at a time.
-# Shares: INTERRUPTED LOCK
-
-LOCK=/run/rancher-gen-install.lock
-# Set if an earlier installation has not finished.
-INTERRUPTED=''
-
-announce_other_run() {
-    local name process
-    for name in $(installed_jobs); do
-        if [ -e "$UNITS/rancher-gen-job@$name.timer" ] || ! job_is_running "$name"; then continue; fi
-        announce_wait "the job $name, which an earlier run has started" "$(job_remedy "$name")"
-        return
-    done
-    read -r process <"$LOCK"
-    announce_wait 'another install.sh on this host' "${process:+To end it, run on $NODE: kill $process}"
-}
-
-# Descriptor 8 is the lock. Its file has the id of the process that holds it.
-lock_installer() {
-    exec 8>>"$LOCK" || exit 1
-    if ! flock -n 8; then
-        # The standard output of --send is an archive.
-        if [ "$ACTION" = send ]; then announce_other_run >&2; else announce_other_run; fi
-        flock 8 || die "$LOCK cannot be locked"
-    fi
-    change_lock tee "$LOCK" <<<"$$" >/dev/null
-}
-
-run_action() { # OPERANDS
-    case $ACTION in
-    install) refuse_missing_disk_of_docker && install_all ;;
-    confirm) confirm_all ;;
-    restart) restart_all ;;
-    open) open_all ;;
-    add-gates) add_gates ;;
-    remove-gates) remove_gates ;;
-    pull)
-        prepare
-        report_builds
-        ;;
-    fetch) fetch_image "$1" ;;
-    layers) report_layers ;;
-    save) save_build "$1" ;;
-    load) load_build "$1" "$2" ;;
-    acme) acme_action "$1" ;;
-    stand-in) start_stand_in "$1" ;;
-    backup) backup_action "$@" ;;
-    data) list_data ;;
-    health) health_all ;;
-    problems) list_problems ;;
-    test-alert) test_alert ;;
-    maintain) maintain "$1" ;;
-    uninstall) uninstall_all ;;
-    hand-back) hand_back ;;
-    job) job_all "$1" ;;
-    await-servers) await_servers "$1" ;;
-    run) run_now "$1" ;;
-    one-off) prepare_one_off "$1" ;;
-    kubernetes) if [[ $1 == *=* ]]; then kubernetes_action "${1%%=*}" "${1#*=}"; else kubernetes_action "$1" ''; fi ;;
-    status)
-        # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
-        if [ -z "$HOLDER" ]; then right_environment; fi
-        report_state
-        report_details
-        report_installed_secrets
-        report_acme
-        run_checks
-        report_kubernetes
-        ;;
-    inspect) refuse_missing_disk_of_docker && inspect_all ;;
-    take-lock) if [ -n "$HOLDER" ]; then change_lock take_lock_over; else usage; fi ;;
-    unlock) change_lock release_lock ;;
-    record) write_records ;;
-    revert) if waits_for_confirmation; then run bash "$FIREWALL" way-back && report changed true; fi ;;
-    send) send_data "$1" ;;
-    receive) receive_data "$1" ;;
-    checksum) print_checksum "$1" ;;
-    received) record_received "$1" "$2" ;;
-    moved) record_moved "$1" "$2" ;;
-    resume) resume_users ;;
-    drain | undrain)
-        if ! live || [[ ! "$*" =~ ^[0-9]+(\.[0-9]+){3}\ (0|[1-9][0-9]*)$ ]]; then usage; fi
-        "${ACTION}_node" "$1" "$2"
-        ;;
-    esac
-}
-
-main() { # ARGUMENTS
-    export LC_ALL=C
-    umask 022
-    PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-    trap on_exit EXIT
-    read_options "$@"
-    read_settings
-    if live; then respect_lock; fi
-    if live && [ -z "$DRY" ]; then lock_installer; fi
-    if [ -e "$UNFINISHED" ]; then INTERRUPTED=yes; fi
-    run_action ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

@@ -39,8 +39,11 @@ bootstrap:
     failsafe_mode: true
     postgresql:
       use_pg_rewind: true
-      # A stuck replica cannot fill the leader's disk. One that is further behind needs `patronictl reinit`.
-      parameters: {max_slot_wal_keep_size: 10GB}
+      parameters:
+        # A stuck replica cannot fill the leader's disk. One that is further behind needs `patronictl reinit`.
+        max_slot_wal_keep_size: 10GB
+        # If the link to the synchronous replica is cut, commits wait this long for another one. The default is a minute.
+        wal_sender_timeout: 15s
 
 postgresql:
   listen: 0.0.0.0:5432

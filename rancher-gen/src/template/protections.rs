@@ -1,0 +1,87 @@
+//! The protections that the result of a user's template has to keep.
+//!
+//! An older copy does not know the newer keys of the topology file. For most keys that costs a feature. For these, it would
+//! open a site or endanger data, and nobody would notice.
+
+pub(super) struct Protection {
+    /// The template that is rendered, and then the ones that it includes.
+    pub(super) templates: &'static [&'static str],
+    /// The result needs this text as often as the built-in result has it.
+    pub(super) text: &'static str,
+    /// The consequence of its absence.
+    pub(super) loss: &'static str,
+}
+
+const HAPROXY: &[&str] = &["haproxy/haproxy.cfg.j2", "haproxy/requests.cfg.j2"];
+const BALANCER: &[&str] = &["terraform/load-balancer-v2.tf.j2"];
+const COMPOSE: &[&str] = &["compose/compose.yaml.j2"];
+
+const PROTECTIONS: &[Protection] = &[
+    Protection {
+        templates: HAPROXY,
+        text: "http-request deny",
+        loss: "a site with `clients` is open to all",
+    },
+    Protection {
+        templates: HAPROXY,
+        text: "http-request auth",
+        loss: "a site with `basic-auth` asks for no password",
+    },
+    Protection {
+        templates: HAPROXY,
+        text: "http-request return status 503",
+        loss: "a site in maintenance stays open",
+    },
+    Protection { templates: BALANCER, text: "source_ip", loss: "a site with `clients` is open to all" },
+    Protection { templates: BALANCER, text: "response = {", loss: "a closed site stays open" },
+    Protection { templates: COMPOSE, text: " user:", loss: "a container runs as another user" },
+    Protection { templates: COMPOSE, text: " read_only:", loss: "a container can write to its image" },
+    Protection { templates: COMPOSE, text: " cap_drop:", loss: "a container keeps its capabilities" },
+    Protection { templates: COMPOSE, text: " security_opt:", loss: "a container loses its `security-opt`" },
+    Protection {
+        templates: &["backup/backup.conf.j2"],
+        text: "OTHER_WRITERS=",
+        loss: "other services write to the data during its backup",
+    },
+    Protection {
+        templates: &["systemd/job.sh.j2"],
+        text: "guard.sh waiting",
+        loss: "a container can start without its data",
+    },
+    Protection {
+        templates: &["systemd/job.service.j2"],
+        text: "guard.sh may-start",
+        loss: "a job can start without its data",
+    },
+    Protection {
+        templates: &["systemd/started.service.j2"],
+        text: "job.sh guard",
+        loss: "a container can start before its job, or without its data",
+    },
+    Protection {
+        templates: &["systemd/supervised.service.j2"],
+        text: "job.sh guard",
+        loss: "a container can start before its job, or without its data",
+    },
+    Protection {
+        templates: &["iptables/firewall.sh.j2"],
+        text: "repair)",
+        loss: "a lost firewall does not come back",
+    },
+];
+
+#[cfg(test)]
+pub(super) fn is_watched(template: &str) -> bool {
+    PROTECTIONS.iter().any(|protection| protection.templates.contains(&template))
+}
+
+/// Returns the protections in the result of a template.
+pub(super) fn of(template: &str) -> impl Iterator<Item = &'static Protection> {
+    PROTECTIONS.iter().filter(move |protection| protection.templates[0] == template)
+}
+
+impl Protection {
+    pub(super) fn is_lost(&self, built_in_result: &str, result: &str) -> bool {
+        result.matches(self.text).count() < built_in_result.matches(self.text).count()
+    }
+}

@@ -1,0 +1,35 @@
+# --- install.sh --backup ---------------------------------------------------------------------------------------------
+# Owns the steps of `rancher-gen restore`.
+
+backup_action() { # ACTION OPERANDS
+    local told
+    if ! live; then die "--backup is for the running host, without --root"; fi
+    right_host
+    if [ "${1-}" = stop ]; then stop_clients "${@:2}" && return; fi
+    if [ "${1-}" = resume ]; then resume_backups "${@:2}" && return; fi
+    [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
+    case $1/$# in
+    list/2) load_secrets && list_backups "$2" ;;
+    stage/3) stage_backup "$2" "$3" ;;
+    aside/2) report_aside "$2" ;;
+    receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
+    freeze/2) load_secrets && make_last_dump "$2" ;;
+    begin/2) begin_restore "$2" ;;
+    end/2) end_restore "$2" ;;
+    replace/3 | load/3)
+        if [ -n "$DRY" ]; then return; fi
+        load_secrets
+        pause_jobs
+        # The weekly check uses the same folders.
+        is_staged "$2" "$3" || die "the scratch copy of $2 is gone, and its data was not changed"
+        if [ "$1" = load ]; then load_backup "$2"; else replace_data "$2"; fi
+        ;;
+    *) usage ;;
+    esac
+}
+
+backup_option() { # WORDS
+    local words=()
+    read -ra words <<<"$1"
+    backup_action ${words[@]+"${words[@]}"}
+}

@@ -1,0 +1,32 @@
+# --- install.sh --record ---------------------------------------------------------------------------------------------
+# Owns the lines that `rancher-gen deploy` sends.
+
+# Lines on standard input: `cluster JSON`, `history JSON`, `rerun JOB`, `forget-data FOLDER`, `build IMAGE BUILD [REGISTRY-DIGEST]`,
+# `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`, `keep-builds BUILDS` and `images NAMES`.
+# The last line can be `unlock`. A first boot sends `expect FOLDER`.
+write_records() {
+    local key value
+    while read -r key value; do
+        case $key in
+        cluster) write_cluster_record "$value" ;;
+        history) write_history "$value" ;;
+        expect) record_expected "$value" ;;
+        forget-data) forget_identity "$value" ;;
+        rerun) record_rerun "$value" ;;
+        build) record_pin "$value" ;;
+        backup-terms) record_terms "${value%% *}" "${value#* }" ;;
+        installed)
+            keep_record
+            record_identities
+            forget_restores
+            keep_running_builds
+            # An installation that has failed leaves none, although its services can recover.
+            if ! has_running_builds; then record_running_builds; fi
+            ;;
+        keep-builds) drop_builds "$value" ;;
+        images) remove_old_images "$value" ;;
+        complete) forget_unused_data ;;
+        unlock) change_lock release_lock && report unlocked true ;;
+        esac
+    done
+}

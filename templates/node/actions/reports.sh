@@ -1,0 +1,99 @@
+# --- install.sh --status, --inspect and --problems -------------------------------------------------------------------
+# Owns the order of their reports.
+
+report_state() {
+    if ! live; then die "this action is for the running host, without --root"; fi
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers names)
+    report_cluster_record
+    report_machine
+    report_data
+    report_lost_data
+    report_restores
+    report_retention
+    report_builds
+    if ! is_installed; then return; fi
+    report installed true
+    # A node that rancher-gen 0.1 installed has units and no record.
+    if was_healthy || ! has_node_record; then report was-healthy true; fi
+    report_history
+    report_services
+}
+
+report_services() {
+    report_jobs
+    report_stand_ins
+    report_gates
+    report_health >/dev/null
+}
+
+# Reports the images that run, and when the certificates expire.
+report_details() {
+    local name started path
+    for name in $(present_containers); do
+        if ! has_looked_at "$name" && { docker_is_stopped || ! can_ask_docker; }; then break; fi
+        facts_of "$name" || continue
+        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
+    done
+    if [ "$ACTION" = status ]; then report_crashes; fi
+    report_kubernetes_details
+    for path in "$CERTIFICATES"/*/tls.crt; do
+        [ -e "$path" ] || continue
+        started=$(x509 -noout -enddate -in "$path" 2>/dev/null) || continue
+        path=${path%/*}
+        report_row certificates "${path##*/}" "$(date -ud "${started#*=}" +%F)"
+        check_expiry "${path##*/}" "${started#*=}"
+    done
+}
+
+inspect_all() {
+    local name
+    refuse_missing_disk_of_docker
+    report_targets
+    report_active
+    report_reboot_need
+    report_acme
+    report_state
+    report_empty_data
+    report_tunnel
+    report_versions
+    if is_installed; then check_promises; fi
+    install_all
+    report_new_secrets
+    report_kubernetes
+    # Nothing but the firewall changes before the confirmation.
+    if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
+    # shellcheck disable=SC2046,SC2086
+    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
+    if [ -z "$STILL" ]; then report_details; fi
+    if [ -d "$ETC/files" ] && ! docker_is_stopped && engine_answers; then
+        for name in $(waiting_for_restart); do report_text outdated "$name"; done
+    fi
+}
+
+# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem` and `undecided`.
+list_problems() {
+    local number
+    if ! live; then die "--problems is for the running host, without --root"; fi
+    ACTION=status
+    # shellcheck disable=SC2046
+    docker_is_stopped || look_at $(installed_containers names)
+    report_services
+    report_details
+    report_acme
+    run_checks
+    if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
+    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
+    printf %s "$PROBLEM_LINES"
+}
+
+status_all() {
+    # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
+    if [ -z "$HOLDER" ]; then right_environment; fi
+    report_state
+    report_details
+    report_installed_secrets
+    report_acme
+    run_checks
+    report_kubernetes
+}

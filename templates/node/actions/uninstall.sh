@@ -1,0 +1,77 @@
+# --- uninstalling ---------------------------------------------------------------------------------------------------
+# Owns the removal of units, containers, networks and files. Data stays.
+
+# Takes the node's name from what is installed, and refuses another node's folder.
+installed_here() {
+    local installed
+    if [ -n "$ENVIRONMENT" ]; then right_environment; fi
+    if installed=$(recorded_node); then
+        if [ "$installed" != "$NODE" ] && [ -z "$ANY_HOST" ]; then
+            die "this host is $installed, and this folder is of $NODE. To uninstall $installed: $KEPT_INSTALLER --uninstall"
+        fi
+        NODE=$installed
+    else
+        right_host
+    fi
+}
+
+uninstall_all() {
+    local target kept=() folders=()
+    if ! has_list; then say "$NODE: nothing is installed here" && return; fi
+    if live; then installed_here; fi
+    ! has_empty_list || die "the list of installed files in $STATE is empty, so nothing tells which files to remove. Run install.sh --accept edited-files, and then --uninstall"
+    # Docker would start the containers later, without the firewall.
+    if live && has_engine && command -v docker >/dev/null && ! engine_answers; then
+        die "Docker is down, so its containers cannot be removed, and nothing was changed. Run \`systemctl start docker\`, or remove Docker's package"
+    fi
+    mapfile -t folders < <(listed_folders)
+    say "$NODE: units"
+    retire_processes all
+    # Targets first: they stop what they started.
+    for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done
+    if live && has_engine; then
+        end_stand_ins
+        remove_one_offs
+        remove_started
+        remove_network
+    fi
+    if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
+    say "$NODE: files"
+    while IFS= read -r target; do
+        if [ "$target" = "$DAEMON" ] && [ -e "$ROOT$target" ] && ! ours "$target"; then continue; fi
+        if [ ! -e "$ROOT$target" ] || ours "$target" || ! refuses edited-files; then
+            take_away "$target"
+        else
+            say "  keep $target: it was edited"
+            kept+=("$(list_lines | grep -F "  $target")")
+        fi
+    done < <(listed)
+    if [ -n "$DRY" ]; then return; fi
+    remove_fences
+    if live; then
+        run systemctl daemon-reload
+        reset_failed_units 'rancher-gen-*'
+        remove_account_key
+        forget_alerts
+        drop_builds ''
+    fi
+    forget_records
+    remove_secret_files
+    remove_certificates ''
+    if [ -n "${kept[*]-}" ]; then
+        write_list "${kept[@]}" ${folders[@]+"${folders[@]}"} # never empty
+        forget_originals
+        take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
+        die "some files were edited and are still there; --accept edited-files removes them"
+    fi
+    forget_list
+    forget_originals
+    if live; then forget_updates; fi
+    # A hand-back that fails is run again from this folder.
+    if live && [ "$ACTION" = uninstall ]; then
+        forget_folder
+        forget_take_over
+    fi
+    take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
+    say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
+}

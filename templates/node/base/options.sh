@@ -1,0 +1,68 @@
+# --- the options -----------------------------------------------------------------------------------------------------
+# Owns the command line.
+
+ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
+JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
+# DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
+DRY_RUN='' DRY=''
+
+usage() {
+    sed -n '/^# For .rancher-gen deploy/q; s/^#   //p' "$HERE/install.sh" >&2
+    exit 2
+}
+
+choose_action() { # OPTION, and the arguments after it
+    local row=${ACTIONS[${1#--}]-}
+    if [[ -z $row || $1 == --install ]] || [ "$#" -le "${row%% *}" ]; then usage; fi
+    ACTION=${1#--} OPERANDS=("${@:2:${row%% *}}")
+    if [[ $row == *' reads'* ]]; then DRY=yes; fi
+}
+
+read_options() { # ARGUMENTS
+    while [ "$#" -gt 0 ]; do
+        case $1 in
+        --reboot-need) REBOOT_NEED=yes ;;
+        --hold | --skip-jobs) JOB_OPTION=${1#--} ;;
+        --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
+        --keep) KEPT+=" ${2-}" && shift ;;
+        --leave) LEFT+=" ${2-}" && shift ;;
+        --copy) COPY=${2-} && shift ;;
+        --found) START=found ;;
+        --rejoin) START=rejoin RESTORING=yes ;;
+        --restore) START=restore RESTORING=yes SNAPSHOT=${2-} && shift ;;
+        --restoring) RESTORING=yes ;;
+        --no-wait) NO_WAIT=yes ;;
+        --result) WITH_RESULT=yes ;;
+        --holder) HOLDER=${2-} && shift ;;
+        --lease) LEASE=${2:-none} && shift ;;
+        --dry-run) DRY_RUN=yes DRY=yes ;;
+        --diff) DIFF=yes ;;
+        --secrets)
+            if [ ! -f "${2-}" ] || [ ! -r "$2" ]; then die "--secrets needs a file that can be read"; fi
+            NEW_SECRETS=$(readlink -f "$2")
+            shift
+            ;;
+        --mode) MODE=${2:-none} && shift ;;
+        --way-back) WAY_BACK=${2:-none} && shift ;;
+        --no-way-back) WAY_BACK='' ;;
+        --accept) add_accepted "${2-}" && shift ;;
+        --force) FORCE=yes ;;
+        --any-host) ANY_HOST=yes ;;
+        --root)
+            ROOT=$(cd "${2:-none}" && pwd) || die "--root needs a folder that is there"
+            shift
+            ;;
+        --?*) choose_action "$@" && shift "${#OPERANDS[@]}" ;;
+        *) usage ;;
+        esac
+        shift || usage
+    done
+    case $WAY_BACK$LEASE in *[!0-9]*) usage ;; esac
+    if [ "$ROOT" = / ]; then ROOT=; fi
+    if [ -n "$ROOT" ] && [ -n "$NEW_SECRETS" ]; then die "--secrets is for the running host, without --root"; fi
+}
+
+is_left() { [[ "$LEFT " == *" $1 "* ]]; } # SERVICE
+
+# Succeeds for the actions that tell people about the node. They report what they can without Docker.
+is_report() { [[ $ACTION == health || $ACTION/$HOLDER == status/ ]]; }

@@ -1,0 +1,35 @@
+# --- problems --------------------------------------------------------------------------------------------------------
+# Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
+
+PROBLEM_LINES=''
+
+# KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
+problem() { # KIND NAME TEXT
+    report_row problems "$@"
+    PROBLEM_LINES+="problem$TAB$1$TAB$2$TAB$3"$'\n'
+}
+
+# An open problem neither ends nor counts again.
+undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
+
+# In a reason, the output of other programs follows the first colon.
+service_problem() { # NAME REASON
+    local reason=${2%%:*}
+    problem service "$1" "$1 is not healthy: ${reason%%. *}"
+}
+
+# An event is an alert for so many seconds, so that three rounds of the watcher see it. `status` shows it for a day.
+ALERT_SECONDS=600 WARNING_SECONDS=86400
+
+# The text ends with the command, which the watcher repeats as the next step.
+broken_promise() { problem "$1" "$2" "$3. $4: $5"; } # KIND NAME "PROBLEM. CONSEQUENCE" ADVICE COMMAND
+
+past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
+    if [ "$1" -lt "$ALERT_SECONDS" ]; then
+        broken_promise "${@:2}"
+    elif [ "$1" -lt "$WARNING_SECONDS" ]; then
+        report_row problems "$2" "$3" "$4. $5: $6"
+    fi
+}
+
+operator_command() { echo "rancher-gen $1 FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}${2:+ $2}"; } # SUBCOMMAND [WORDS]

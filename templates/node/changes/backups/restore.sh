@@ -1,0 +1,127 @@
+# --- backups, and their restore. The present data is set aside, and never deleted ------------------------------------
+# Owns the calls of backup.sh, and the exchange of the folders.
+
+# Sets `told` of the caller to the output without the notes, which it passes on if the call succeeds.
+call_backup() { # SUBJECT, WORDS for backup.sh
+    local code=0 note settings=(LC_ALL=C "OTHER_STORAGE=$(other_storage)" "PINNED_IMAGE=${PINNED_IMAGE-}")
+    if accepts backup-differs; then settings+=(ACCEPTS_DIFFERENCES=yes); fi
+    if accepts failed-statements; then settings+=(LENIENT=yes); fi
+    waiting_for "$1" '' change_quietly run_with_secrets env "${settings[@]}" bash "$HERE/backup.sh" "${@:2}" || code=$? # never empty
+    told=$(printf %s "$told" | without_secrets | sed 's/backup\.sh: //g')
+    if [ "$code" != 0 ]; then return "$code"; fi
+    while IFS= read -rd '' note; do say "  note: $note"; done < <(notes_in <<<"$told")
+}
+
+# Prints each line `note: …` with the indented lines after it, and a NUL character.
+notes_in() {
+    local line note=''
+    while IFS= read -r line || { [ -z "$note" ] || printf '%s\0' "$note"; false; }; do
+        if [[ -n $note && $line == '    '* ]]; then note+=$'\n'$line && continue; fi
+        [ -z "$note" ] || printf '%s\0' "$note"
+        if [[ $line == 'note: '* ]]; then note=${line#note: }; else note=''; fi
+    done
+}
+
+list_backups() { # SERVICE
+    local told time id data bytes cluster term number node machine fields
+    if ! command -v restic >/dev/null; then
+        if [ -n "$DRY" ]; then report pull true && return; fi
+        install_packages
+    fi
+    restic_is_usable
+    told=$(run_with_secrets env "OTHER_STORAGE=$(other_storage)" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) ||
+        die "$(why_not_listed "$1" "$(printf %s "$told" | without_secrets)")"
+    while read -r time id data bytes _ _ cluster term number node machine _; do
+        fields="\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes"
+        if is_ahead "$time"; then fields+=',"is-ahead":true'; fi
+        if [ "${number:-0}" != 0 ]; then
+            fields+=",\"cluster\":$(json "$cluster"),\"term\":$term,\"number\":$number,\"node\":$(json "$node"),\"machine\":$(json "$machine")"
+        fi
+        report_item snapshots "{$fields}"
+    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
+}
+
+why_not_listed() { # SERVICE MESSAGES
+    local remedy='Check the server and its login'
+    case $2 in
+    *'wrong password'*) remedy='BACKUP_PASSWORD does not open them' ;;
+    *'does not exist'* | *'no such file'*)
+        remedy='Its repository does not exist. Either it has had no backup yet, or the service, the cluster or its environment has a new name: then rename that folder in the storage'
+        ;;
+    esac
+    if [ -n "$(other_storage)" ]; then remedy+='. --from-secrets passes the secrets of the other environment'; fi
+    echo "the backups of $1 cannot be listed. $remedy. restic says:"
+    grep -v '^Is there a repository' <<<"$2" | sed 's/^/  /'
+}
+
+stage_backup() { # SERVICE CHOICE
+    local told name image build PINNED_IMAGE=''
+    prepare
+    name=$(backup_setting "$HERE" "$1" CONTAINER)
+    if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
+    if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
+        PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build
+    fi
+    prepare_choice "$1" "$2"
+    call_backup "the scratch copy of $1" stage "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+    record_choice "$1" "$2"
+}
+
+replace_data() { # SERVICE
+    local at folder folders path paths=() aside told
+    mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
+    with_installed_clients remember_addresses
+    for folder in "${folders[@]}"; do # never empty
+        [[ $folder == /* ]] || docker_has volume "$folder" || run docker volume create --name "$folder"
+        stop_writers "$folder"
+        path=$(path_of "$folder") || exit 1
+        paths+=("$(readlink -m "$path")")
+    done
+    begin_restore "$1"
+    forget_staged "$1"
+    for at in "${!folders[@]}"; do
+        path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)
+        while [ -e "$aside" ]; do aside+=+; done
+        record_aside "$1" "${folders[at]}" "$(if is_empty "$path"; then echo -; else echo "$aside"; fi)"
+        waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(scratch_folder "$1" "$at")" "$aside" ||
+            die "$path cannot be replaced: $told"
+        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it. \`restore --undo\` brings it back"; fi
+        [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
+        forget_identity "${folders[at]}"
+        record_received "$1" "${folders[at]}"
+    done
+    forget_scratch "$1"
+    report changed true
+}
+
+load_backup() { # SERVICE
+    local told
+    call_backup "$1 to load its dump" load "$1" </dev/null
+    case $? in
+    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back" ;;
+    3) ;;
+    *) die "$told" ;;
+    esac
+}
+
+refuse_unfinished_restores() {
+    local service
+    # `rancher-gen deploy` decides from the report.
+    if ! live || ! has_backup_records || [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
+    for service in $(unfinished_restores); do
+        is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
+        end_restore "$service"
+    done
+}
+
+# The node can have the only copy of the password that the repositories know.
+backups_stay_readable() {
+    local service
+    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
+    for service in $(services_with last); do
+        if [ ! -e "$HERE/backups/$service" ] || run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
+        refuses backup-password || continue
+        die "the new BACKUP_PASSWORD does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
+To replace the password anyway, add: --accept backup-password"
+    done
+}

@@ -1,0 +1,74 @@
+# --- the stops before a restore or an upgrade ---------------------------------------------------------------------------
+# Owns the stop of the clients and of the writers, and the last dump of a database whose version changes.
+
+# A client that waits for a migration is removed, because the units start a held container that exists, also at boot.
+stop_clients() { # NAMES
+    local name
+    pause_jobs
+    for name; do
+        exists_here "$name" || continue
+        if is_process "$name"; then
+            control_users stop "$(process_setting "$ETC" "$name" unit)"
+        elif has_line "$(wait_list | cut -f1)" "$name"; then
+            # shellcheck disable=SC2046
+            write_hold "$name" $(on_hold)
+            remove_container "$name"
+        else
+            control_users stop "$name"
+        fi
+    done
+}
+
+# After a failed restore, the other jobs stay paused, because they can use the data. It reports what does not run.
+resume_backups() { # NAMES of containers and processes
+    local name
+    for name in $(paused_jobs); do
+        if [[ $name =~ ^(check-)?backup-(.+) && -d $ETC/backups/${BASH_REMATCH[2]} ]] && change systemctl start "rancher-gen-job@$name.timer"; then
+            forget_paused_job "$name"
+        else
+            report_text paused "$name"
+        fi
+    done
+    for name; do
+        if is_process "$name"; then
+            unit_is_active "$(process_setting "$ETC" "$name" unit)" || report_text stopped "$name"
+        elif ! facts_of "$name" || [ "${FACT[running]}" != true ]; then
+            report_text stopped "$name"
+        fi
+    done
+}
+
+# From here until the next installation, nothing starts the writers of a folder, also at boot.
+stop_writers() { # FOLDER|VOLUME
+    local path users
+    { path=$(path_of "$1") && users=$(users_of "$path"); } || exit 1
+    fence "$1"
+    # shellcheck disable=SC2046
+    if [ -n "$users" ]; then control_users stop $(users_of "$path"); fi
+}
+
+make_last_dump() { # SERVICE
+    local folder told
+    [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
+    # An installer of 0.1.3 starts the service again, and leaves that dump.
+    if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
+    with_installed_clients remember_addresses
+    while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
+    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+}
+
+# The last dump has all writes only as long as the service cannot start. So this comes before the fences go.
+end_upgrades() {
+    local service
+    has_backup_records || return 0
+    # A killed backup.sh has left its server on the data.
+    for service in $(services_with scratch/on-real-data); do
+        attempt docker stop -t 900 "rancher-gen-scratch.$service"
+        attempt docker rm -f "rancher-gen-scratch.$service"
+        forget_scratch "$service"
+    done
+    for service in $(services_with final); do
+        if [ "$(chosen_backup "$service")" = upgrade ]; then end_restore "$service"; fi
+        forget_last_dump "$service"
+    done
+}

@@ -1,0 +1,26 @@
+# --- the firewall ----------------------------------------------------------------------------------------------------
+# Owns the calls of firewall.sh that load it.
+
+# Succeeds if rules have to be loaded: they are new, or an interrupted run did not come so far.
+firewall_changes() {
+    if [ -z "$WAY_BACK" ] && waits_for_confirmation; then return 0; fi
+    if ! live || [ ! -e "$HERE/iptables/firewall.sh" ]; then return 1; fi
+    if [ -n "$NEW_RULES" ] || ! bash "$FIREWALL" status >/dev/null 2>&1; then return 0; fi
+    has_unloaded_rules
+}
+
+load_firewall() {
+    local words=() told
+    if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
+    say "  firewall.sh load ${words[*]-}"
+    # Its message about the confirmation would leave out the containers.
+    told=$(change bash "$FIREWALL" load ${words[@]+"${words[@]}"} 2>&1) || die "the firewall could not be loaded: $told"
+    mark_rules_loaded
+}
+
+remind() { # [SECONDS]: until the old rules come back
+    store_options
+    report next '"confirm"'
+    report changed true
+    say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
+}

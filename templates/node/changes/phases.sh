@@ -1,0 +1,229 @@
+# --- the phases of an installation ----------------------------------------------------------------------------------
+# Owns the steps of each phase. `install_all` has the order of the phases, and these variables:
+#
+#   firewall   set if the rules of the firewall change
+#   names      the containers that this folder starts
+#   before     their snapshot from before the change
+
+refuse_wrong_data() {
+    refuse_old_data
+    refuse_lost_data
+    refuse_unfinished_restores
+}
+
+# Marks the node with its environment, and tells what will change. Sets `firewall`.
+announce_installation() {
+    record_environment
+    if [ -n "$DIFF" ]; then show_differences; fi
+    if live; then
+        tell_ufw
+        tell_large_mtu
+        announce_mode_change
+    fi
+    if firewall_changes; then firewall=yes; fi
+    if [ -n "$firewall" ] || waits_for_confirmation; then report firewall true && report changed true; fi
+}
+
+# Loads new rules that need a confirmation, and succeeds if the run ends here. A dry run goes on, to show the rest.
+stops_for_confirmation() {
+    if [ -n "$firewall" ] && [ -n "$WAY_BACK" ]; then
+        if [ "$ACTION" = confirm ] && [ -z "$DRY" ]; then
+            die "the firewall of this folder is not loaded, so it cannot be confirmed. Run $HERE/install.sh first"
+        fi
+        install_files firewall
+        load_firewall
+        if [ -z "$DRY" ]; then
+            keep_folder first
+            remind "$WAY_BACK"
+            return 0
+        fi
+        say "$NODE: after install.sh --confirm"
+    elif waits_for_confirmation && [ -n "$WAY_BACK" ] && [ -z "$DRY" ]; then
+        remind
+        return 0
+    fi
+    return 1
+}
+
+# A reboot starts the services of the installed files. So holds and claims come before the files, and fences go after them.
+update_files() {
+    before_files_change
+    if live; then record_data; fi
+    if changed || takes_over_now || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
+        install_the_rest
+    else
+        STILL=yes
+    fi
+    after_files_changed
+    remove_fences
+}
+
+# With --root, nothing starts.
+finish_image() {
+    enable_processes
+    mark_finished
+    if [ -n "$STILL" ]; then say "$NODE: nothing to do"; else say "$NODE: done"; fi
+    still_to_do
+}
+
+# Sets `names` and `before`.
+# shellcheck disable=SC2086
+note_state_before_change() {
+    keep_record
+    # Its repair can have been among the files.
+    if [ -n "$COMPOSE" ] && ! engine_answers; then start_engine; fi
+    names=$(started_containers)
+    # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
+    if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
+    before=$(snapshot $names)
+    expect_replacements
+}
+
+provide_for_services() {
+    remember_addresses
+    set_sysctls
+    create_folders
+    give_volumes
+    install_certificates
+    prepare_acme
+    start_alerts
+    use_pinned_builds
+}
+
+change_services() {
+    if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
+    # shellcheck disable=SC2086
+    if [ -z "$DRY" ]; then correct_listed_states $names; fi
+    change_containers
+    change_processes late
+    enable_processes
+    if [ -z "$STILL" ]; then report changed true; fi
+}
+
+# It ends the run if a service does not become healthy.
+await_services() {
+    finish_unless_replacing
+    forget_stopped_users
+    remove_secret_files
+    restart_broken
+    # shellcheck disable=SC2086
+    wait_until_healthy $PROCESSES $names
+    # The unit that has replaced the last container can need a moment to end.
+    mark_finished
+}
+
+settle_healthy_version() {
+    local after
+    forget_addresses
+    end_stand_ins
+    remove_old_assets
+    finish_kubernetes
+    record_identities
+    keep_running_builds
+    check_pinned_builds
+    record_running_builds
+    forget_cut_transfer
+    # shellcheck disable=SC2086
+    after=$(snapshot $names)
+    if [[ -z $STILL && -n $COMPOSE ]] && ! keeps_networks; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
+    # Do not mark this version as healthy while containers still use the old files.
+    if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
+    announce_end "$before" "$after"
+    record_restarts
+}
+
+announce_end() { # SNAPSHOTS from before and after the change
+    local line started=''
+    while read -r line; do has_line "$1" "$line" || started+=${started:+ }${line%% *}; done <<<"$2"
+    if [ -n "$started" ]; then
+        report changed true
+        say "$NODE: done. Containers that were started: $started"
+    elif [ -n "$STILL" ]; then
+        say "$NODE: nothing to do"
+    else
+        say "$NODE: done"
+    fi
+}
+
+# Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
+tell_log_driver() {
+    local driver
+    # A deployment shows this with the plan that first brings such containers.
+    if [ -n "$HOLDER" ] && { [ -z "$DRY" ] || logs_to_files "$ETC"; }; then return; fi
+    engine_answers || return 0
+    driver=$(docker_setting LoggingDriver)
+    case $driver in '' | json-file) return ;; esac
+    if logs_to_files "$HERE"; then
+        say "  note: Docker sends logs to $driver here, and these containers write files instead. To keep $driver, write \`logging: {}\` at the top of the topology file"
+    fi
+}
+
+# Files, units and, where nobody has to confirm it, the firewall.
+install_the_rest() {
+    local target
+    retire_processes
+    for target in ${DROP[@]+"${DROP[@]}"}; do
+        case $target in
+        "$UNITS"/*/* | "$UNITS"/rancher-gen-run@*) ;;
+        "$UNITS"/*) has_original "$target" || retire "${target##*/}" ;;
+        "$FIREWALL") if live; then run bash "$FIREWALL" stop; fi ;;
+        esac
+    done
+    install_files
+    install_secrets
+    if live && has_engine; then tell_log_driver; fi
+    say "$NODE: units"
+    if live; then
+        if reloads_units; then run systemctl daemon-reload; fi
+        if [ -z "$WAY_BACK" ] && firewall_changes; then load_firewall; fi
+    fi
+    enable_units
+    record_node
+}
+
+still_to_do() {
+    local path
+    jobs_to_do
+    acme_to_do
+    if [ -n "$AWAITING" ]; then
+        has_restarts || report next '"quorum"'
+        echo "  still to do: install the other members of the quorum, then run this again. Not healthy yet:$AWAITING"
+    fi
+    if ! live && grep -Eqs "^(secret|variable|template)$TAB" "$HERE"/processes/*/settings; then
+        say "  still to do: run install.sh on the started node, to give the host processes their secrets"
+    fi
+    if [[ "${PUT[*]-} " == *"$TAB$DAEMON "* ]]; then
+        if live; then
+            say "  still to do: systemctl restart docker, which reads $DAEMON and restarts the containers"
+        else
+            say "  still to do: see that the image has Docker 28.2 or later, because earlier ones do not start with $DAEMON"
+        fi
+    fi
+    if live; then
+        print_firewall_notice
+    else
+        absent_files | while IFS= read -r path; do say "  still to do: put $path there before this node starts"; done
+    fi
+}
+
+prepare() {
+    if live; then right_host; fi
+    choose_mode
+    plan
+    report_differences
+    units_are_whole
+    if check_neighbours; then
+        check_ports
+        needed
+        provide_assets
+        return
+    fi
+    check_ports
+    # This installs or starts Docker.
+    needed
+    if ! check_neighbours && [ -n "$TAKES_OVER" ]; then
+        [ -n "$DRY" ] || die "Docker does not answer, so the containers of $TAKES_OVER cannot be taken over. To start it: systemctl start docker"
+        say "  note: Docker does not answer, so it is unknown which containers of $TAKES_OVER the take-over stops"
+    fi
+    provide_assets
+}

@@ -1,0 +1,41 @@
+# --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
+# Owns the calls of acme.sh, and the check of lego.
+
+# Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
+lego_is_usable() {
+    local remedy="Put lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or give the listener a \`certificate-secret\`"
+    if [ -z "$(new_acme)" ]; then return; fi
+    if command -v lego >/dev/null 2>&1; then
+        [[ $(lego --help 2>&1) == *--http.webroot* ]] || die "$(command -v lego) is not lego 4, which the certificates need. $remedy"
+    elif ! command -v apt-get >/dev/null 2>&1; then
+        die "the certificates need lego, and this system has no package of it. $remedy"
+    fi
+}
+
+# A reload of HAProxy needs the placeholders of new domains.
+prepare_acme() {
+    if [ -z "$(new_acme)" ]; then remove_account_key && return; fi
+    change bash "$ACME" prepare || die "the placeholders of the certificates cannot be written"
+}
+
+# The other proxies answer every challenge for this key, so it would still get certificates.
+remove_account_key() {
+    if [ -e /etc/haproxy/acme/account.key ]; then run rm -f /etc/haproxy/acme/account.{key,map}; fi
+}
+
+acme_action() { # export-key|import-key|order
+    local key
+    case $1 in
+    export-key) key=$(change bash "$ACME" "$1") && report acme-key "$(json "$key")" ;;
+    import-key) change bash "$ACME" "$1" ;;
+    order) { change bash "$ACME" "$1" || [ "$?" = 3 ]; } && report_acme ;;
+    *) usage ;;
+    esac || die "this failed: $ACME $1"
+}
+
+# A deployment orders the certificates itself.
+acme_to_do() {
+    if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
+        say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
+    fi
+}

@@ -1,0 +1,82 @@
+# --- the promise about the data -----------------------------------------------------------------------------------------
+# Owns the problems of services that lack their recorded data, or run on other data.
+
+check_data() {
+    local service folder path state hidden='' mount
+    if ! has_used_data || ! has_identities; then return; fi
+    if has_engine && mount=$(missing_mount_of_docker); then
+        broken_promise data docker "$mount is not mounted, so Docker lacks its containers and volumes. It does not start without them" \
+            'Attach the disk, and run there' "mount $mount"
+        return
+    fi
+    # shellcheck disable=SC2046
+    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $(installed_containers names)); fi
+    while IFS=$TAB read -r service folder; do
+        if ! recorded_identity "$folder" >/dev/null || ! path=$(path_if_known "$folder"); then continue; fi
+        state=$(state_of_data "$folder" "$path")
+        # A container can have the only copy of some writes. No advice may replace that, so it comes first.
+        check_containers "$service" "$folder" "$state" "$hidden" || continue
+        check_folder "$service" "$folder" "$state" "$path"
+    done < <(used_data)
+}
+
+# Fails if it has reported a problem.
+check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
+    local name folder view place code=0
+    while IFS=$TAB read -r name folder view; do
+        if [ "$folder" != "$2" ] || [ "$(service_of "$name")" != "$1" ]; then continue; fi
+        place=$(place_of "$2")
+        if [ "$3" = recorded ]; then
+            broken_promise mount "$name" "$name does not see the data in $place, because it started before that folder was there. It gets no backup, and a restart hides its writes so far" \
+                "Copy any that you need from $view, and then run there" "docker restart $name"
+        elif [ "$3" != unmounted ] && ! is_empty "$view"; then
+            broken_promise mount "$name" "$name still has its data, but that is no longer the folder in $place. It gets no backup, and a restart would take that data away" \
+                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data"
+        else
+            continue
+        fi
+        code=1
+    done < <(printf '%s\n' "$4")
+    return "$code"
+}
+
+check_folder() { # SERVICE FOLDER STATE PATH
+    local mount place next_step
+    if [ "$3" = recorded ]; then return; fi
+    place=$(place_of "$2")
+    if [ -e "$ETC/backups/$1" ]; then
+        next_step=('If no disk has it, restore it' "$(operator_command restore "$1")")
+    else
+        next_step=('Put the data back there. Or give up this one folder, and start with it empty' "$(operator_command deploy "--leave $1")")
+    fi
+    case $3/$(need_for "$1" "$2") in
+    unmounted/*)
+        mount=$(missing_mount_of "$4")
+        broken_promise data "$1" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
+            'Attach the disk, and run there' "mount $mount"
+        ;;
+    empty/own) broken_promise data "$1" "the data of $1 in $place is gone. It does not start without it, and gets no backup" "${next_step[@]}" ;; # never empty
+    empty/) broken_promise data "$1" "the data of $1 in $place is gone. Nothing keeps it from starting empty" "${next_step[@]}" ;; # never empty
+    empty/member)
+        broken_promise data "$1" "the data of $1 in $place is gone. This member does not start without it" \
+            'To start it with a copy from the other members' "$(operator_command deploy)"
+        ;;
+    replaced/own)
+        # The installation records the new folder.
+        if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
+        if [ -e "$ETC/backups/$1" ]; then
+            next_step[0]='If that folder is right, deploy again. Otherwise restore the data'
+        else
+            next_step=('Put the right data there, or keep this folder' "$(operator_command deploy)")
+        fi
+        broken_promise data "$1" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" "${next_step[@]}" # never empty
+        ;;
+    esac
+}
+
+# Each call of Docker would wait for that disk too.
+refuse_missing_disk_of_docker() {
+    local mount
+    if ! live || ! has_engine || ! has_identities || ! mount=$(missing_mount_of_docker); then return 0; fi
+    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: mount $mount"
+}

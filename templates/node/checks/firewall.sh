@@ -1,0 +1,39 @@
+# --- the firewall, and the rules of Docker ---------------------------------------------------------------------------
+# Owns their checks.
+
+check_firewall() {
+    local line fault='' repaired now
+    if [ ! -e "$FIREWALL" ]; then return; fi
+    while IFS= read -r line; do
+        case $line in
+        IPv?': loaded') ;;
+        IPv?': not loaded') fault='the firewall is not loaded' ;;
+        IPv?:*) : "${fault:=another program has changed the firewall}" ;;
+        *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
+        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
+        esac
+    done < <(bash "$FIREWALL" status 2>/dev/null)
+    if [ -n "$fault" ]; then
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
+    fi
+    if repaired=$(time_of_firewall_repair); then
+        printf -v now '%(%s)T' -1
+        past_event "$((now - repaired))" gap firewall \
+            "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
+            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"
+    fi
+}
+
+# Only a start of Docker writes its chains, and that restarts the containers. So nothing here repairs them.
+check_docker_rules() {
+    has_engine || return 0
+    has_docker_rules
+    case $? in
+    0) return ;;
+    2) undecided docker - && return ;;
+    esac
+    docker_uses_iptables || return 0
+    broken_promise docker - "the iptables rules of Docker are gone. Containers can fail to connect out, to get their clients, and to start" \
+        'To write them again, which restarts the containers, run there' 'systemctl restart docker'
+}

@@ -1,0 +1,28 @@
+# --- the machine -----------------------------------------------------------------------------------------------------
+# Owns the facts that tell this machine from others, whatever its name and address are.
+
+# Clones can share the first file, and some machines lack the second. machine-id(5) asks programs not to publish the id itself.
+MACHINE_ID=/etc/machine-id
+PRODUCT_ID=/sys/class/dmi/id/product_uuid
+
+report_machine() {
+    local ids address name
+    if name=$(installed_topology); then report topology "$(json "$name")"; fi
+    ids=$(cat "$MACHINE_ID" "$PRODUCT_ID" 2>/dev/null)
+    # Linux before 4.17 prints the UUID in capitals.
+    if [ -n "$ids" ]; then ids=$(digest_of rancher-gen "${ids,,}") && report machine "\"${ids:0:16}\""; fi
+    report architecture "$(json "$(uname -m)")"
+    while read -r _ _ _ address _; do
+        if [[ $address != 127.* ]]; then report_text addresses "${address%/*}"; fi
+    done < <(ip -o -4 address show 2>/dev/null)
+    if address=$(installed_address); then report installed-address "\"$address\""; fi
+}
+
+# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
+needs_reboot() {
+    if is_reboot_due || [ -e /run/reboot-required ]; then return 0; fi
+    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
+    [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
+}
+
+report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }

@@ -1,0 +1,42 @@
+# --- the start -------------------------------------------------------------------------------------------------------
+# Owns the order of a run.
+
+main() { # ARGUMENTS
+    local function
+    export LC_ALL=C
+    umask 022
+    PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    # The run can end inside a command whose output is redirected, so `on_exit` needs copies. No background process may keep them.
+    exec 4>&1 5>&2
+    trap on_exit EXIT
+    read_options "$@"
+    read_settings
+    if live; then respect_lock; fi
+    if live && [ -z "$DRY" ]; then lock_installer; fi
+    note_interruption
+    read -r _ function _ <<<"${ACTIONS[$ACTION]}"
+    "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
+}
+
+on_exit() {
+    if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
+    if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
+    if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
+    if explain_doubt install.sh; then report error "$(json "$DOUBT")"; fi
+    if [ -n "$WITH_RESULT" ]; then print_result; fi
+    if [ -n "${DOUBT-}" ]; then exit 1; fi
+}
+
+# Performs a quick action, and ends the run. With Kubernetes, each action needs the later parts.
+end_if_quick() { # ARGUMENTS
+    local argument has_quick_option=''
+    if [ -e "$HERE/kubernetes.conf" ] || [ -e "$ETC/kubernetes.conf" ]; then return; fi
+    for argument; do
+        if [[ $argument =~ ^--([a-z-]+)$ && ${ACTIONS[${BASH_REMATCH[1]}]-} == *quick ]]; then has_quick_option=yes; fi
+    done
+    # The last action counts, and an operand can look like one.
+    if [ -n "$has_quick_option" ] && (read_options "$@" && [[ ${ACTIONS[$ACTION]} == *quick ]]) 2>/dev/null; then
+        main "$@"
+        exit
+    fi
+}

@@ -1,0 +1,72 @@
+# --- the last healthy folder -----------------------------------------------------------------------------------------
+# Owns the copy of it.
+
+# It has the empty file `healthy`, unless it is the folder of a first installation that has not ended.
+KEPT_FOLDER=$STATE/folder
+# People run it to go back or to uninstall.
+KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+
+was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
+
+is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }
+
+forget_folder() { change rm -rf "$KEPT_FOLDER"; }
+
+# Releases up to 0.1.3 have no such list.
+has_kept_ports() { [ -e "$KEPT_FOLDER/ports.list" ]; }
+
+is_kept_port() { file_has_line "$KEPT_FOLDER/ports.list" "$1"; } # LINE of ports.list
+
+# The folder can be of a release without this option.
+way_back_command() {
+    if [ -e "$KEPT_FOLDER" ] && ! grep -qse --hand-back "$KEPT_INSTALLER"; then
+        echo "$HERE/install.sh --hand-back"
+    else
+        echo "$KEPT_INSTALLER --hand-back"
+    fi
+}
+
+# The installer of 0.1.2 knows no fence. It would start a service on data that has moved, or hand the node back.
+renew_kept_installer() {
+    if grep -qse --hand-back "$KEPT_INSTALLER" && ! grep -qe --checksum "$KEPT_INSTALLER"; then
+        copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
+    fi
+}
+
+copy_this_folder() { # TO healthy|first
+    local name
+    rm -rf "$1" && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
+    # These belong to one deployment.
+    rm -f "$1/pins" "$1/salt"
+    for name in $SETS; do
+        [ -e "$1/iptables/$name.ipset" ] || cp "$HERE/../../cluster/iptables/$name.ipset" "$1/iptables/" || return
+    done
+    if [ "$2" = healthy ]; then : >"$1/healthy" || return; fi
+    find "$1" ! -type l -exec sync {} +
+}
+
+# A copy of this folder stays on the node: the last one whose containers were healthy, to go back to and to uninstall with.
+keep_folder() { # healthy|first
+    local new=$KEPT_FOLDER.new
+    if ! live || is_kept_folder; then return; fi
+    if [ "$1" = first ] && [ -e "$KEPT_FOLDER" ]; then return; fi
+    if change copy_this_folder "$new" "$1" 2>/dev/null; then
+        change rm -rf "$KEPT_FOLDER" && change mv "$new" "$KEPT_FOLDER"
+    else
+        change rm -rf "$new"
+        say "  $KEPT_FOLDER keeps the version before, because the disk is full"
+    fi
+}
+
+# This folder no longer names a server that moves away.
+with_installed_clients() { # COMMAND
+    local CLIENTS=()
+    # shellcheck source=/dev/null
+    mapfile -t CLIENTS < <(. "$KEPT_FOLDER/node.conf" 2>/dev/null && printf '%s\n' ${CLIENTS[@]+"${CLIENTS[@]}"})
+    "$@" # never empty
+}
+
+# The kept folder is the last healthy one, so it counts only on a node without a firewall.
+installed_address() {
+    sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf" 2>/dev/null | grep -m1 .
+}

@@ -1,0 +1,21 @@
+# --- services that wait ----------------------------------------------------------------------------------------------
+# Owns the list of the services that stay as they are.
+
+# The services that stay as they are until their job has succeeded, a name on each line. job.sh keeps Compose from changing them.
+HOLD=$STATE/held
+
+# systemd runs each job as a unit. So a job outlives a lost connection, and never runs twice at the same time.
+# The services that this run leaves as they are.
+HELD=''
+
+on_hold() { [ ! -e "$ROOT$HOLD" ] || paste -sd' ' "$ROOT$HOLD"; }
+
+is_held() { [[ " $HELD " == *" $1 "* ]]; }
+
+write_hold() { write_file "$ROOT$HOLD" "$(printf '%s\n' "$@" | sort -u)"; } # NAMES
+
+has_hold() { [ -e "$ROOT$HOLD" ]; }
+
+is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
+
+forget_hold() { change rm -f "$ROOT$HOLD"; }

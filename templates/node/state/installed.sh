@@ -1,0 +1,37 @@
+# --- the list of installed files -------------------------------------------------------------------------------------
+# Owns the record `installed`, and the question whether a file is ours.
+
+# DIGEST, two spaces and PATH for each installed file, and `folder`, two spaces and PATH for each folder that was created for them.
+# With earlier releases, a full disk could leave it empty.
+LIST=$STATE/installed
+
+has_list() { [ -e "$ROOT$LIST" ]; }
+
+has_empty_list() { has_list && [ ! -s "$ROOT$LIST" ]; }
+
+list_lines() { print_file "$ROOT$LIST"; }
+
+listed_folders() { list_lines | grep '^folder '; }
+
+digest_of_list() { digest "$ROOT$LIST"; }
+
+forget_list() { change rm -f "$ROOT$LIST"; }
+
+listed() { # all targets of earlier runs
+    if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
+}
+
+write_list() { # LINES
+    local lines
+    if [ -n "$DRY" ]; then return; fi
+    lines=$(printf '%s\n' "$@" | grep . | sort -u)
+    [ -n "$lines" ] || cannot_write "$ROOT$LIST"
+    # With the digest of a file, other users could test guesses of its secret.
+    if [ -n "$FILLED_FILES" ]; then write_private "$ROOT$LIST" "$lines"; else write_file "$ROOT$LIST" "$lines"; fi
+}
+
+# Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
+ours() { # TARGET
+    if is_original "$1"; then return; fi
+    [ -e "$ROOT$LIST" ] && file_has_line "$ROOT$LIST" "$(digest "$ROOT$1")  $1"
+}

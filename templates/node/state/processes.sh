@@ -1,0 +1,22 @@
+# --- the settings that host processes run with -----------------------------------------------------------------------
+# Owns their records.
+
+# For each process: its secrets, digests of the settings that it runs with, and whether it was healthy once.
+APPLIED=$STATE/processes
+
+applied() { # PROCESS RECORD
+    local text=''
+    IFS= read -r -d '' text 2>/dev/null <"$APPLIED/$1/$2"
+    printf %s "$text"
+}
+
+record_applied() { # PROCESS RECORD TEXT
+    if [ ! -e "$APPLIED/$1/$2" ] || [ "$(applied "$1" "$2")" != "$3" ]; then write_private "$APPLIED/$1/$2" "$3"; fi
+}
+
+has_applied() { [ -e "$APPLIED/$1/$2" ]; } # PROCESS RECORD
+
+forget_process() { # PROCESS
+    change rm -rf "${ROOT}${APPLIED:?}/$1"
+    change rmdir "$ROOT$APPLIED" 2>/dev/null || true
+}

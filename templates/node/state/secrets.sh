@@ -1,0 +1,81 @@
+# --- secrets ---------------------------------------------------------------------------------------------------------
+# Owns secrets.env, and the digests of its former values.
+
+# The files of host processes with their secrets, in memory until this script ends.
+FILLED_FILES=''
+
+# The node's file with the values of --secrets. Other lines stay, because the earlier version can need them.
+MERGED_SECRETS=''
+# By the name of a secret that --secrets changes: the node's value.
+declare -A REPLACED_VALUES=()
+
+load_secrets() {
+    local at name own=0
+    local -A is_given=() earlier=()
+    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
+    for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
+    if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
+    for name in "${!earlier[@]}"; do
+        if [ "${earlier[$name]}" != "${SECRET_VALUES[$name]}" ]; then REPLACED_VALUES[$name]=${earlier[$name]} && report_text changed-secrets "$name"; fi
+    done
+    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, and nothing was changed:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
+    for ((at = own; at < ${#ENTRY_NAMES[@]}; at++)); do is_given[-${ENTRY_NAMES[at]}]=new; done
+    for ((at = 0; at < ${#ENTRY_NAMES[@]}; at++)); do
+        name=${ENTRY_NAMES[at]}
+        if [ -n "$name" ] && [ "${is_given[-$name]-}" = new ]; then
+            MERGED_SECRETS+=${SECRET_LINES[$name]}$'\n' is_given[-$name]=merged
+        elif [ "$at" -lt "$own" ] && { [ -z "$name" ] || [ -z "${is_given[-$name]-}" ]; }; then
+            MERGED_SECRETS+=${ENTRY_LINES[at]}$'\n'
+        fi
+    done
+}
+
+# The file also changes if systemd and shells would read one of its lines differently.
+secrets_change() {
+    [ -n "$MERGED_SECRETS" ] && [ "$(printf %s "$MERGED_SECRETS")" != "$(cat "$SECRETS_FILE" 2>/dev/null)" ]
+}
+
+install_secrets() {
+    if ! secrets_change; then return; fi
+    say "  put $SECRETS_FILE"
+    report_text put "$SECRETS_FILE"
+    record_former_secrets
+    write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
+}
+
+# NAME SALT DIGEST for each replaced value, newest first.
+FORMER_SECRETS=$STATE/former-secrets
+FORMER_VALUES=5
+
+is_former_value() { # NAME
+    local name salt sum
+    [ -e "$FORMER_SECRETS" ] || return
+    while read -r name salt sum; do
+        if [ "$name" = "$1" ] && [ "$sum" = "$(digest_of "$salt" "$1" "${SECRET_VALUES[$1]}")" ]; then return 0; fi
+    done <"$FORMER_SECRETS"
+    return 1
+}
+
+record_former_secrets() {
+    local name salt lines=''
+    for name in "${!REPLACED_VALUES[@]}"; do
+        read -r salt </proc/sys/kernel/random/uuid
+        lines+="$name $salt $(digest_of "$salt" "$name" "${REPLACED_VALUES[$name]}")"$'\n'
+    done
+    if [ -z "$lines" ]; then return; fi
+    write_private "$FORMER_SECRETS" "$(printf %s "$lines" | cat - "$FORMER_SECRETS" 2>/dev/null | awk -v most="$FORMER_VALUES" '++count[$1] <= most')"
+}
+
+# Removes the secret files of stacks that use none any more. They are copies of values in secrets.env.
+remove_secret_files() {
+    local folder mounts
+    if ! live || [ -n "$HELD" ] || [ ! -d "$STATE/secrets" ]; then return; fi
+    mounts=$(defined_in mount "$ETC"/compose*.yaml)
+    for folder in "$STATE"/secrets/*; do
+        [[ $mounts == *"$folder/"* ]] || grep -qsF "$folder/" "$ETC"/prepare.*.sh || change rm -rf "$folder"
+    done
+    change rmdir --ignore-fail-on-non-empty "$STATE/secrets"
+}
+
+provide_filled_files() { [ -n "$FILLED_FILES" ] || FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; }

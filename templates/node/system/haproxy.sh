@@ -1,0 +1,42 @@
+# --- HAProxy ---------------------------------------------------------------------------------------------------------
+# Owns the questions to its socket, and about its processes.
+
+. haproxy/socket.sh
+
+HAPROXY_CONFIG=/etc/haproxy/haproxy.cfg
+
+# Prints BACKEND/SERVER and the address of each target, then `in` if it gets new clients, and else `out`.
+haproxy_targets() {
+    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 { print $2 "/" $4, $5, ($6 == 2 && $7 == 0 ? "in" : "out") }'
+}
+
+set_target() { # BACKEND/SERVER drain|ready
+    local answer state=$2
+    # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
+    if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
+    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
+}
+
+is_sticky() { # BACKEND
+    awk -v name="$1" '$1 == "backend" { inside = $2 == name } inside && $1 == "cookie" { found = 1 } END { exit !found }' /etc/haproxy/haproxy.cfg 2>/dev/null
+}
+
+# Messages leave out the backend that gets the requests while no target of another backend passes its check.
+is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
+
+# After a reload, the earlier process serves one more request of each idle client. No drain reaches it, and `show stat` lacks its sessions.
+# Once the idle clients have timed out, it has only tunnels, which get no other target.
+has_old_processes() { # SECONDS that a request may take
+    local worker master age idle
+    { read -r worker && read -r age; } < <(ask_haproxy 'show info' | sed -En 's/^(Pid|Uptime_sec): //p')
+    idle=$(sed -n 's/^ *timeout http-keep-alive \([0-9]*\)ms$/\1/p' /etc/haproxy/haproxy.cfg | sort -n | tail -n1)
+    [ "${age:-0}" -le "$((${idle:-0} / 1000 + $1))" ] || return
+    master=$(sed -n "s/^PPid:$TAB//p" "/proc/$worker/status" 2>/dev/null)
+    grep -qsx haproxy "/proc/$master/comm" && grep -lsx "PPid:$TAB$master" /proc/[0-9]*/status | grep -qv "^/proc/$worker/"
+}
+
+haproxy_process() { ask_haproxy 'show info' | sed -n 's/^Pid: //p'; }
+
+has_other_target() { # BACKEND/SERVER TARGETS
+    awk -v own="$1" -v backend="${1%/*}/" '$1 != own && index($1, backend) == 1 && $3 == "in" { found = 1 } END { exit !found }' <<<"$2"
+}

@@ -1,0 +1,44 @@
+# --- the lists of jobs -----------------------------------------------------------------------------------------------
+# Owns the reading of jobs.list, waits.list and job-servers.list, and the names of the units of jobs.
+
+# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
+job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
+
+# A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
+wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
+
+job_field() { # JOB NUMBER
+    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
+}
+
+job_unit() { echo "rancher-gen-job@$1.service"; }
+
+job_remedy() { echo "To end it, run on $NODE: systemctl stop $(job_unit "$1")"; } # JOB
+
+image_of_job() { defined_in image "$ETC/compose.job@$1.yaml"; } # JOB that is installed
+
+installed_jobs() {
+    local path
+    for path in "$UNITS"/rancher-gen-job@*.service; do
+        if [ -e "$path" ]; then path=${path#*@} && echo "${path%.service}"; fi
+    done
+}
+
+# A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
+job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+
+# Succeeds if no other service uses a file.
+belongs_to() { # SERVICE TARGET
+    local folder unit
+    case $2 in
+    "$ETC/files/$1"/* | "$ETC/processes/$1"/* | "$ETC/compose.job@$1.yaml" | "$ETC/prepare.job@$1.sh") return 0 ;;
+    "$UNITS/rancher-gen-job@$1.service" | "$UNITS/rancher-gen-job@$1.timer") return 0 ;;
+    esac
+    for folder in "$HERE" "$ROOT$ETC"; do
+        if [ ! -e "$folder/processes/$1" ]; then continue; fi
+        unit=$(process_setting "$folder" "$1" unit)
+        case $2 in "$UNITS/$unit" | "$UNITS/$unit.d"/*) return 0 ;; esac
+        if process_setting "$folder" "$1" file | cut -f3 | grep -qxF -- "$2"; then return 0; fi
+    done
+    return 1
+}

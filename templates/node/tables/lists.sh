@@ -1,0 +1,38 @@
+# --- the other rendered lists ----------------------------------------------------------------------------------------
+# Owns their reading.
+
+certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
+
+sysctls() { # NAME and VALUE, a line each
+    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
+}
+
+# Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
+# The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
+mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
+
+# guard.sh describes the list, and version 0.1.3 has none.
+need_for() { # SERVICE FOLDER
+    [ ! -e "$ETC/guarded.list" ] ||
+        folder=$2 awk -F"$TAB" -v service="$1" '$2 == service && $3 == ENVIRON["folder"] { print $4; exit }' "$ETC/guarded.list"
+}
+
+# Prints a variable of a service's backup.conf, with a line for each value.
+# shellcheck disable=SC2016 # the inner bash expands it
+backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/backup.conf" "$3[@]"; } # FOLDER SERVICE NAME
+
+# `restore --from-environment` brings this file. It is outside this folder, because the node keeps a copy of that.
+other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${HERE%/nodes/*}/other-storage.env"; fi; }
+
+# Prints the names of the secrets with URLs. Only a reporter has some.
+alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
+
+ACME=/etc/haproxy/acme.sh
+
+# Prints the script of this folder, if it has one.
+new_acme() {
+    local path
+    for path in "$HERE"/processes/*/files"$ACME"; do [ -e "$path" ] && echo "$path"; done
+}
+
+disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }

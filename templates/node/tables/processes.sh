@@ -1,0 +1,52 @@
+# --- the settings of host processes ----------------------------------------------------------------------------------
+# Owns the reading of processes/NAME/settings, whose lines are KEY<tab>VALUE.
+
+process_setting() { # FOLDER PROCESS KEY: the values, a line each
+    local line
+    [ -e "$1/processes/$2/settings" ] || return
+    while IFS= read -r line; do
+        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
+    done <"$1/processes/$2/settings"
+}
+
+is_process() { [ -e "$ETC/processes/$1/settings" ]; }
+
+installed_processes() {
+    local path
+    for path in "$ROOT$ETC"/processes/*/settings; do
+        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+    done
+}
+
+process_targets() {
+    local name
+    for name in $PROCESSES; do process_setting "$HERE" "$name" file | cut -f3; done
+}
+
+# Succeeds if a file contains a secret, before or after this run.
+has_secret() { # TARGET
+    grep -qsxF "template$TAB$1" "$HERE"/processes/*/settings "$ROOT$ETC"/processes/*/settings
+}
+
+# Succeeds if the installation restarts or stops a unit. postgresql.service, for example, runs its servers as postgresql@NAME.service.
+is_unit_of_process() { # UNIT
+    cat "$HERE"/processes/*/settings "$ETC"/processes/*/settings 2>/dev/null | grep -qxF -e "unit$TAB$1" -e "unit$TAB${1%%@*}.service"
+}
+
+# A process gets only its own secrets, under the names of its variables.
+secrets_of() { # PROCESS
+    local variable secret
+    while read -r variable secret; do
+        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
+    done < <(process_setting "$HERE" "$1" secret)
+}
+
+variables_with_secrets() { # PROCESS
+    local variable
+    for variable in $(process_setting "$HERE" "$1" variable); do print_variable "$variable" <"$HERE/processes/$1/variables/$variable"; done
+}
+
+values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
+    local secret
+    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
+}
