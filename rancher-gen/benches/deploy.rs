@@ -9,6 +9,7 @@
 mod support {
     pub mod cli;
     pub mod cluster;
+    pub mod cost;
     pub mod examples;
     pub mod netns;
     pub mod tools;
@@ -19,6 +20,7 @@ mod support {
 use std::time::Instant;
 
 use support::cluster::{Cluster, People, on_machines};
+use support::cost::Cost;
 use support::tools::{feed, run};
 
 const MACHINES: [(&str, &str); 3] =
@@ -55,7 +57,7 @@ const ROUNDS: usize = 7;
 fn main() {
     let cluster = Cluster::new(&People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" }, &MACHINES);
     let prepare = format!(
-        "cat >/root/compose.yaml && mkdir /tmp/image && cd /tmp/image && cp {}/bin/busybox . && for tag in $(seq 0 {ROUNDS}); do \
+        "cat >/root/compose.yaml && mkdir /tmp/image && cd /tmp/image && cp {}/bin/busybox . && for tag in $(seq 0 $(({ROUNDS} + 1))); do \
          echo $tag >index.html && tar --mtime=@1 --sort=name -c . | docker import - lab/web:$tag; done",
         on_machines("docker")
     );
@@ -92,4 +94,9 @@ fn main() {
         });
         println!("| {name} | {peer:.1} s | {deploy:.1} s | {:.2} |", deploy / peer);
     }
+    // Tracing slows the machines down, so this has a round of its own. The nodes have never run this tag.
+    let Cost { processes, docker_calls, sent_kilobytes } = Cost::of(&cluster, || with_deploy(ROUNDS + 1));
+    println!(
+        "\nA new tag: {processes} processes, {docker_calls} calls of `docker`, {sent_kilobytes} kB sent"
+    );
 }

@@ -7,8 +7,11 @@ LONGEST_TEXT=1400
 # The text for people, its last line, and the JSON objects for programs.
 MESSAGE='' NEXT='' OBJECTS='' LEFT_OUT=0
 
+# Generated from node/problems.txt.
+PROMISES='firewall gap memory docker data mount version timer'
+
 # The text of such a problem has its consequence, and ends with the command that repairs it.
-is_promise() { [[ $1 =~ ^(firewall|gap|docker|data|mount|version|timer|memory)$ ]]; } # KIND
+is_promise() { [[ " $PROMISES " == *" $1 "* ]]; } # KIND
 
 next_command() { # NODE KIND NAME
     local service=${SERVICE_OF[-$3]-} file="FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"

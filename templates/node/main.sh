@@ -5,6 +5,8 @@ main() { # ARGUMENTS
     local function
     export LC_ALL=C
     umask 022
+    # Bash before 5.1 writes each `<<<` to a file. In memory, that also works on a full disk. Other programs do not inherit it.
+    TMPDIR=${TMPDIR:-/run}
     PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     # The run can end inside a command whose output is redirected, so `on_exit` needs copies. No background process may keep them.
     exec 4>&1 5>&2
@@ -14,6 +16,7 @@ main() { # ARGUMENTS
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
+    if [[ $ACTION != *lock ]]; then read_installed; fi
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
@@ -22,7 +25,7 @@ on_exit() {
     if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
     if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
     if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
-    if explain_doubt install.sh; then report error "$(json "$DOUBT")"; fi
+    if explain_doubt install.sh; then report_string error "$DOUBT"; fi
     if [ -n "$WITH_RESULT" ]; then print_result; fi
     if [ -n "${DOUBT-}" ]; then exit 1; fi
 }

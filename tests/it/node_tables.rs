@@ -1,4 +1,4 @@
-//! The tables of the installer's actions and records, and what is generated from them.
+//! The tables of the installer's actions, problems and records, and what is generated from them.
 //!
 //! `UPDATE=1 cargo test --test it node_tables::` writes the generated parts.
 
@@ -87,6 +87,46 @@ fn uninstall_and_the_manual_have_the_records_of_the_table() {
     check_lines("templates/node/state/all.sh", "RECORDS_TO_FORGET=(", ")", &forgotten);
     check_lines("docs/node.md", "| --- | --- | --- | --- |", "\n", &on_disk);
     check_lines("docs/node.md", "| :-- | --- | --- |", "\n", &in_memory);
+}
+
+#[test]
+fn the_checks_the_watcher_and_the_manual_have_the_problems_of_the_table() {
+    let (mut checks, mut promises, mut alerts) = (String::new(), Vec::new(), String::new());
+    for [kind, check, runs_in, effect, problem] in table("problems.txt") {
+        if check != "-" {
+            writeln!(checks, "    '{check} {runs_in}'").unwrap();
+        }
+        match effect.as_str() {
+            "promise" => promises.push(kind),
+            "alert" => writeln!(alerts, "| `{kind}` | {problem} |").unwrap(),
+            _ => assert_eq!(effect, "status"),
+        }
+    }
+    check_lines("templates/node/checks/all.sh", "CHECKS=(", ")", &checks);
+    let line = format!("PROMISES='{}'\n", promises.join(" "));
+    check_lines("templates/alerts/message.sh", "# Generated from", "\n", &line);
+    let promise = "The node [differs from its deployment](promises.md#the-checks). The alert ends with the command that repairs it.";
+    let rows = format!("| --- | --- |\n{alerts}| `{}` | {promise} |\n", promises.join("`, `"));
+    check_lines("docs/alerts.md", "| kind | problem |", "\n", &rows);
+}
+
+#[test]
+fn each_reported_kind_of_problem_is_in_the_table() {
+    let mut parts = Vec::new();
+    add_parts(&top().join("templates/node"), &mut parts);
+    let kinds: BTreeSet<String> = table::<5>("problems.txt").into_iter().map(|[kind, ..]| kind).collect();
+    let mut count = 0;
+    for (part, code) in &parts {
+        for call in ["  problem ", "then problem ", "do problem ", "broken_promise ", "report_row problems "]
+        {
+            let operands = code.split(call).skip(1).filter_map(|rest| rest.split(' ').next());
+            for kind in operands.filter(|word| !word.starts_with('"')) {
+                assert!(kinds.contains(kind), "{part} reports `{kind}`, which problems.txt lacks");
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 20, "{count}");
 }
 
 /// Adds each part below a folder, by its name in the table, without its comments.

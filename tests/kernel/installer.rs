@@ -78,15 +78,7 @@ fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
     let told = machine.done(&node, &["--way-back", "60"]);
     assert!(told.contains("mgmt-host-1: nothing to do"), "{told}");
     machine.is_as(&before, "on the disk");
-    assert_eq!(
-        machine.log(),
-        [
-            "start rancher-gen-guard@node.timer",
-            "start rancher-gen-health.timer",
-            "reload rancher-gen-person.service",
-            "start rancher-gen-managed.target"
-        ]
-    );
+    assert_eq!(machine.log(), ["reload rancher-gen-person.service", "start rancher-gen-managed.target"]);
     // A changed file mode is restored.
     let script = at("etc/rancher-gen/iptables/firewall.sh");
     fs::set_permissions(&script, fs::Permissions::from_mode(0o600)).unwrap();

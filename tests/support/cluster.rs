@@ -424,6 +424,11 @@ impl Machine {
         enter
     }
 
+    /// Returns the id that its first process has outside.
+    pub fn first_process(&self) -> String {
+        fs::read_to_string(self.folder.join("pid")).unwrap().trim().to_owned()
+    }
+
     /// Stops all its processes, as a hypervisor that pauses it does, or lets them go on.
     pub fn set_frozen(&self, is_frozen: bool) {
         // `boot` names the control group after the folder.

@@ -23,7 +23,7 @@ data_of_old_containers() {
 
 # Each step can be repeated. A failure does not keep the other containers from starting.
 hand_back() {
-    local fields=() failed='' removed
+    local fields=() failed='' is_partly_removed='' removed
     if ! live; then die "--hand-back is for the running host, without --root"; fi
     is_recorded container || is_recorded network || die "nothing was taken over on this host, so there is nothing to hand back"
     engine_answers || die "Docker does not answer, and nothing was changed"
@@ -35,7 +35,9 @@ hand_back() {
     refuse_moved_data < <(data_of_old_containers)
     if has_list; then
         installed_here
-        (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
+        (uninstall_all) || is_partly_removed=yes
+        read_installed
+        [[ -z $is_partly_removed || -z $INSTALLED_MODE ]] || die "the services of $NODE could not be removed, so the old containers stay stopped"
     fi
     say "$NODE: hand-back"
     read_containers

@@ -64,10 +64,11 @@ restart_all() {
     right_host
     choose_mode
     plan
-    HELD=$(on_hold)
+    HELD=$ON_HOLD
     leave_out_held
     if changed; then die "this folder is not installed yet. Run $HERE/install.sh first"; fi
-    names=$(waiting_for_restart)
+    find_outdated
+    names=$OUTDATED
     if [ -z "$names" ]; then say "$NODE: nothing to do"; fi
     for name in $names; do
         remember_addresses
@@ -79,7 +80,7 @@ restart_all() {
     done
     if [ -n "$DRY" ]; then return; fi
     # shellcheck disable=SC2046,SC2086
-    wait_until_healthy $PROCESSES $(started_containers)
+    wait_until_healthy $PROCESSES $STARTED_CONTAINERS
     forget_addresses
     end_stand_ins
     if [ -z "$HELD" ]; then keep_folder healthy; fi
@@ -107,8 +108,10 @@ run_due_jobs() {
         if ! servers_are_well "$job"; then
             (trap 'rm -rf "$FILLED_FILES"' EXIT && BEFORE_JOBS=yes install_all) || exit 1
             if waits_for_confirmation; then exit 0; fi
+            read_installed
         fi
         (trap 'rm -rf "$FILLED_FILES"' EXIT && job_all "$job") || exit 1
+        read_installed
     done
 }
 

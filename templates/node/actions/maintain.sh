@@ -35,13 +35,14 @@ poll_job_end() { while job_is_running "$1"; do sleep 1; done; } # JOB
 
 wait_for_running_jobs() {
     local name
-    for name in $(installed_jobs); do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
+    for name in $INSTALLED_JOBS; do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
 }
 
 wait_for_installed() {
     waiting_for 'the end of the boot' '' poll_boot
-    # shellcheck disable=SC2046
-    wait_until_healthy $(installed_servers_among $(installed_processes) $(present_containers))
+    find_installed_servers
+    # shellcheck disable=SC2086
+    wait_until_healthy $SERVERS
 }
 
 # Containers that a unit supervises stop and start together.
@@ -51,7 +52,7 @@ restart_in_turn() { # NAMES of containers and processes
         if is_process "$name"; then
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
-            has_line "$(present_containers)" "$name" || die "$name is not installed here"
+            has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
             facts_of "$name" || die "the container $name does not exist. \`rancher-gen deploy\` creates it"
             unit=$(supervisor_of "$name")
             remember_addresses
@@ -63,7 +64,7 @@ restart_in_turn() { # NAMES of containers and processes
             fi
         fi
         wait_until_healthy "$name"
-        if has_line "$(stand_ins)" "$name"; then end_stand_in "$name"; fi
+        if has_stand_in "$name"; then end_stand_in "$name"; fi
     done
     forget_addresses
 }

@@ -19,7 +19,7 @@ remove_abandoned_one_offs() {
 find_definition() { # CONTAINER|JOB
     unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
     if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
+    unit=${UNIT_OF[$1]-}
     [ -n "$unit" ] && file=$(compose_file_of "$unit")
 }
 
@@ -114,7 +114,7 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
     compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
     write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
     id=${id#sha256:}
-    report one-off-image "$(json "$image (${id:0:12})")"
+    report_string one-off-image "$image (${id:0:12})"
 }
 
 # Writes a script that runs one command. The caller starts it, because the input of this run is taken by its files.
@@ -135,6 +135,6 @@ prepare_one_off() { # CONTAINER|JOB
     UNFINISHED_ONE_OFF=$folder
     fill_one_off "$1" "$folder" "$unit" "$file"
     UNFINISHED_ONE_OFF=''
-    report one-off-script "$(json "$folder/run.sh")"
+    report_string one-off-script "$folder/run.sh"
     say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
 }

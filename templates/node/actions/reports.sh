@@ -3,8 +3,8 @@
 
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
+    # shellcheck disable=SC2086
+    docker_is_stopped || look_at $INSTALLED_CONTAINERS
     report_cluster_record
     report_machine
     report_data
@@ -30,10 +30,11 @@ report_services() {
 # Reports the images that run, and when the certificates expire.
 report_details() {
     local name started path
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if ! has_looked_at "$name" && { docker_is_stopped || ! can_ask_docker; }; then break; fi
         facts_of "$name" || continue
-        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
+        to_utc "${FACT[started]}"
+        report_row containers "$name" "${FACT[image]}" "$UTC_TIME"
     done
     if [ "$ACTION" = status ]; then report_crashes; fi
     report_kubernetes_details
@@ -57,17 +58,18 @@ inspect_all() {
     report_empty_data
     report_tunnel
     report_versions
-    if is_installed; then check_promises; fi
+    run_checks
     install_all
     report_new_secrets
     report_kubernetes
     # Nothing but the firewall changes before the confirmation.
     if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
-    # shellcheck disable=SC2046,SC2086
-    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
+    # shellcheck disable=SC2086
+    find_servers $PROCESSES && to_json_list $SERVERS $STARTED_CONTAINERS && report wanted "$JSON"
     if [ -z "$STILL" ]; then report_details; fi
     if [ -d "$ETC/files" ] && ! docker_is_stopped && engine_answers; then
-        for name in $(waiting_for_restart); do report_text outdated "$name"; done
+        find_outdated
+        for name in $OUTDATED; do report_text outdated "$name"; done
     fi
 }
 
@@ -76,8 +78,8 @@ list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
     ACTION=status
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
+    # shellcheck disable=SC2086
+    docker_is_stopped || look_at $INSTALLED_CONTAINERS
     report_services
     report_details
     report_acme

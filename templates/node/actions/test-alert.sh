@@ -9,5 +9,5 @@ test_alert() {
     # A message changes nothing on the node, so it waits for no deployment.
     DRY=$DRY_RUN change_quietly bash "$ETC/alerts/watch.sh" test || die "$told"
     say "$told"
-    report output "$(json "$told")"
+    report_string output "$told"
 }

@@ -47,6 +47,7 @@ uninstall_all() {
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
+    read_installed
     remove_fences
     if live; then
         run systemctl daemon-reload

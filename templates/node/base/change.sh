@@ -34,7 +34,14 @@ run() { # COMMAND...: it is printed, and has to succeed
 
 attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
     local told
-    try_to_run "$@" || true
+    try_to_run "$@" || stop_if_unreached "$told"
+}
+
+# A command that has not reached Docker says nothing about its object.
+stop_if_unreached() { # ERROR
+    if [[ ${1,,} =~ (cannot|failed\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; then
+        cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works: $1"
+    fi
 }
 
 cannot_write() { # PATH
@@ -48,8 +55,7 @@ cannot_write() { # PATH
 # After a power loss, the file has either its earlier lines or the new ones.
 replace_file() { # UMASK FILE LINES
     local file=$2
-    if { [ -d "${file%/*}/" ] || mkdir -p "${file%/*}"; } &&
-        (umask "$1" && shift 2 && if [ "$#" -gt 0 ]; then printf '%s\n' "$@"; fi >"$file.new") &&
+    if { [ -d "${file%/*}/" ] || mkdir -p "${file%/*}"; } && create_file "$1" "$file.new" "${@:3}" &&
         sync "$file.new" && mv -f "$file.new" "$file" && sync "${file%/*}/"; then
         return
     fi
@@ -57,13 +63,28 @@ replace_file() { # UMASK FILE LINES
     return 1
 }
 
+create_file() { # UMASK FILE LINES
+    local code=0
+    umask "$1"
+    if [ "$#" -gt 2 ]; then printf '%s\n' "${@:3}"; fi >"$2" || code=1
+    umask 022
+    return "$code"
+}
+
 write_file() { change replace_file 022 "$@" || cannot_write "$1"; } # FILE LINES
 
 write_private() { change replace_file 077 "$@" || cannot_write "$1"; } # FILE LINES
 
 put_setting() { # FILE TEXT
-    if [ "$(cat "$1" 2>/dev/null)" = "$2" ]; then return; fi
-    write_file "$1" "$2"
+    read_file "$1"
+    if [ "$FILE_TEXT" != "$2" ]; then write_file "$1" "$2"; fi
+}
+
+remove_file() { if [ -e "$1" ]; then change rm -f "$1"; fi; } # FILE
+
+# Unlike `remove_file`, it returns when the removal is on the disk.
+remove_for_good() { # FILE
+    if [ -e "$1" ]; then { change rm -f "$1" && change sync "${1%/*}/"; } || cannot_write "$1"; fi
 }
 
 append_lines() { # FILE LINES
@@ -78,8 +99,7 @@ filter_lines() { # FILE COMMAND...
     if [ ! -e "$1" ]; then return; fi
     text=$("${@:2}" <"$1") || die "$1 cannot be read"
     if [ "$text" = "$(<"$1")" ]; then return; fi
-    if [ -n "$text" ]; then write_file "$1" "$text" && return; fi
-    { change rm -f "$1" && change sync "${1%/*}/"; } || cannot_write "$1"
+    if [ -n "$text" ]; then write_file "$1" "$text"; else remove_for_good "$1"; fi
 }
 
 copy_whole() { # FROM TO

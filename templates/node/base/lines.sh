@@ -10,23 +10,40 @@ file_has_line() { # FILE LINE
     has_line "$text" "$2"
 }
 
-digest() { # FILE
-    local line
-    line=$(sha256sum <"$1")
-    echo "${line%% *}"
+find_digest() { # FILE: sets DIGEST
+    DIGEST=$(sha256sum -- "$1")
+    # A backslash marks an unusual name.
+    DIGEST=${DIGEST#\\} DIGEST=${DIGEST%% *}
 }
 
+digest() { find_digest "$1" && echo "$DIGEST"; } # FILE
+
 # The texts are on no command line, because printf is part of the shell.
-digest_of() { # TEXTS
-    local line
-    line=$(printf '%s\0' "$@" | sha256sum)
-    echo "${line%% *}"
+find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
+
+digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
+
+# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+to_epoch() { # TIME
+    local year month day hour minute second
+    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+        EPOCH=$(date -d "$1" +%s)
+        return
+    fi
+    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
+    day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
+    EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
+}
+
+to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
 }
 
 is_older() { # TIME SECONDS
     local now
     printf -v now '%(%s)T' -1
-    [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
+    to_epoch "$1" && [ "$((now - EPOCH))" -ge "$2" ]
 }
 
 is_ahead() { # TIME
@@ -61,11 +78,25 @@ ranges_overlap() { # RANGE RANGE
     [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
 }
 
+# Sets FILE_TEXT to a short file without its last line break, or to nothing for a missing one. It starts no process.
+read_file() { # FILE
+    FILE_TEXT=''
+    if [ -f "$1" ]; then IFS= read -rd '' FILE_TEXT <"$1"; fi
+    FILE_TEXT=${FILE_TEXT%$'\n'}
+}
+
 # Prints a short file without the start of a program, and nothing for a missing one.
 print_file() { # FILE
     local text=''
     if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
     printf %s "$text"
+}
+
+# Sets DISTINCT to the first occurrence of each word, a line each.
+find_distinct() { # WORDS
+    local word
+    DISTINCT=''
+    for word; do has_line "$DISTINCT" "$word" || DISTINCT+=${DISTINCT:+$'\n'}$word; done
 }
 
 prefixed() { # PREFIX for each line of the standard input

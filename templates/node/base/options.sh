@@ -39,7 +39,7 @@ read_options() { # ARGUMENTS
         --diff) DIFF=yes ;;
         --secrets)
             if [ ! -f "${2-}" ] || [ ! -r "$2" ]; then die "--secrets needs a file that can be read"; fi
-            NEW_SECRETS=$(readlink -f "$2")
+            if [[ $2 == /* && ! -L $2 ]]; then NEW_SECRETS=$2; else NEW_SECRETS=$(readlink -f "$2"); fi
             shift
             ;;
         --mode) MODE=${2:-none} && shift ;;

@@ -22,6 +22,8 @@ json_list() { to_json_list "$@" && printf %s "$JSON"; } # TEXTS
 
 report() { RESULT[$1]=$2; } # KEY JSON
 
+report_string() { to_json "$2" && report "$1" "$JSON"; } # KEY TEXT
+
 report_item() { RESULT_LISTS[$1]+=${RESULT_LISTS[$1]:+,}$2; } # KEY JSON
 
 report_text() { # KEY TEXT: appends to a list
@@ -53,6 +55,6 @@ die() {
     stop_in_doubt
     echo "install.sh: $*" >&2
     advise_on_accepting
-    report error "$(json "$*")"
+    report_string error "$*"
     exit 1
 }

@@ -20,7 +20,8 @@ K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_FIXED=() K8S_CHECKSUMS=()
 # By the path of a configuration file: its own mode and owner.
 declare -A MODES_OF=() OWNERS_OF=()
 
-HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
+HERE=${BASH_SOURCE[0]%/*}
+if [[ $HERE != /* || $HERE =~ /(\.|/|$) ]]; then HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1; fi
 # The folder of --root, or nothing on the running host.
 ROOT=''
 

@@ -3,7 +3,7 @@
 #
 #   firewall   set if the rules of the firewall change
 #   names      the containers that this folder starts
-#   before     their snapshot from before the change
+#   before     their ids and start times from before the change
 
 refuse_wrong_data() {
     refuse_old_data
@@ -72,10 +72,11 @@ note_state_before_change() {
     keep_record
     # Its repair can have been among the files.
     if [ -n "$COMPOSE" ] && ! engine_answers; then start_engine; fi
-    names=$(started_containers)
+    names=$STARTED_CONTAINERS
     # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
     if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
-    before=$(snapshot $names)
+    find_starts $names
+    before=$STARTS
     expect_replacements
 }
 
@@ -124,15 +125,17 @@ settle_healthy_version() {
     record_running_builds
     forget_cut_transfer
     # shellcheck disable=SC2086
-    after=$(snapshot $names)
+    find_starts $names
+    after=$STARTS
     if [[ -z $STILL && -n $COMPOSE ]] && ! keeps_networks; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
+    find_outdated
     # Do not mark this version as healthy while containers still use the old files.
-    if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
+    if [ -z "$OUTDATED$AWAITING$HELD" ]; then keep_folder healthy; fi
     announce_end "$before" "$after"
     record_restarts
 }
 
-announce_end() { # SNAPSHOTS from before and after the change
+announce_end() { # STARTS from before and after the change
     local line started=''
     while read -r line; do has_line "$1" "$line" || started+=${started:+ }${line%% *}; done <<<"$2"
     if [ -n "$started" ]; then
@@ -202,7 +205,10 @@ still_to_do() {
     if live; then
         print_firewall_notice
     else
-        absent_files | while IFS= read -r path; do say "  still to do: put $path there before this node starts"; done
+        find_absent_files
+        sort <<<"$ABSENT_FILES" | while IFS= read -r path; do
+            if [ -n "$path" ]; then say "  still to do: put $path there before this node starts"; fi
+        done
     fi
 }
 

@@ -1,22 +1,25 @@
 # --- the list of checks ----------------------------------------------------------------------------------------------
 # Owns their order. `deploy`, `status` and the alerts all read their problems.
 
-# Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_promises check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
-
-check_promises() {
-    # An inspection compares the firewall with the new rules anyway, and the memory does not affect its plan.
-    if [ "$ACTION" != inspect ]; then
-        check_firewall
-        check_memory
-    fi
-    check_docker_rules
-    check_data
-    check_builds
-    check_timers
-}
+# Generated from problems.txt: the function, and `deploy` if an inspection runs it too. Each function calls `problem`.
+CHECKS=(
+    'check_firewall status'
+    'check_memory status'
+    'check_docker_rules deploy'
+    'check_data deploy'
+    'check_builds deploy'
+    'check_timers deploy'
+    'check_backups status'
+    'check_disks status'
+    'check_proxy_certificates status'
+    'check_maintenance status'
+    'check_watcher status'
+)
 
 run_checks() {
-    local check
-    if is_installed; then for check in $CHECKS; do "$check"; done; fi
+    local row
+    is_installed || return 0
+    for row in "${CHECKS[@]}"; do # never empty
+        if [[ $ACTION != inspect || $row == *' deploy' ]]; then "${row% *}"; fi
+    done
 }

@@ -9,15 +9,26 @@ check_data() {
             'Attach the disk, and run there' "mount $mount"
         return
     fi
-    # shellcheck disable=SC2046
-    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $(installed_containers names)); fi
+    # shellcheck disable=SC2086
+    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $INSTALLED_CONTAINERS); fi
     while IFS=$TAB read -r service folder; do
-        if ! recorded_identity "$folder" >/dev/null || ! path=$(path_if_known "$folder"); then continue; fi
+        recorded_identity "$folder" >/dev/null || continue
+        path=$(path_if_known "$folder")
+        case $? in
+        1) continue ;;
+        2) leave_data_undecided "$service" "$folder" && continue ;;
+        esac
         state=$(state_of_data "$folder" "$path")
         # A container can have the only copy of some writes. No advice may replace that, so it comes first.
         check_containers "$service" "$folder" "$state" "$hidden" || continue
         check_folder "$service" "$folder" "$state" "$path"
     done < <(used_data)
+}
+
+# While Docker is down, the health of the services tells that.
+leave_data_undecided() { # SERVICE VOLUME
+    undecided data "$1"
+    if is_report && ! docker_is_down; then report_row problems data "$1" "Docker does not answer, so the data of $1 in the volume $2 was not checked"; fi
 }
 
 # Fails if it has reported a problem.

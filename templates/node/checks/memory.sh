@@ -20,7 +20,7 @@ check_memory_kills() {
     kills=$(dmesg 2>/dev/null | sed -n 's/^\[ *\([0-9]*\).*oom-kill:constraint=\([A-Z_]*\).*task_memcg=\([^,]*\).*/\1 \2 \3/p')
     if [ -z "$kills" ]; then return; fi
     IFS=. read -r now _ </proc/uptime
-    for name in $(installed_processes) $(installed_containers names); do
+    for name in $INSTALLED_PROCESSES $INSTALLED_CONTAINERS; do
         if is_process "$name"; then
             group=/$(process_setting "$ETC" "$name" unit)
         elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then

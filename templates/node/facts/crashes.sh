@@ -43,7 +43,7 @@ is_settling() { [[ $1 == 'it keeps crashing'* ]]; } # REASON
 # Reports how often each service was restarted after a crash, if the last time is recent.
 report_crashes() {
     local name unit count started
-    for name in $(installed_processes) $(installed_containers names); do
+    for name in $INSTALLED_PROCESSES $INSTALLED_CONTAINERS; do
         if is_process "$name"; then
             unit=$(process_setting "$ETC" "$name" unit)
         elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then

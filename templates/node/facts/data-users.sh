@@ -12,7 +12,7 @@ names_with_data() { # FOLDER [FOLDERS, a line each]
 # Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
 users_of() { # FOLDER [FOLDERS around it whose users count too]
     local name unit ids
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         [ -n "$(process_setting "$ETC" "$name" data | sed 's/^/- /' | names_with_data "$@")" ] || continue
         unit=$(process_setting "$ETC" "$name" unit)
         unit_has_state "$unit" 'inactive|failed' || echo "$unit"
@@ -30,7 +30,7 @@ users_of() { # FOLDER [FOLDERS around it whose users count too]
 writers_of() { # FOLDER|VOLUME
     local path names
     path=$(path_of "$1") || exit 1
-    names=$(present_containers)
+    names=$PRESENT_CONTAINERS
     if [ -z "$names" ]; then return; fi
     # shellcheck disable=SC2016,SC2086 # Docker expands it
     print_from_docker inspect --type=container -f '{{$name := .Name}}{{range .Mounts}}{{if .RW}}{{$name}} {{.Source}}{{println}}{{end}}{{end}}' $names |
@@ -40,10 +40,10 @@ writers_of() { # FOLDER|VOLUME
 # Prints the units of the installed host processes and jobs that use a folder.
 units_with() { # FOLDER|VOLUME
     local name
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         if has_line "$(process_setting "$ETC" "$name" data)" "$1"; then process_setting "$ETC" "$name" unit; fi
     done
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         if is_mounted_by "$1" "$ETC/compose.job@$name.yaml"; then job_unit "$name"; fi
     done
 }

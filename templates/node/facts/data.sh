@@ -3,11 +3,19 @@
 
 # Like `locate_data`. While Docker is down no container starts, and guard.sh checks the data before any does.
 path_if_known() { # FOLDER|VOLUME
-    locate_data "$1"
-    case $? in
-    0) return 0 ;;
-    2) is_report || docker_is_down || docker_cannot_tell ;;
-    esac
+    local code=0
+    locate_data "$1" || code=$?
+    if [ "$code" = 2 ]; then is_report || docker_is_down || docker_cannot_tell; fi
+    return "$code"
+}
+
+# Fails if the installed version has no data of any kind, so that the lists below would be empty.
+may_have_data() {
+    local name
+    if ! has_node_record || has_used_data; then return 0; fi
+    for name in $INSTALLED_CONTAINERS; do
+        if ! has_looked_at "$name" || has_anonymous_volume "$name"; then return 0; fi
+    done
     return 1
 }
 
@@ -19,7 +27,7 @@ used_folders() {
     fi
     # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
     can_ask_docker || return 0
-    for name in $(installed_containers names); do
+    for name in $INSTALLED_CONTAINERS; do
         print_from_docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" |
             while IFS= read -r folder; do
                 if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
@@ -34,7 +42,7 @@ anonymous_data() { # CONTAINERS
     for name; do
         service=$(service_of "$name")
         if [[ $with_folder == *$'\n'"$service$TAB"* ]]; then continue; fi
-        if [ -n "$(anonymous_volumes "$name")" ]; then echo "$service$TAB$ANONYMOUS"; fi
+        if has_anonymous_volume "$name"; then echo "$service$TAB$ANONYMOUS"; fi
     done
 }
 
@@ -42,8 +50,8 @@ anonymous_data() { # CONTAINERS
 list_data() { # [LINES of `unfinished_moves`, if the caller has them]
     set -- "${1-$(unfinished_moves)}"
     if ! live; then die "--data is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | prefixed "used$TAB"
+    # shellcheck disable=SC2086
+    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $INSTALLED_CONTAINERS; } | prefixed "used$TAB"
     left_data | prefixed "left$TAB"
 }
 
@@ -51,7 +59,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 leaving_data() {
     local name
     used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
-    for name in $(installed_containers names); do
+    for name in $INSTALLED_CONTAINERS; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
 }
@@ -98,7 +106,7 @@ unfinished_moves() {
         defined_in writable "$ETC"/compose*.yaml
         sed -n "s/^data$TAB//p" "$ETC"/processes/*/settings 2>/dev/null
     )
-    known=$({ claims && copies; } | cut -sf2) HELD=$(on_hold)
+    known=$({ claims && copies; } | cut -sf2) HELD=$ON_HOLD
     while IFS=$TAB read -r _ service folder; do
         has_line "$mounts" "$folder" || has_line "$mounts" "$folder/" || continue
         has_line "$known" "$folder" || holds_service "$service" || echo "$service$TAB$folder"
@@ -107,6 +115,7 @@ unfinished_moves() {
 
 report_data() {
     local state service folder id unfinished
+    may_have_data || has_left_data || has_copies || has_cluster_data || return 0
     unfinished=$(unfinished_moves)
     while IFS=$TAB read -r state service folder; do report_row data "$state" "$service" "$folder"; done < <(list_data "$unfinished")
     while IFS=$TAB read -r state folder id; do report_row copies "$state" "$folder" "$id"; done < <(

@@ -70,7 +70,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     local told code status='' pid=$$ timed_out=3
     if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out bash "$ETC/health.sh" "$1" 2>&1)
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out exec bash "$ETC/health.sh" "$1" 2>&1)
         code=$?
         case $code in
         0) IS_CHECKED=yes && return 0 ;;
@@ -108,11 +108,11 @@ report_health() {
     local name names failed='' stopped='' pauses=2
     if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
+    names="$INSTALLED_PROCESSES $PRESENT_CONTAINERS"
     # shellcheck disable=SC2086
     if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
-    # shellcheck disable=SC2086
-    for name in $(installed_servers_among $names); do
+    find_installed_servers
+    for name in $SERVERS; do
         WHY=''
         if is_rebooting; then
             WHY='its node is about to reboot'
@@ -120,6 +120,7 @@ report_health() {
             WHY='Docker is stopped. To start it: systemctl start docker'
             if missing_mount_of_docker >/dev/null; then WHY='Docker waits for its disk'; fi
         else
+            # shellcheck disable=SC2086
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
             if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
             if [ -z "$WHY" ]; then

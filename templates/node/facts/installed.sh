@@ -1,65 +1,69 @@
 # --- the installed version ----------------------------------------------------------------------------------------
-# Owns the questions about the installed units. They work from any folder, and on nodes that version 0.1 installed.
+# Owns the snapshot of the installed units. It works from any folder, and on nodes that version 0.1 installed.
 
-find_installed_mode() { # sets `mode` of the caller
-    for mode in managed static; do
-        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
-    done
-    return 1
-}
+INSTALLED_MODE=''
+# The containers of that mode, a name on each line. The present ones include the held ones that no compose file has any more.
+INSTALLED_CONTAINERS='' PRESENT_CONTAINERS=''
+# By the name of an installed container: its unit.
+declare -A UNIT_OF=()
 
-installed_mode() {
-    local mode
-    if find_installed_mode; then echo "$mode"; fi
-}
-
-# A line for each container of the enabled mode: its unit and its name.
-installed_containers() { # [names]: only the names
-    local mode target line unit file name
-    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
-    while IFS= read -r line; do
-        [[ $line == Wants=* ]] || continue
-        for unit in ${line#Wants=}; do
-            if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
-            file=$(compose_file_of "$unit")
-            [ -n "$file" ] || continue
-            if [ -n "${1-}" ]; then unit=''; fi
-            for name in $(defined_in container "$file"); do echo "${unit:+$unit }$name"; done
-        done
-    done <"$target"
-}
-
-present_containers() { installed_containers names && kept_containers; }
-
-is_installed() { has_node_record || [ -n "$(installed_mode)" ]; }
-
-# Prints the held containers that the installed compose files no longer have.
-kept_containers() {
+# `main` takes this snapshot. The steps that install or remove files, enable units or change the hold renew it.
+read_installed() {
     local name
-    if ! has_hold; then return; fi
-    for name in $(on_hold); do
-        if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
-        installed_containers names | grep -qxF -- "$name" || echo "$name"
+    read_installed_jobs
+    read_installed_processes
+    read_hold
+    read_installed_mode
+    read_installed_containers
+    PRESENT_CONTAINERS=$INSTALLED_CONTAINERS
+    for name in $ON_HOLD; do
+        if is_process "$name" || has_line "$INSTALLED_JOBS" "$name" || [ -n "${UNIT_OF[$name]-}" ]; then continue; fi
+        PRESENT_CONTAINERS+=$name$'\n'
     done
 }
+
+read_installed_mode() {
+    for INSTALLED_MODE in managed static; do
+        if [ -e "$ROOT$UNITS/rancher-gen-$INSTALLED_MODE.target" ] && unit_is_enabled "rancher-gen-$INSTALLED_MODE.target"; then return; fi
+    done
+    INSTALLED_MODE=''
+}
+
+read_installed_containers() {
+    local unit name
+    INSTALLED_CONTAINERS='' UNIT_OF=()
+    find_units_of_stacks "$UNITS/rancher-gen-$INSTALLED_MODE.target"
+    for unit in $STACK_UNITS; do
+        find_compose_file "$unit" || continue
+        find_defined container "$COMPOSE_FILE"
+        INSTALLED_CONTAINERS+=$DEFINED
+        for name in $DEFINED; do UNIT_OF[$name]=$unit; done
+    done
+}
+
+is_installed() { has_node_record || [ -n "$INSTALLED_MODE" ]; }
 
 exists_here() { # SERVICE
     is_process "$1" || { can_ask_docker && docker_has container "$1"; }
 }
 
-servers_among() { # NAMES in this folder: those that have to run now
+# Sets SERVERS to those that have to run now.
+find_servers() { # NAMES in this folder
     local name
+    SERVERS=''
     for name; do
-        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then echo "$name"; fi
+        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then SERVERS+=" $name"; fi
     done
 }
 
-installed_servers_among() { # NAMES that are installed: those that have to run now
+# Sets SERVERS to the installed processes and containers that have to run now.
+find_installed_servers() {
     local name
-    for name; do
-        if [ -e "$UNITS/rancher-gen-job@$name.service" ] && is_process "$name"; then continue; fi
+    SERVERS=''
+    for name in $INSTALLED_PROCESSES $PRESENT_CONTAINERS; do
+        if has_line "$INSTALLED_JOBS" "$name" && is_process "$name"; then continue; fi
         if is_on_hold "$name" && ! exists_here "$name"; then continue; fi
-        echo "$name"
+        SERVERS+=" $name"
     done
 }
 
@@ -69,13 +73,14 @@ is_enabled() {
 
 choose_mode() {
     if [ -z "$MODE" ]; then
-        MODE=$(installed_mode)
+        MODE=$INSTALLED_MODE
         case " $MODES " in *" $MODE "*) ;; *) MODE=${MODES%% *} ;; esac
     fi
     case " $MODES " in
     *" $MODE "*) ;;
     *) die "$NODE has no mode $MODE; it has: $MODES" ;;
     esac
+    read_stacks
 }
 
 right_host() {
@@ -90,8 +95,5 @@ right_host() {
 
 # Prints the unit that restarts a container in place of Docker.
 supervisor_of() { # CONTAINER, with its FACT
-    local unit
-    if [ "${FACT[policy]}" != no ]; then return; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
-    if [ -n "$unit" ] && supervises "$unit"; then echo "$unit"; fi
+    if [[ ${FACT[policy]} == no && -n ${UNIT_OF[$1]-} ]] && supervises "${UNIT_OF[$1]}"; then echo "${UNIT_OF[$1]}"; fi
 }

@@ -3,7 +3,7 @@
 
 due_jobs() {
     local name
-    for name in $(job_list | cut -f1); do
+    for name in $FOLDER_JOBS; do
         if is_due "$name"; then echo "$name"; fi
     done
 }

@@ -7,8 +7,8 @@ report_tunnel() {
     local device dump port endpoint allowed keepalive
     read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
     # The first line has the private key, which stays in this variable.
-    if ! dump=$(wg show "$device" dump 2>/dev/null); then
-        if grep -qsx DEVTYPE=wireguard "/sys/class/net/$device/uevent"; then
+    if ! command -v wg >/dev/null || ! dump=$(wg show "$device" dump 2>/dev/null); then
+        if file_has_line "/sys/class/net/$device/uevent" DEVTYPE=wireguard; then
             say "  note: its address is on the WireGuard interface $device. Without the package wireguard-tools, nothing checks that the firewall keeps that tunnel open"
         fi
         return 0
@@ -26,7 +26,7 @@ report_tunnel() {
 # Docker cannot change the MTU of a network, and a new network needs new containers. So this is the user's decision.
 tell_large_mtu() {
     local mtu row name present remedy
-    if [ -z "${NETWORKS[*]-}" ] || ! mtu=$(small_mtu) || docker_is_stopped || ! engine_answers; then return; fi
+    if [ -z "${NETWORKS[*]-}" ] || ! has_small_mtu || ! mtu=$(small_mtu) || docker_is_stopped || ! engine_answers; then return; fi
     for row in "${NETWORKS[@]}"; do # never empty
         name=${row%% *}
         ask_docker network inspect -f '{{index .Options "com.docker.network.driver.mtu"}}' "$name" || continue

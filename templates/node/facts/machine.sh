@@ -6,16 +6,16 @@ MACHINE_ID=/etc/machine-id
 PRODUCT_ID=/sys/class/dmi/id/product_uuid
 
 report_machine() {
-    local ids address name
-    if name=$(installed_topology); then report topology "$(json "$name")"; fi
+    local ids address
+    if find_topology "$ETC"; then report_string topology "$TOPOLOGY"; fi
     ids=$(cat "$MACHINE_ID" "$PRODUCT_ID" 2>/dev/null)
     # Linux before 4.17 prints the UUID in capitals.
-    if [ -n "$ids" ]; then ids=$(digest_of rancher-gen "${ids,,}") && report machine "\"${ids:0:16}\""; fi
-    report architecture "$(json "$(uname -m)")"
+    if [ -n "$ids" ]; then find_digest_of rancher-gen "${ids,,}" && report_string machine "${DIGEST:0:16}"; fi
+    report_string architecture "$(uname -m)"
     while read -r _ _ _ address _; do
         if [[ $address != 127.* ]]; then report_text addresses "${address%/*}"; fi
     done < <(ip -o -4 address show 2>/dev/null)
-    if address=$(installed_address); then report installed-address "\"$address\""; fi
+    if find_installed_address; then report_string installed-address "$INSTALLED_ADDRESS"; fi
 }
 
 # Debian writes reboot-required for a kernel only if unattended-upgrades is installed.

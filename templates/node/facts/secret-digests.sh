@@ -5,7 +5,8 @@
 report_secret_digests() { # NAMES
     local name sum
     if [ ! -e "$HERE/salt" ]; then return; fi
-    for name in $(printf '%s\n' "$@" | sort -u); do
+    find_distinct "$@"
+    for name in $DISTINCT; do
         if [ -z "${SECRET_VALUES[$name]-}" ]; then continue; fi
         sum=$(digest_of "$(<"$HERE/salt")" "$name" "${SECRET_VALUES[$name]}")
         report_row secret-digests "$name" "${sum:0:8}"

@@ -27,6 +27,6 @@ store_addresses() { # LINES [only]
 
 follows_addresses() { [ -n "${CLIENTS[*]-}" ] && [ -e "$KNOWN_ADDRESSES" ]; }
 
-forget_addresses() { RESTARTED_FOR=() && change rm -f "$KNOWN_ADDRESSES"; }
+forget_addresses() { RESTARTED_FOR=() && remove_file "$KNOWN_ADDRESSES"; }
 
 known_addresses() { print_file "$KNOWN_ADDRESSES"; }

@@ -30,7 +30,7 @@ aside_to_undo() { # SERVICE
 
 begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
 
-end_restore() { filter_lines "$BACKUPS/$1/restoring" true; } # SERVICE
+end_restore() { remove_for_good "$BACKUPS/$1/restoring"; } # SERVICE
 
 unfinished_restores() { services_with restoring; }
 
@@ -75,7 +75,7 @@ chosen_backup() { print_file "$BACKUPS/$1/chosen"; } # SERVICE
 # An undo takes the folders of the last restore, also if that has not ended. Any other choice allows a new undo.
 prepare_choice() { # SERVICE CHOICE
     if [ "$2" != undo ]; then
-        change rm -f "$BACKUPS/$1/undone"
+        remove_file "$BACKUPS/$1/undone"
     elif [ "$(aside_to_undo "$1")" != "$BACKUPS/$1/aside" ]; then
         change mv -f "$BACKUPS/$1/aside.next" "$BACKUPS/$1/aside"
     fi
@@ -104,4 +104,4 @@ record_terms() { put_setting "$BACKUPS/$1/terms" "$2"; } # SERVICE TERMS
 record_migration() { write_file "$BACKUPS/$1/migrated" "$HOLDER"; } # SERVICE
 
 # A backup with `copy: stopped` starts the timer again, and makes up for its run.
-is_paused_for_backup() { grep -qsF -- "$1 " "$BACKUPS"/*/paused; } # TIMER
+is_paused_for_backup() { has_backup_records && grep -qsF -- "$1 " "$BACKUPS"/*/paused; } # TIMER

@@ -24,14 +24,16 @@ drop_claims() { # FOLDER [SERVICE]
     done
 }
 
+has_left_data() { [ -e "$LEFT_DATA" ]; }
+
 has_used_data() { [ -e "$USED_DATA" ]; }
 
 used_data() { print_file "$USED_DATA"; }
 
 left_data() { print_file "$LEFT_DATA"; }
 
-write_used_data() { if [ -n "$1" ]; then put_setting "$USED_DATA" "$1"; else change rm -f "$USED_DATA"; fi; } # LINES
+write_used_data() { if [ -n "$1" ]; then put_setting "$USED_DATA" "$1"; else remove_file "$USED_DATA"; fi; } # LINES
 
 add_left_data() { file_has_line "$LEFT_DATA" "$1$TAB$2" || append_lines "$LEFT_DATA" "$1$TAB$2"; } # SERVICE FOLDER
 
-forget_left_data() { change rm -f "$LEFT_DATA"; }
+forget_left_data() { remove_file "$LEFT_DATA"; }

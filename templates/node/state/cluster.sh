@@ -12,8 +12,10 @@ HISTORY=$STATE/history
 keep_record() {
     local text
     if [ ! -e "$HERE/record.json" ]; then return; fi
-    text=$(digest_of_list)$'\n'$(<"$HERE/record.json")
-    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
+    find_digest_of_list
+    text=$DIGEST$'\n'$(<"$HERE/record.json")
+    read_file "$RECORD"
+    if [ "$FILE_TEXT" != "$text" ]; then write_private "$RECORD" "$text"; fi
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
@@ -32,11 +34,11 @@ last_deployment() { # number|result|version
 
 record_is_valid() {
     local first_line
-    [ -s "$RECORD" ] && IFS= read -r first_line <"$RECORD" && [ "$first_line" = "$(digest_of_list)" ]
+    [ -s "$RECORD" ] && IFS= read -r first_line <"$RECORD" && find_digest_of_list && [ "$first_line" = "$DIGEST" ]
 }
 
 # For a change of the installed files after which the services of the record still run.
-renew_record() { write_private "$RECORD" "$(digest_of_list)" "$(tail -n1 "$RECORD")"; }
+renew_record() { find_digest_of_list; write_private "$RECORD" "$DIGEST" "$(tail -n1 "$RECORD")"; }
 
 has_cluster_record() { [ -e "$CLUSTER_RECORD" ]; }
 
@@ -44,7 +46,12 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 write_history() { write_private "$HISTORY" "$1"; } # JSON
 
-report_cluster_record() { if [ -s "$CLUSTER_RECORD" ]; then report cluster "$(tr -d '\n' <"$CLUSTER_RECORD")"; fi; }
+report_cluster_record() {
+    local lines=() IFS=''
+    if [ -s "$CLUSTER_RECORD" ]; then mapfile -t lines <"$CLUSTER_RECORD" && report cluster "${lines[*]-}"; fi
+}
+
+has_cluster_data() { read_file "$CLUSTER_RECORD" && [[ $FILE_TEXT == *'\t'* ]]; }
 
 report_history() {
     report_file history "$HISTORY"
@@ -53,5 +60,6 @@ report_history() {
 
 # The files hold JSON. They are reported as text, so that a damaged one spoils nothing else.
 report_file() { # KEY FILE
-    if [ -s "$2" ]; then report "$1" "$(json "$(tail -n1 "$2")")"; fi
+    local lines
+    if [ -s "$2" ]; then mapfile -t lines <"$2" && report_string "$1" "${lines[${#lines[@]} - 1]}"; fi
 }

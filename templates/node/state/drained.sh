@@ -30,7 +30,7 @@ holder_of_drain() { head -n1 "$DRAINED/$1"; } # ADDRESS
 
 seconds_of_drain() { sed -n 2p "$DRAINED/$1"; } # ADDRESS
 
-forget_drain() { change rm -f "$DRAINED/$1"; } # ADDRESS
+forget_drain() { remove_file "$DRAINED/$1"; } # ADDRESS
 
 # The lock keeps a repeated drain from undoing the return of a target.
 with_drains_locked() { { flock 6 && "$@"; } 6<"$DRAINED"; } # COMMAND...

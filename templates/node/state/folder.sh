@@ -35,7 +35,7 @@ renew_kept_installer() {
 
 copy_this_folder() { # TO healthy|first
     local name
-    rm -rf "$1" && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
+    { [ ! -e "$1" ] || rm -rf "$1"; } && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
     # These belong to one deployment.
     rm -f "$1/pins" "$1/salt"
     for name in $SETS; do
@@ -66,7 +66,12 @@ with_installed_clients() { # COMMAND
     "$@" # never empty
 }
 
-# The kept folder is the last healthy one, so it counts only on a node without a firewall.
-installed_address() {
-    sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf" 2>/dev/null | grep -m1 .
+# Sets INSTALLED_ADDRESS. The kept folder is the last healthy one, so it counts only on a node without a firewall.
+find_installed_address() {
+    local file pattern=$'\n'"ADDRESSES=['\"]*([0-9.]+)"
+    for file in "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf"; do
+        read_file "$file"
+        if [[ $'\n'$FILE_TEXT =~ $pattern ]]; then INSTALLED_ADDRESS=${BASH_REMATCH[1]} && return; fi
+    done
+    return 1
 }

@@ -8,7 +8,10 @@ HOLD=$STATE/held
 # The services that this run leaves as they are.
 HELD=''
 
-on_hold() { [ ! -e "$ROOT$HOLD" ] || paste -sd' ' "$ROOT$HOLD"; }
+# The names in that file, with spaces between them.
+ON_HOLD=''
+
+read_hold() { read_file "$ROOT$HOLD" && ON_HOLD=${FILE_TEXT//$'\n'/ }; }
 
 is_held() { [[ " $HELD " == *" $1 "* ]]; }
 
@@ -18,4 +21,4 @@ has_hold() { [ -e "$ROOT$HOLD" ]; }
 
 is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
 
-forget_hold() { change rm -f "$ROOT$HOLD"; }
+forget_hold() { remove_file "$ROOT$HOLD"; }

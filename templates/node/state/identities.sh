@@ -44,4 +44,4 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
-write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else filter_lines "$IDENTITIES" true; fi; } # LINES
+write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES

@@ -13,9 +13,18 @@ list_lines() { print_file "$ROOT$LIST"; }
 
 listed_folders() { list_lines | grep '^folder '; }
 
-digest_of_list() { digest "$ROOT$LIST"; }
+find_digest_of_list() { find_digest "$ROOT$LIST"; }
 
-forget_list() { change rm -f "$ROOT$LIST"; }
+forget_list() { remove_file "$ROOT$LIST"; }
+
+read_list() { # sets LIST_LINES, and LISTED to the targets of earlier runs
+    local line
+    LIST_LINES=() LISTED=()
+    if has_list; then mapfile -t LIST_LINES <"$ROOT$LIST"; fi
+    for line in ${LIST_LINES[@]+"${LIST_LINES[@]}"}; do
+        if [ "${line:64:3}" = '  /' ] && [[ $line != 'folder '* ]]; then LISTED+=("${line:66}"); fi
+    done
+}
 
 listed() { # all targets of earlier runs
     if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
@@ -24,7 +33,8 @@ listed() { # all targets of earlier runs
 write_list() { # LINES
     local lines
     if [ -n "$DRY" ]; then return; fi
-    lines=$(printf '%s\n' "$@" | grep . | sort -u)
+    printf -v lines '%s\n' "$@"
+    { lines=$(sort -u) lines=${lines#$'\n'}; } <<<"$lines"
     [ -n "$lines" ] || cannot_write "$ROOT$LIST"
     # With the digest of a file, other users could test guesses of its secret.
     if [ -n "$FILLED_FILES" ]; then write_private "$ROOT$LIST" "$lines"; else write_file "$ROOT$LIST" "$lines"; fi
@@ -33,5 +43,5 @@ write_list() { # LINES
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
 ours() { # TARGET
     if is_original "$1"; then return; fi
-    [ -e "$ROOT$LIST" ] && file_has_line "$ROOT$LIST" "$(digest "$ROOT$1")  $1"
+    has_list && find_digest "$ROOT$1" && file_has_line "$ROOT$LIST" "$DIGEST  $1"
 }

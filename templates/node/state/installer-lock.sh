@@ -5,7 +5,8 @@ LOCK=/run/rancher-gen-install.lock
 
 announce_other_run() {
     local name process
-    for name in $(installed_jobs); do
+    read_installed_jobs
+    for name in $INSTALLED_JOBS; do
         if [ -e "$UNITS/rancher-gen-job@$name.timer" ] || ! job_is_running "$name"; then continue; fi
         announce_wait "the job $name, which an earlier run has started" "$(job_remedy "$name")"
         return
@@ -22,5 +23,5 @@ lock_installer() {
         if [ "$ACTION" = send ]; then announce_other_run >&2; else announce_other_run; fi
         flock 8 || die "$LOCK cannot be locked"
     fi
-    change_lock tee "$LOCK" <<<"$$" >/dev/null
+    echo "$$" >"$LOCK"
 }

@@ -37,7 +37,7 @@ record_successes_elsewhere() {
     done < <(wait_list)
 }
 
-forget_borrowed_tag() { if [ -e "$ROOT$JOBS/$1/borrowed" ]; then change rm -f "$ROOT$JOBS/$1/borrowed"; fi; } # JOB
+forget_borrowed_tag() { remove_file "$ROOT$JOBS/$1/borrowed"; } # JOB
 
 # Prints when the last run began, in seconds since 1970, and its exit code if it has one.
 last_run() { # JOB
@@ -50,7 +50,7 @@ last_run() { # JOB
 
 secrets_file_of_job() { echo "$JOBS/$1/secrets.env"; } # JOB
 
-write_job_secrets() { if [ -z "$2" ]; then change rm -f "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$2"; fi; } # JOB TEXT
+write_job_secrets() { if [ -z "$2" ]; then remove_file "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$2"; fi; } # JOB TEXT
 
 # The other records of a removed job stay, because a rollback can bring it back.
 forget_secrets_of_removed_jobs() {
@@ -58,7 +58,7 @@ forget_secrets_of_removed_jobs() {
     for path in "$JOBS"/*/secrets.env; do
         if [ ! -e "$path" ]; then continue; fi
         path=${path%/*}
-        if [ -z "$(job_field "${path##*/}" 1)" ]; then change rm -f "$path/secrets.env"; fi
+        if [ -z "$(job_field "${path##*/}" 1)" ]; then remove_file "$path/secrets.env"; fi
     done
 }
 

@@ -20,7 +20,7 @@ was_stopped_for_copy() { grep -qswF "$1" "$STOPPED"; } # USER
 # shellcheck disable=SC2016 # awk expands it
 forget_users_of() { folder=$1 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'; } # FOLDER
 
-forget_stopped_users() { change rm -f "$STOPPED"; }
+forget_stopped_users() { remove_file "$STOPPED"; }
 
 add_sent() { append_lines "$SENT" "$1$TAB$2"; } # FINGERPRINT FOLDER
 
@@ -28,7 +28,7 @@ sent_fingerprint() { folder=$1 awk -F"$TAB" '$2 == ENVIRON["folder"] { sum = $1 
 
 has_restarted_since_copy() { [ ! -e "$SENT" ] && grep -qs . "$STOPPED"; }
 
-forget_sent() { change rm -f "$SENT"; }
+forget_sent() { remove_file "$SENT"; }
 
 add_paused_job() { append_lines "$PAUSED" "$1"; } # JOB
 
@@ -40,4 +40,4 @@ is_paused() { file_has_line "$PAUSED" "$1"; } # JOB
 
 forget_paused_job() { filter_lines "$PAUSED" sed "/^$1\$/d"; } # JOB
 
-forget_paused_jobs() { change rm -f "$PAUSED"; }
+forget_paused_jobs() { remove_file "$PAUSED"; }

@@ -19,5 +19,5 @@ recall_options() {
         IFS= read -r value
         if [ -z "${!name}" ] || [ "$name" = ACCEPTED ]; then printf -v "$name" %s "${!name}$value"; fi
     done <"$OPTIONS"
-    change rm -f "$OPTIONS"
+    remove_file "$OPTIONS"
 }

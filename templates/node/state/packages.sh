@@ -10,4 +10,4 @@ is_installing_packages() { [ -e "$ENABLED_BEFORE" ]; }
 
 newly_enabled_services() { enabled_services | grep -vxFf "$ENABLED_BEFORE"; }
 
-forget_enabled_services() { change rm -f "$ENABLED_BEFORE"; }
+forget_enabled_services() { remove_file "$ENABLED_BEFORE"; }

@@ -4,10 +4,11 @@
 # A folder for each container that has a stand-in, from before its start until after its removal.
 STAND_INS=$STATE/stand-ins
 
-stand_ins() {
+find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
     local folder
+    WITH_STAND_INS=''
     for folder in "$STAND_INS"/*; do
-        if [ -d "$folder" ]; then echo "${folder##*/}"; fi
+        if [ -d "$folder" ]; then WITH_STAND_INS+=" ${folder##*/}"; fi
     done
 }
 

@@ -32,4 +32,4 @@ take_over_records() { print_file "$TAKEN"; }
 # Prints each folder or volume that has replaced an anonymous volume.
 copied_targets() { awk -F"$US" '$1 == "copied" || $1 == "former" { print $2 }' "$TAKEN"; }
 
-forget_way_back() { change rm -f "$TAKEN"; }
+forget_way_back() { remove_file "$TAKEN"; }

@@ -8,7 +8,7 @@ TRANSFER_OF_THIS_BOOT=/run/rancher-gen-transfer
 # It exists from the discovery of a cut transfer until the next healthy installation.
 CUT_TRANSFER=$STATE/cut-transfer
 
-forget_cut_transfer() { filter_lines "$CUT_TRANSFER" true; }
+forget_cut_transfer() { remove_for_good "$CUT_TRANSFER"; }
 
 record_transfer() { # NAMES, and the IDS of the present images
     change touch "$TRANSFER_OF_THIS_BOOT"
@@ -23,7 +23,7 @@ transferred_names() { head -n1 "$TRANSFER"; }
 
 was_here_before_transfer() { file_has_line "$TRANSFER" "$1"; } # ID
 
-forget_transfer() { filter_lines "$TRANSFER" true; }
+forget_transfer() { remove_for_good "$TRANSFER"; }
 
 record_cut_transfer() { write_file "$CUT_TRANSFER" "cut: $1"; } # NAMES
 

@@ -17,4 +17,4 @@ has_unloaded_rules() { [ -n "$INTERRUPTED" ] && ! file_has_line "$ROOT$UNFINISHE
 
 mark_unfinished() { [ -e "$ROOT$UNFINISHED" ] || mark_rules_loaded; }
 
-mark_finished() { change rm -f "$ROOT$UNFINISHED"; }
+mark_finished() { remove_file "$ROOT$UNFINISHED"; }

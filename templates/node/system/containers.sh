@@ -69,6 +69,8 @@ read_addresses() {
         sed -n 's|^/||p' | sort -u
 }
 
+has_anonymous_volume() { facts_of "$1" && [[ "${FACT[volumes]} " =~ \ [0-9a-f]{64}\  ]]; } # CONTAINER
+
 anonymous_volumes() { # CONTAINER
     local volume
     facts_of "$1" || return

@@ -14,6 +14,8 @@ DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer 
 only_lacks() { # ERRORS
     local line code=1
     while IFS= read -r line; do
+        # For example about the user's config.json.
+        if [[ $line == warning* || $line == *' level=warning '* ]]; then continue; fi
         if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
     done <<<"${1,,}"
     return "$code"
@@ -23,7 +25,7 @@ only_lacks() { # ERRORS
 call_docker() { # ARGUMENTS
     local output errors code separator=$'\036'
     ANSWER=''
-    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    output=$({ errors=$(exec 2>&1 >&3 3>&- && docker "$@"); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
     errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
     if [ "$code" != 0 ]; then
         DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}

@@ -7,10 +7,12 @@
 # By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
 declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
 
-repository_of() { # IMAGE
-    local name=${1%@*}
-    if [[ ${name##*/} == *:* ]]; then echo "${name%:*}"; else echo "$name"; fi
+find_repository() { # IMAGE: sets REPOSITORY_NAME
+    REPOSITORY_NAME=${1%@*}
+    if [[ ${REPOSITORY_NAME##*/} == *:* ]]; then REPOSITORY_NAME=${REPOSITORY_NAME%:*}; fi
 }
+
+repository_of() { find_repository "$1" && echo "$REPOSITORY_NAME"; } # IMAGE
 
 # Sets SHORT_NAME to the form in which Docker lists a name.
 shorten() { # IMAGE
@@ -56,8 +58,8 @@ read_images() { # NAMES or IDS
     ask_docker inspect --type=image -f "$format$BUILD_FORMAT" "$@"
     while IFS='|' read -r id names contents; do
         if [ -z "$contents" ]; then continue; fi
-        build=${BUILD_OF[$id]-$(digest_of "$contents")}
-        BUILD_OF[$id]=$build
+        if [ -z "${BUILD_OF[$id]-}" ]; then find_digest_of "$contents" && BUILD_OF[$id]=$DIGEST; fi
+        build=${BUILD_OF[$id]}
         for name in $names; do
             shorten "$name"
             ID_BY_NAME[$SHORT_NAME]=$id

@@ -13,3 +13,12 @@ small_mtu() {
     )
     [ "$smallest" -lt 1500 ] && echo "$smallest"
 }
+
+# Most nodes have no such interface at all, which needs no process to find out.
+has_small_mtu() {
+    local file mtu
+    for file in /sys/class/net/*/mtu; do
+        if read -r mtu 2>/dev/null <"$file" && [ "$mtu" -lt 1500 ]; then return 0; fi
+    done
+    return 1
+}

@@ -24,6 +24,7 @@ read_containers() {
 {{end}}'
     # shellcheck disable=SC2086
     ask_docker inspect -f "${format//|/$US}" $ids
+    { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
@@ -41,7 +42,7 @@ read_containers() {
             fi
             ;;
         esac
-    done < <(sort <<<"$ANSWER")
+    done <<<"$ANSWER"
     return 0
 }
 

@@ -4,7 +4,7 @@
 # Sets ANSWER, and fails if systemd does not answer.
 try_systemd() { # ARGUMENTS
     local code=0
-    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    { ANSWER=$(TZ=UTC systemctl "$@"); } 2>/dev/null || code=$?
     if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
     # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
     ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)

@@ -15,42 +15,76 @@
 
 DEFINITIONS=definitions.list
 
-defined_in() { # KIND COMPOSE-FILES: prints the values, and skips files that do not exist
-    local file
+# Sets DEFINED to the values, each with a line break. It skips files that do not exist.
+find_defined() { # KIND COMPOSE-FILES
+    local file values
+    DEFINED=''
     for file in "${@:2}"; do
         if [ ! -f "$file" ]; then continue; fi
         if table_describes "$file"; then
-            table_values "${file%/*}" "${file##*/}" "$1"
+            add_table_values "${file%/*}" "${file##*/}" "$1"
         else
-            search_compose_file "$1" "$file"
+            values=$(search_compose_file "$1" "$file")
+            DEFINED+=${values:+$values$'\n'}
         fi
     done
 }
 
-defined_topology() { # FOLDER: fails if the name is unknown
-    local name
-    name=$(table_values "$1" - topology)
-    if [ -n "$name" ]; then echo "$name"; else defined_in topology "$1"/compose*.yaml | grep -m1 .; fi
+defined_in() { find_defined "$@" && printf %s "$DEFINED"; } # KIND COMPOSE-FILES
+
+find_topology() { # FOLDER: sets TOPOLOGY, and fails if the name is unknown
+    DEFINED=''
+    add_table_values "$1" - topology
+    if [ -z "$DEFINED" ]; then find_defined topology "$1"/compose*.yaml; fi
+    TOPOLOGY=${DEFINED%%$'\n'*}
+    [ -n "$TOPOLOGY" ]
 }
 
 is_mounted_by() { # FOLDER|VOLUME COMPOSE-FILES
-    local sources
-    sources=$(defined_in mount "${@:2}")
-    has_line "$sources" "$1" || has_line "$sources" "$1/"
+    find_defined mount "${@:2}"
+    has_line "$DEFINED" "$1" || has_line "$DEFINED" "$1/"
 }
+
+# Sets FILE_TEXT to the lines that are no comments.
+read_compose_file() { # FILE
+    local line ending=$'\n'
+    FILE_TEXT=''
+    while [ -n "$ending" ]; do
+        # The last line can lack its line break.
+        IFS= read -r line || ending=''
+        if [[ ${line#"${line%%[![:space:]]*}"} != '#'* ]]; then FILE_TEXT+=$line$ending; fi
+    done <"$1"
+}
+
+# By the path of a compose file: its text, and the digest of that text. So each version of a file is hashed once.
+declare -A HASHED_TEXT=() HASH_OF=()
 
 table_describes() { # COMPOSE-FILE
-    local sum table=${1%/*}/$DEFINITIONS
+    local text table=${1%/*}/$DEFINITIONS
     [ -f "$table" ] || return 1
-    sum=$(sed '/^[[:space:]]*#/d' "$1" | sha256sum)
-    file_has_line "$table" "${1##*/}${TAB}digest$TAB${sum%% *}"
+    read_file "$1"
+    text=$FILE_TEXT
+    if [ "${HASHED_TEXT[$1]-unknown}" != "$text" ]; then
+        read_compose_file "$1"
+        find_digest <(printf %s "$FILE_TEXT")
+        HASHED_TEXT[$1]=$text HASH_OF[$1]=$DIGEST
+    fi
+    file_has_line "$table" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
 }
 
-table_values() { # FOLDER FILE KIND
+has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
+    local first
+    read_compose_file "$1"
+    first=$FILE_TEXT
+    read_compose_file "$2"
+    [ "$first" = "$FILE_TEXT" ]
+}
+
+add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     local file kind value
     if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
     while IFS=$TAB read -r file kind value; do
-        if [[ $file == "$2" && $kind == "$3" ]]; then printf '%s\n' "$value"; fi
+        if [[ $file == "$2" && $kind == "$3" ]]; then DEFINED+=$value$'\n'; fi
     done <"$1/$DEFINITIONS"
 }
 
@@ -108,13 +142,16 @@ one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
         { print }' "$1"
 }
 
-installed_topology() { defined_topology "$ETC"; }
-
-installed_images() { defined_in image "$ETC"/compose*.yaml; }
-
-# A folder without units is the bare installer of `rancher-gen status`.
-folder_images() {
-    if [ -d "$HERE/systemd" ]; then printf '%s\n' ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}; else installed_images; fi | sort -u
+# Sets FOLDER_IMAGES, a line each. A folder without units is the bare installer of `rancher-gen status`.
+find_folder_images() {
+    if [ -d "$HERE/systemd" ]; then
+        find_distinct ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}
+    else
+        find_defined image "$ETC"/compose*.yaml
+        # shellcheck disable=SC2086
+        find_distinct $DEFINED
+    fi
+    FOLDER_IMAGES=$DISTINCT
 }
 
-logs_to_files() { has_line "$(defined_in log-driver "$1"/compose*.yaml)" json-file; } # FOLDER
+logs_to_files() { find_defined log-driver "$1"/compose*.yaml && has_line "$DEFINED" json-file; } # FOLDER

@@ -1,8 +1,18 @@
 # --- the lists of jobs -----------------------------------------------------------------------------------------------
 # Owns the reading of jobs.list, waits.list and job-servers.list, and the names of the units of jobs.
 
-# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
-job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
+# The names of this folder's jobs. jobs.list has a line for each, behind the jobs that it waits for: name, version,
+# `once` or `scheduled`, and its servers on this node.
+FOLDER_JOBS=''
+
+read_jobs() {
+    local name
+    FOLDER_JOBS=''
+    if [ ! -e "$HERE/jobs.list" ]; then return; fi
+    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/jobs.list"
+}
+
+has_waits() { [ -e "$HERE/waits.list" ]; }
 
 # A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
 wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
@@ -17,10 +27,14 @@ job_remedy() { echo "To end it, run on $NODE: systemctl stop $(job_unit "$1")"; 
 
 image_of_job() { defined_in image "$ETC/compose.job@$1.yaml"; } # JOB that is installed
 
-installed_jobs() {
+# The names of the installed jobs, a line each.
+INSTALLED_JOBS=''
+
+read_installed_jobs() {
     local path
+    INSTALLED_JOBS=''
     for path in "$UNITS"/rancher-gen-job@*.service; do
-        if [ -e "$path" ]; then path=${path#*@} && echo "${path%.service}"; fi
+        if [ -e "$path" ]; then path=${path#*@} INSTALLED_JOBS+=${path%.service}$'\n'; fi
     done
 }
 

@@ -3,10 +3,6 @@
 
 certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
 
-sysctls() { # NAME and VALUE, a line each
-    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
-}
-
 # Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
 mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
@@ -24,15 +20,29 @@ backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/back
 # `restore --from-environment` brings this file. It is outside this folder, because the node keeps a copy of that.
 other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${HERE%/nodes/*}/other-storage.env"; fi; }
 
-# Prints the names of the secrets with URLs. Only a reporter has some.
-alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
-
 ACME=/etc/haproxy/acme.sh
 
-# Prints the script of this folder, if it has one.
-new_acme() {
-    local path
-    for path in "$HERE"/processes/*/files"$ACME"; do [ -e "$path" ] && echo "$path"; done
-}
-
 disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
+
+# The names of the secrets with URLs, which only a reporter of alerts has. The path of this folder's acme.sh, if it has one.
+ALERT_SECRETS='' NEW_ACME=''
+# "NAME VALUE" for each kernel parameter.
+SYSCTLS=()
+
+read_lists() {
+    local line path
+    ALERT_SECRETS='' NEW_ACME='' SYSCTLS=()
+    if [ -e "$HERE/alerts/node.conf" ]; then
+        while IFS= read -r line; do
+            if [[ $line == WEBHOOK=?* || $line == HEARTBEAT=?* ]]; then ALERT_SECRETS+=" ${line#*=}"; fi
+        done <"$HERE/alerts/node.conf"
+    fi
+    for path in "$HERE"/processes/*/files"$ACME"; do
+        if [ -e "$path" ]; then NEW_ACME=$path; fi
+    done
+    if [ -e "$HERE/sysctl.conf" ]; then
+        while IFS= read -r line; do
+            if [[ $line =~ ^([^#\ ]+)\ =\ (.*) ]]; then SYSCTLS+=("${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"); fi
+        done <"$HERE/sysctl.conf"
+    fi
+}

@@ -12,6 +12,9 @@ read_settings() {
     if ! has_engine || [ -n "$PROCESSES" ]; then KIND=services; fi
     SYSTEMCTL=(systemctl)
     if ! live; then SYSTEMCTL+=("--root=$ROOT"); fi
+    read_jobs
+    read_stacks
+    read_lists
     read_file_modes
     read_kubernetes_settings
 }

@@ -11,10 +11,14 @@ process_setting() { # FOLDER PROCESS KEY: the values, a line each
 
 is_process() { [ -e "$ETC/processes/$1/settings" ]; }
 
-installed_processes() {
+# The names of the installed host processes, a line each.
+INSTALLED_PROCESSES=''
+
+read_installed_processes() {
     local path
+    INSTALLED_PROCESSES=''
     for path in "$ROOT$ETC"/processes/*/settings; do
-        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+        if [ -e "$path" ]; then path=${path%/*} INSTALLED_PROCESSES+=${path##*/}$'\n'; fi
     done
 }
 

@@ -5,50 +5,68 @@ units() { # TARGETS on standard input: the names of the units among them
     sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"
 }
 
-setting() { # NAME UNIT: the values of a setting
-    sed -n "s/^$1=//p" "$HERE/systemd/$2"
+find_setting() { # NAME UNIT: sets SETTING to its values, each with a line break
+    local line
+    SETTING=''
+    while IFS= read -r line; do
+        if [[ $line == "$1="* ]]; then SETTING+=${line#*=}$'\n'; fi
+    done <"$HERE/systemd/$2"
 }
 
 can_be_enabled() { # UNIT
     file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
 }
 
-# The stacks that run in the chosen mode. Each has a unit, a compose file and a project of its name.
-started_stacks() {
+# What this folder runs in the chosen mode, a name on each line. Each stack has a unit, a compose file and a project of its name.
+STARTED_STACKS='' STARTED_CONTAINERS=''
+# The same with the jobs: their images, secrets and files have to be here.
+NEEDED_STACKS='' NEEDED_CONTAINERS=''
+
+read_stacks() {
+    local job stack row
+    STARTED_STACKS='' STARTED_CONTAINERS='' NEEDED_CONTAINERS=''
+    find_units_of_stacks "$HERE/systemd/rancher-gen-$MODE.target"
+    for stack in $STACK_UNITS; do stack=${stack#rancher-gen-} STARTED_STACKS+=${stack%.service}$'\n'; done
+    NEEDED_STACKS=$STARTED_STACKS
+    for job in $FOLDER_JOBS; do NEEDED_STACKS+=job@$job$'\n'; done
+    for stack in $NEEDED_STACKS; do
+        for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+            if [ "${row%% *}" != "$stack" ]; then continue; fi
+            row=${row#* }
+            NEEDED_CONTAINERS+=${row%% *}$'\n'
+            if [[ $stack != job@* ]]; then STARTED_CONTAINERS+=${row%% *}$'\n'; fi
+        done
+    done
+}
+
+find_units_of_stacks() { # FILE of a mode's target: sets STACK_UNITS
     local line unit
-    if [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then return; fi
+    STACK_UNITS=''
+    if [ ! -e "$1" ]; then return; fi
     while IFS= read -r line; do
         [[ $line == Wants=* ]] || continue
         for unit in ${line#Wants=}; do
-            unit=${unit#rancher-gen-}
-            if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
+            if [ "$unit" != rancher-gen-firewall.service ]; then STACK_UNITS+=" $unit"; fi
         done
-    done <"$HERE/systemd/rancher-gen-$MODE.target"
+    done <"$1"
 }
 
-# The containers of the stacks that run.
-started_containers() {
-    local stack
-    for stack in $(started_stacks); do containers_of "$stack"; done
-}
-
-# The stacks whose images, secrets and files have to be here.
-needed_stacks() {
-    started_stacks
-    [ ! -e "$HERE/jobs.list" ] || sed "s/^/job@/; s/$TAB.*//" "$HERE/jobs.list"
-}
-
-compose_file_of() { # UNIT
+find_compose_file() { # UNIT: sets COMPOSE_FILE, and fails if the unit has none
     local line
-    [ -e "$UNITS/$1" ] || return 0
+    COMPOSE_FILE=''
+    [ -e "$UNITS/$1" ] || return 1
     while IFS= read -r line; do
-        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then echo "${BASH_REMATCH[1]}" && return; fi
+        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then COMPOSE_FILE=${BASH_REMATCH[1]} && return; fi
     done <"$UNITS/$1"
+    return 1
 }
+
+compose_file_of() { if find_compose_file "$1"; then echo "$COMPOSE_FILE"; fi; } # UNIT
 
 # Such a unit cannot reload its containers: they stop together and start together.
 supervises() { # UNIT
-    ! grep -q '^ExecReload=' "$UNITS/$1"
+    read_file "$UNITS/$1"
+    [[ $FILE_TEXT != *$'\nExecReload='* ]]
 }
 
 waiting_unit_of() { echo "rancher-gen-waiting@${1#rancher-gen-}"; } # UNIT of a stack

@@ -157,7 +157,7 @@ fn a_failed_order_keeps_the_certificate_and_backs_off() {
 #[test]
 fn the_installer_needs_lego_4_or_its_package() {
     Node::new().check(
-        "new_acme() { echo script; }; PATH=/none",
+        "NEW_ACME=script; PATH=/none",
         &[
             ("lego_is_usable", "…this system has no package of it. Put lego 4…"),
             ("apt-get() { :; }; lego_is_usable", ""),

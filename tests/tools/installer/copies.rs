@@ -108,8 +108,8 @@ fn an_edit_follows_its_function_or_is_refused_with_the_reason() {
         (
             "0.1.4",
             "install/fence.sh",
-            "cut -c2-",
-            "cut -c2- | sort",
+            "writers_of() {",
+            "writers_of() {\n    logger ours",
             Err("since 0.1.4, `writers_of` has changed, and is in node/facts/data-users.sh"),
         ),
         ("0.1.4", "install/main.sh", "data) list_data", "data) true", Err("`run_action` no longer exists")),

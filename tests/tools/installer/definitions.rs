@@ -18,6 +18,8 @@ services:
 /// `facts` prints the answers about the installed files, in which a folder is `written`, `read` or `unused`.
 const FACTS: &str = r#"
 mkdir -p $ETC; cp out/nodes/n-1/{compose*.yaml,definitions.list} $ETC
+installed_topology() { find_topology $ETC && echo $TOPOLOGY; }
+installed_images() { defined_in image $ETC/compose*.yaml; }
 facts() {
     local folder
     echo $(installed_topology) $(defined_in container $ETC/compose.yaml) $(installed_images) $(logs_to_files $ETC && echo files)
@@ -51,6 +53,12 @@ fn a_node_gives_the_same_answers_with_and_without_the_table() {
             ("rm $ETC/definitions.list; facts", ANSWERS),
         ],
     );
+}
+
+#[test]
+fn the_table_describes_a_file_without_a_last_line_break() {
+    let node = with_template(|template| format!("{template}x-ours: 1"));
+    node.check(FACTS, &[("search_compose_file() { echo searched; }; facts", ANSWERS)]);
 }
 
 #[test]
@@ -95,6 +103,11 @@ fn the_table_does_not_answer_for_another_version_of_a_file() {
             (
                 "sed -i 1d $ETC/compose.yaml; search_compose_file() { echo searched; }; installed_images",
                 "searched\ndb:1",
+            ),
+            (
+                "search_compose_file() { echo searched; }; find_defined image $ETC/compose.yaml; printf %s \"$DEFINED\"; \
+                 cp $ETC/compose.yaml kept; echo x: y >>$ETC/compose.yaml; defined_in image $ETC/compose.yaml; mv kept $ETC/compose.yaml",
+                "db:1\nsearched",
             ),
             ("rm $ETC/compose.job@*; image_of_job report; installed_images", "db:1"),
         ],

@@ -39,7 +39,23 @@ fn files_are_written_whole_and_never_in_a_dry_run() {
                 "sh -c echo no; false\ninstall.sh: this failed: sh -c echo no; false: no",
             ),
             ("attempt false; echo on", "false\non"),
+            (
+                "gone() { echo Cannot connect to the Docker daemon; false; }; (attempt gone; echo on); explain_doubt x",
+                "gone\nx: Docker does not answer…",
+            ),
             ("exec 8>lock; change ls /dev/fd/8", "ls: cannot access…"),
+        ],
+    );
+}
+
+#[test]
+fn the_times_of_docker_are_those_of_date() {
+    let setup = r#"compare() { to_epoch "$1"; to_utc "$1"; [ "$EPOCH $UTC_TIME" = "$(date -ud "$1" '+%s %F %T')" ] || echo "$1"; }"#;
+    Node::new().check(
+        setup,
+        &[
+            ("for day in {1970,2000,2024,2026,2100}-{01-01,02-28,03-01,08-09,12-31} 2028-02-29; do compare ${day}T08:09:59.9Z; done", ""),
+            ("compare 0001-01-01T00:00:00Z; compare 2026-06-01T00:30:00+02:00; compare 'Mon 2026-06-01 09:08:00 UTC'", ""),
         ],
     );
 }
@@ -138,6 +154,7 @@ fn docker_answers_or_lacks_something_or_cannot_tell() {
         setup,
         &[
             ("ask 0 'WARNING: Error loading config file'", "0 found"),
+            ("ask 1 'WARNING: Error loading config file: unexpected EOF' 'Error: No such container: a'", "1 found"),
             ("ask 1 'Error: No such container: web'", "1 found"),
             ("ask 1 'error: no such object: web'", "1 found"),
             ("ask 1 'Error response from daemon: network web not found'", "1 found"),

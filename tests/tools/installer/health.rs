@@ -69,7 +69,7 @@ fn a_container_that_crashes_every_minute_is_not_healthy_in_between() {
 fn a_busy_container_is_not_restarted_for_its_new_files() {
     // The first `$1` checks end with the command `$2`, and each takes 5 s.
     let setup = r#"
-waiting_for_restart() { echo web; }
+find_outdated() { OUTDATED=web; }
 sleep() { :; }
 FACT[pid]=1 FACT[health]=''
 is_well() { SECONDS=$((SECONDS + 5)) checks=$((checks + 1)); [ "$checks" -gt "$failures" ] || health_of web; }
@@ -96,6 +96,7 @@ fn the_container_from_before_the_change_does_not_count() {
     // The unit works for three rounds, and the container is `$NEXT` after that.
     let setup = r#"
 MODE=managed PATIENCE=3600 HOLDER=x naps=0
+read_stacks
 sleep() { naps=$((naps + 1)); if [ "$naps" = 9 ]; then SECONDS=$((SECONDS + 9000)); fi; }
 systemctl() { if [ "$naps" -lt "${ROUNDS-3}" ]; then echo ActiveState=active; fi; }
 journalctl() { echo 'unhealthy: db'; }

@@ -30,7 +30,7 @@ fn an_option_accepts_only_its_own_refusal() {
 fn a_read_only_mount_needs_a_source() {
     let refusal = "…web mounts ~/site read-only, but it does not exist…--accept missing-mount";
     Node::new().check(
-        "needed_stacks() { echo person; }; CONTAINERS=('person web a'); MOUNTS=(web:/site:read-only:~/site)",
+        "NEEDED_CONTAINERS=web; MOUNTS=(web:/site:read-only:~/site)",
         &[
             ("FORCE=yes; check_mounts", refusal),
             ("MOUNTS+=(db:/a:data:~/site-2); check_mounts", refusal),
@@ -38,7 +38,7 @@ fn a_read_only_mount_needs_a_source() {
             ("MOUNTS+=(db:/a:data:~/site); check_mounts", ""),
             ("MOUNTS+=(db:/a:data:~/site/inner); check_mounts", ""),
             ("NEW=('0  ~/site/index.html'); check_mounts", ""),
-            ("CONTAINERS=('other web a'); check_mounts", ""),
+            ("NEEDED_CONTAINERS=''; check_mounts", ""),
             ("MOUNTS=(web:/a:read-only:volume web:/b:read-only:/var/run/docker.sock); check_mounts", ""),
             ("touch disk.sh; check_mounts || echo later; check_mounts finally", &format!("later{refusal}")),
             ("mkdir site; check_mounts finally", ""),

@@ -65,7 +65,7 @@ impl Node {
     /// Returns the arguments of Bash for commands that can call all functions of the installer.
     fn arguments(&self, commands: &str) -> [String; 2] {
         let start = "export LC_ALL=C; . ./install.sh; read_settings; exec 2>&1";
-        ["-c".to_owned(), format!("{start}\n{STUBS}\n{}\ntrue", self.placed(commands))]
+        ["-c".to_owned(), format!("{start}\n{STUBS}\nread_installed\n{}\ntrue", self.placed(commands))]
     }
 
     /// Runs a program in the node's folder, and returns its output with `~` for that folder.

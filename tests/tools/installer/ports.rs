@@ -4,7 +4,7 @@ use super::Node;
 
 /// `taken CLAIM SOCKET PROGRAM CGROUP` checks one line of `ports.list` against one line of `ss`.
 const TAKEN: &str = r#"
-started_containers() { echo web; }
+STARTED_CONTAINERS=web
 PROCESSES='haproxy db' COMPOSE=compose
 ss() { echo heading; echo "$SOCKET"; }
 control_groups_of() { echo "0::$GROUP"; }

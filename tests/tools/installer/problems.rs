@@ -6,7 +6,7 @@ const SHOW: &str = r#"show() { printf %s "$PROBLEM_LINES" | tr '\t' '|'; }"#;
 
 #[test]
 fn services_are_judged_without_quoting_their_output() {
-    let setup = r#"installed_containers() { [ "$#" = 1 ] || printf 'unit '; echo web; }
+    let setup = r#"INSTALLED_CONTAINERS=web PRESENT_CONTAINERS=web
         judge() { ACTION=status FACTS[web]="id|image|1|$2|||$1|false|0|always|$(date -ud "-$3 sec" +%FT%TZ)|false|"; report_services; report_crashes; show; }"#;
     Node::new().check(
         &format!("{SHOW}\n{setup}"),
@@ -29,7 +29,7 @@ fn services_are_judged_without_quoting_their_output() {
 
 #[test]
 fn a_job_is_judged_by_its_last_run() {
-    let setup = r#"write_file $UNITS/rancher-gen-job@dump.service 'started dump v1'
+    let setup = r#"write_file $UNITS/rancher-gen-job@dump.service 'started dump v1'; read_installed
         last() { write_file $JOBS/dump/last "$*"; report_jobs; show; }"#;
     Node::new().check(
         &format!("{SHOW}\n{setup}"),
@@ -78,7 +78,7 @@ fn disks_certificates_the_lock_and_the_watcher_are_checked() {
             "problem|alerts|…systemctl start rancher-gen-alerts.timer",
         ),
         (
-            "write_file ~/alerts/node.conf WEBHOOK=HOOK; SECRET_VALUES[HOOK]=hooks.test/a; alert_urls_are_valid",
+            "write_file ~/alerts/node.conf WEBHOOK=HOOK; read_lists; SECRET_VALUES[HOOK]=hooks.test/a; alert_urls_are_valid",
             "install.sh: the secret HOOK of `alerts` is not a URL…",
         ),
     ]);

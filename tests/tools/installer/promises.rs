@@ -79,7 +79,7 @@ fn the_firewall_and_the_timers_are_checked() {
 
 #[test]
 fn kills_for_memory_are_named() {
-    let setup = r#"installed_containers() { echo web; }; FACTS[web]='c0ffee|image'
+    let setup = r#"INSTALLED_CONTAINERS=web; FACTS[web]='c0ffee|image'
         killed() { # SECONDS CONSTRAINT GROUP
             line="[ $(($(cut -d. -f1 /proc/uptime) - $1)).5] oom-kill:constraint=CONSTRAINT_$2,nodemask=(null),cpuset=/,mems_allowed=0,oom_memcg=$3,task_memcg=$3,task=x,pid=1,uid=0"
             dmesg() { echo "$line"; }; check_memory_kills; show

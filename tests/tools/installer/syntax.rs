@@ -69,7 +69,8 @@ fn parse(templates: &Path, path: &str) -> Part {
             function.add(&command["Body"], &text);
             functions.push(function);
         } else {
-            variables.extend(list(&command["Assigns"]).iter().chain(list(&command["Args"])).filter_map(name));
+            let assignments = list(&command["Assigns"]).iter().chain(list(&command["Args"]));
+            variables.extend(assignments.filter(|assignment| assignment["Append"] != true).filter_map(name));
         }
     }
     Part { path: path.to_owned(), text, variables, functions }

@@ -10,8 +10,9 @@ stop_clients() { # NAMES
         if is_process "$name"; then
             control_users stop "$(process_setting "$ETC" "$name" unit)"
         elif has_line "$(wait_list | cut -f1)" "$name"; then
-            # shellcheck disable=SC2046
-            write_hold "$name" $(on_hold)
+            # shellcheck disable=SC2086
+            write_hold "$name" $ON_HOLD
+            read_installed
             remove_container "$name"
         else
             control_users stop "$name"

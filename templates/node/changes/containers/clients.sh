@@ -28,7 +28,7 @@ stale_clients() { # LINES of `read_addresses`
 
 loses_container() {
     local stack name
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         for name in $(print_from_docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
             has_line "$(containers_of "$stack")" "$name" || is_held "$name" || return 0
         done

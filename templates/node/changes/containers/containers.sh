@@ -43,10 +43,11 @@ remove_others() { # STACK
     done
 }
 
-snapshot() { # CONTAINERS: prints the name, the id and the start time of each
+find_starts() { # CONTAINERS: sets STARTS to a line with the name, the id and the start time of each
     local name
+    STARTS=''
     for name; do
-        if facts_of "$name"; then echo "$name ${FACT[id]} ${FACT[started]}"; fi
+        if facts_of "$name"; then STARTS+=${STARTS:+$'\n'}"$name ${FACT[id]} ${FACT[started]}"; fi
     done
 }
 
@@ -70,13 +71,13 @@ change_stack() { # STACK
 
 change_containers() {
     local stack unit
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         # The plan of a deployment has these removals from the installed files.
         if [ "$ACTION" != inspect ] && ! keeps_containers && engine_answers; then remove_others "$stack"; fi
     done
     remove_old_networks
     change_processes early
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         case $unit in
         *.timer) control start "$unit" ;;
         # Elsewhere, the target of the mode starts it.
@@ -84,13 +85,13 @@ change_containers() {
         "$NETWORK") keeps_networks || change systemctl start "$unit" || unit_failed "$unit" ;;
         esac
     done
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         if unit_is_active "rancher-gen-$stack.service"; then change_stack "$stack"; fi
     done
     if [ -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then control start "rancher-gen-$MODE.target"; fi
     if [ -n "$DRY" ]; then return; fi
     FACTS=()
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         unit=rancher-gen-$stack.service
         if ! unit_is_active "$unit"; then unit_failed "$unit"; fi
     done
@@ -99,7 +100,8 @@ change_containers() {
 # The new configuration files can be the repair, and the restart of a broken container interrupts nothing.
 restart_broken() {
     local name
-    for name in $(waiting_for_restart); do
+    find_outdated
+    for name in $OUTDATED; do
         # A single failed check can be chance.
         is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
     done
@@ -117,13 +119,12 @@ correct_listed_states() { # CONTAINERS
 }
 
 record_restarts() {
-    local names
-    names=$(waiting_for_restart)
+    find_outdated
     # shellcheck disable=SC2086
-    write_restarts $names
+    write_restarts $OUTDATED
     if has_restarts; then
         report next '"restart"'
-        say "$NODE: configuration files of running containers have changed: ${names//$'\n'/ }"
+        say "$NODE: configuration files of running containers have changed: $OUTDATED"
         say "  to restart these, one after the other: $HERE/install.sh --restart"
     fi
 }

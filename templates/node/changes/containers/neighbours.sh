@@ -3,7 +3,7 @@
 
 # Networks whose addresses a new network needs: those of a project that is taken over, and earlier ones of ours.
 THEIR_NETWORKS=() OLD_NETWORKS=()
-PROBLEMS=() WANTED=''
+PROBLEMS=()
 
 # Succeeds if a deployment has no network to create or to remove.
 keeps_networks() {
@@ -24,7 +24,7 @@ keeps_containers() {
     [ -n "${OWN[*]-}" ]
 }
 
-is_wanted() { [[ $WANTED == *" $1 "* ]]; } # NAME
+is_wanted() { has_line "$NEEDED_CONTAINERS" "$1"; } # NAME
 
 is_new() { # CONTAINER or JOB
     local id
@@ -148,11 +148,9 @@ check_networks() {
 
 # Fails if Docker cannot be asked yet. It changes nothing.
 check_neighbours() {
-    local stack
     if ! live || [ -z "$COMPOSE" ]; then return 0; fi
     if docker_is_stopped || ! read_containers; then return 1; fi
     PROBLEMS=()
-    WANTED=" $(for stack in $(needed_stacks); do containers_of "$stack"; done | paste -sd' ') "
     find_conflicts
     find_one_off_conflicts
     plan_take_over

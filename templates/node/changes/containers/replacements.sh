@@ -11,8 +11,8 @@ REPLACING=''
 # Runs before the containers change.
 expect_replacements() {
     local stack unit name
-    for stack in $(started_stacks); do
-        unit=$(waiting_unit_of "rancher-gen-$stack.service")
+    for stack in $STARTED_STACKS; do
+        unit=rancher-gen-waiting@$stack.service
         if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
         REPLACING+=" $unit"
         for name in $(waiting_containers "$stack"); do
@@ -45,7 +45,8 @@ awaits_replacement() { # NAME
 replacement_patience() {
     local unit seconds most=0
     for unit in $REPLACING; do
-        seconds=$(setting TimeoutStopSec "rancher-gen-${unit#*@}")
+        find_setting TimeoutStopSec "rancher-gen-${unit#*@}"
+        seconds=${SETTING%$'\n'}
         if [ "${seconds:-0}" -gt "$most" ]; then most=$seconds; fi
     done
     echo "$most"

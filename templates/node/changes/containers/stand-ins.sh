@@ -40,7 +40,8 @@ end_stand_in() { # CONTAINER
 # Comes after the regular containers have passed their health checks.
 end_stand_ins() {
     local name
-    for name in $(stand_ins); do is_held "$name" || end_stand_in "$name"; done
+    find_stand_ins
+    for name in $WITH_STAND_INS; do is_held "$name" || end_stand_in "$name"; done
 }
 
 # shellcheck disable=SC2086

@@ -75,8 +75,9 @@ is_worth_waiting() {
 wait_until_healthy() { # CONTAINERS
     local name names bad good best=-1 since=$SECONDS begin=$SECONDS crashing=$SECONDS round patience
     local -A announced=() reasons=() passed=() settling=()
-    names=$(servers_among "$@")
-    patience=$((PATIENCE + $(replacement_patience)))
+    find_servers "$@"
+    names=$SERVERS patience=$PATIENCE
+    if [ -n "$REPLACING" ]; then patience=$((PATIENCE + $(replacement_patience))); fi
     for ((round = 1; ; round++)); do
         look_at_replacements
         # shellcheck disable=SC2086

@@ -6,11 +6,11 @@
 
 # The claims come before the files, because a reboot starts the services of the installed files.
 record_data() {
-    local lines folder
+    local lines='' folder
     record_held_back
     forget_former_identities
     record_left_data
-    lines=$(starting_data && held_data)
+    if [ -e "$HERE/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
     write_used_data "$lines"
     if [ -z "$lines" ] || ! has_copies; then return; fi
     while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"
@@ -57,6 +57,7 @@ To bring it back first, place its service on $NODE again, and use \`rancher-gen 
 # An update can stop between the old node of a service and its new one. The next update finds the data in this record.
 record_left_data() {
     local service folder place
+    may_have_data || return 0
     while IFS=$TAB read -r service folder; do
         # `rancher-gen deploy` knows where the data goes, and says that itself.
         if [[ $ACTION != inspect || ! -e $HERE/record.json ]] && ! is_mounted_by "$folder" "$HERE"/compose*.yaml; then

@@ -4,14 +4,14 @@
 # Keeps the writers of a folder from starting, also at boot. It needs nothing from the installed units, which can be of any version.
 # Compose would create a removed container again, so its unit only starts the other containers as they are.
 fence() { # FOLDER|VOLUME
-    local unit name writers others installed
+    local unit name writers others
     writers=$(writers_of "$1") || exit 1
-    installed=$(installed_containers)
     for unit in $(units_with "$1"); do write_fence "$unit" '[Unit]' "AssertPathExists=!$UNITS/$unit.d/$FENCE"; done
-    for unit in $(echo "$installed" | cut -d' ' -f1 | uniq); do
+    find_distinct ${UNIT_OF[@]+"${UNIT_OF[@]}"}
+    for unit in $DISTINCT; do
         is_mounted_by "$1" "$(compose_file_of "$unit")" || continue
         # An earlier move can have left out other containers.
-        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(sed -n "s/^$unit //p" <<<"$installed")
+        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(defined_in container "$(compose_file_of "$unit")")
         others=$(for name in $others; do has_line "$writers" "$name" || printf ' %s' "$name"; done)
         write_fence "$unit" '[Service]' Type=oneshot RemainAfterExit=yes Restart=no ExecStartPre= ExecStart= \
             "ExecStart=-/usr/bin/env ${others:+docker start}${others:-true}" ExecReload= ExecReload=/bin/true

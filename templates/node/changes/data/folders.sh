@@ -4,7 +4,7 @@
 # A starter and Compose cannot take over each other's containers, and Docker gives a new container new anonymous volumes.
 announce_mode_change() {
     local name volume
-    case $(installed_mode) in '' | "$MODE") return ;; esac
+    case $INSTALLED_MODE in '' | "$MODE") return ;; esac
     can_ask_docker || return 0
     for name in $STARTED; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) continue ;; esac

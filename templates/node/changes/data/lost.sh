@@ -4,6 +4,7 @@
 # An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
 record_identities() {
     local folder path identity lines=''
+    if ! has_used_data && ! has_left_data; then write_identities '' && return; fi
     while IFS= read -r folder; do
         identity=$(recorded_identity "$folder")
         if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
@@ -24,7 +25,7 @@ forget_former_identities() {
 refuse_lost_data() { # [SERVICE]: only this one
     local service folder problems=''
     # `rancher-gen deploy` knows whether another member has a copy, so it decides from the report.
-    if ! live || [ "$ACTION" = inspect ]; then return; fi
+    if ! live || ! has_identities || [ "$ACTION" = inspect ]; then return; fi
     while IFS=$TAB read -r service folder; do
         if [ "$service" != "${1-$service}" ] || is_left "$service" || ! is_lost "$folder"; then continue; fi
         problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"

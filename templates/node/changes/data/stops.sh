@@ -14,12 +14,12 @@ control_users() { # start|stop NAMES
 # Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
 pause_jobs() {
     local name until=$((SECONDS + 60))
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         unit_is_active "rancher-gen-job@$name.timer" || continue
         add_paused_job "$name"
         change systemctl stop "rancher-gen-job@$name.timer" || die "the timer of $name cannot be stopped"
     done
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         job_is_running "$name" || continue
         announce_wait "the job $name, for a minute at most" "$(job_remedy "$name")"
         while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
@@ -37,5 +37,5 @@ resume_jobs() { # [staying]
         if [ -z "${1-}" ] || [ -n "$(job_field "$name" 1)" ]; then change systemctl start "rancher-gen-job@$name.timer" >/dev/null 2>&1; fi
     done
     # The next installation starts or removes the other timers.
-    if [ -z "${1-}" ] || ! paused_jobs | grep -qvxF -- "$(job_list | cut -f1)"; then forget_paused_jobs; fi
+    if [ -z "${1-}" ] || ! paused_jobs | grep -qvxF -- "$FOLDER_JOBS"; then forget_paused_jobs; fi
 }

@@ -29,6 +29,7 @@ has_other_authority() { # NAME SECRET
 
 certificates_are_valid() {
     local name secret owner names link problem problems=''
+    if [ ! -e "$HERE/certificates.list" ]; then return; fi
     while IFS=$TAB read -r name secret owner names link; do
         if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
             die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"

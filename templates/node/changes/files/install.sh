@@ -23,7 +23,7 @@ take_away_folders() { # FOLDERS as the list has them: those that are empty now
 }
 
 install_files() { # [firewall]: only the files that the firewall needs
-    local line target old=() folders=() staged=() rest=()
+    local line target folders=() staged=() rest=()
     say "$NODE: files"
     keep_originals
     for line in ${PUT[@]+"${PUT[@]}"}; do
@@ -33,13 +33,13 @@ install_files() { # [firewall]: only the files that the firewall needs
         *) rest+=("$line") ;;
         esac
     done
-    mapfile -t old < <(list_lines)
-    for line in ${old[@]+"${old[@]}"}; do
+    read_list
+    for line in ${LIST_LINES[@]+"${LIST_LINES[@]}"}; do
         if [[ $line == 'folder '* ]]; then folders+=("$line"); fi
     done
     folders+=(${FOLDERS[@]+"${FOLDERS[@]}"})
     # Old and new files are both ours until all are in place, so that an interrupted run can be repeated.
-    write_list ${old[@]+"${old[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
+    write_list ${LIST_LINES[@]+"${LIST_LINES[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     stage_all ${staged[@]+"${staged[@]}"}
     if [ -n "$NEW_RULES" ]; then
         # If the host restarts before the new rules are loaded, the present ones return.
@@ -56,6 +56,7 @@ install_files() { # [firewall]: only the files that the firewall needs
         return
     fi
     for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
+    if [ -n "${DROP[*]-}" ]; then read_installed; fi
     if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
     write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     forget_originals
@@ -81,10 +82,12 @@ put_staged() { # SOURCE<tab>TARGET of each file
         folders+=("$ROOT${target%/*}/")
     done
     [ "$#" = 0 ] || change sync "${folders[@]}" || cannot_write "$ROOT$target" # never empty
+    read_installed
 }
 
 keep_originals() {
     local target
+    if [ -z "$PROCESSES" ]; then return; fi
     while IFS= read -r target; do
         if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
         keep_original "$target"

@@ -109,8 +109,8 @@ plan() {
     [ -n "$all" ] || die "there is nothing here to install"
     # One process reads all files. It escapes unusual names, so `digest` reads those again.
     mapfile -t paths <<<"${all//$TAB/$'\n'$ROOT}"
-    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done < <(sha256sum -- "${paths[@]}" 2>/dev/null) # never empty
-    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}" 2>/dev/null) # never empty
+    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done 2>/dev/null < <(sha256sum -- "${paths[@]}") # never empty
+    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done 2>/dev/null < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}") # never empty
     while IFS=$TAB read -r source target; do
         sum=${sums[$source]-$(digest "$source")}
         NEW+=("$sum  $target")
@@ -126,7 +126,7 @@ plan() {
         "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
         "$ETC"/compose*.yaml)
             # A newer file restarts supervised containers, so new comments wait for the next change.
-            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
+            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
                 NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
                 continue
             fi
@@ -135,17 +135,8 @@ plan() {
         PUT+=("$source$TAB$target")
     done <<<"$all"
     note_folders_of "$STATE"
-    while IFS= read -r target; do
-        if is_planned "$target"; then continue; fi
-        if [ ! -e "$ROOT$target" ]; then
-            if has_original "$target"; then DROP+=("$target"); fi
-            continue
-        fi
-        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
-        DROP+=("$target")
-        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
-        ours "$target" || KEEP+=("$target")
-    done < <(listed)
+    plan_removals
+    find_planned_units
     if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
         if has_empty_list; then
             die "the list of installed files in $STATE is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
@@ -157,6 +148,23 @@ plan() {
     if dropped "$FIREWALL" && refuses firewall-removal; then
         die "this folder has no firewall, and the installed one would go; --accept firewall-removal removes it"
     fi
+}
+
+plan_removals() {
+    local target unplanned=()
+    read_list
+    for target in ${LISTED[@]+"${LISTED[@]}"}; do is_planned "$target" || unplanned+=("$target"); done
+    if [ -z "${unplanned[*]-}" ]; then return; fi
+    while IFS= read -r target; do
+        if [ ! -e "$ROOT$target" ]; then
+            if has_original "$target"; then DROP+=("$target"); fi
+            continue
+        fi
+        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
+        DROP+=("$target")
+        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
+        ours "$target" || KEEP+=("$target")
+    done < <(printf '%s\n' "${unplanned[@]}" | sort -u) # never empty
 }
 
 dropped() { # TARGET
@@ -215,7 +223,7 @@ report_differences() {
         target=${line#*"$TAB"}
         report_text put "$target"
         if [[ $ACTION == inspect && $target == "$ETC"/compose*.yaml && -e $target ]]; then
-            report_row compose-files "${target##*/}" "$(cat "$target")"
+            report_row compose-files "${target##*/}" "$(<"$target")"
         fi
     done
     for target in ${DROP[@]+"${DROP[@]}"}; do report_text remove "$target"; done
@@ -223,9 +231,11 @@ report_differences() {
 
 # Takes the files of the services that still wait out of the plan. A dry run shows the changes that follow the jobs.
 hold_waiting() {
-    local name
+    local name waiting=''
     if [ -n "$DRY" ]; then return; fi
-    for name in $(open_waits | cut -d' ' -f1) $(waits_for_data | cut -f1) $KEPT; do
+    if has_waits; then waiting=$(open_waits | cut -d' ' -f1); fi
+    if expects_data; then waiting+=" $(waits_for_data | cut -f1)"; fi
+    for name in $waiting $KEPT; do
         if ! is_held "$name" && [ "$(job_field "$name" 3)" != once ]; then HELD+=${HELD:+ }$name; fi
     done
     leave_out_held
@@ -241,13 +251,18 @@ leave_out_held() {
         if is_of_held "${line:66}"; then new+=("$line"); fi
     done < <(list_lines | grep -v '^folder ')
     PUT=(${put[@]+"${put[@]}"}) DROP=(${drop[@]+"${drop[@]}"}) NEW=("${new[@]}") # never empty
+    find_planned_units
 }
 
-here() { # the names of the units of this folder that are installed
+# The names of the units of this folder that are installed.
+PLANNED_UNITS=''
+
+find_planned_units() {
     local target of_processes=''
+    PLANNED_UNITS=''
     if [ -n "$PROCESSES" ]; then of_processes=$(process_targets); fi
     for target in "${NEW[@]##*  }"; do # never empty
-        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then echo "${target##*/}"; fi
+        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then PLANNED_UNITS+=" ${target##*/}"; fi
     done
 }
 

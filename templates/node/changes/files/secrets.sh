@@ -3,12 +3,11 @@
 
 # An empty value would become an empty password.
 secrets_are_there() {
-    local row name stacks missing=()
-    stacks=$(needed_stacks)
+    local row name missing=()
     for row in ${SECRETS[@]+"${SECRETS[@]}"}; do
         name=${row#* }
         # Host processes belong to no stack.
-        if [ "${row%% *}" != - ] && ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if [ "${row%% *}" != - ] && ! has_line "$NEEDED_STACKS" "${row%% *}"; then continue; fi
         if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name") && report_text missing-secrets "$name"; fi
     done
     if [ -z "${missing[*]-}" ]; then return; fi

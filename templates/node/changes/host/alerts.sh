@@ -3,7 +3,7 @@
 
 alert_urls_are_valid() {
     local name
-    for name in $(alert_secrets); do
+    for name in $ALERT_SECRETS; do
         [[ $(value_of_secret "$name") =~ ^https?://[[:graph:]]+$ ]] ||
             die "the secret $name of \`alerts\` is not a URL, and nothing was changed. It has to start with https:// or http://, and have no spaces"
     done

@@ -4,7 +4,7 @@
 # A unit that runs a file which was not rendered would only fail later.
 units_are_whole() {
     local unit line path pattern="($ETC/[^ ]*)(.*)"
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         case $unit in rancher-gen-run@* | rancher-gen-job@*) continue ;; esac
         while IFS= read -r line; do
             [[ $line == Exec* ]] || continue
@@ -56,7 +56,7 @@ needed() {
     files_are_there
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
-    if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
+    if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
     install_kernel_modules
     mount_disk
     install_engine
@@ -72,10 +72,10 @@ needed() {
     if [ "$ACTION" = inspect ] && ! changed && [ -z "${RESULT[pull]-}" ] && was_healthy; then return; fi
     if [ -n "$HOLDER" ] && [ -e "$HERE.checked" ]; then return; fi
     # The remaining checks need the packages.
-    if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
+    if [ -n "$DRY" ] && { lacks_packages || lacks_kernel_modules; }; then return; fi
     processes_can_start
     sysctls_exist
-    if grep -qs 'openssl s_client' "$HERE/health.sh" && ! command -v openssl >/dev/null; then
+    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/health.sh"; then
         die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
     fi
     # Without Docker, this is a dry run.
@@ -90,32 +90,35 @@ needed() {
     if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
 }
 
-# Files that units or containers need and that only a person can put there.
-absent_files() {
-    local stack path name
-    for stack in $(needed_stacks); do
-        for path in $(setting AssertPathExists "rancher-gen-$stack.service"); do
+# Sets ABSENT_FILES to those that units or containers need and that only a person can put there.
+find_absent_files() {
+    local stack path name absent=()
+    for stack in $NEEDED_STACKS; do
+        find_setting AssertPathExists "rancher-gen-$stack.service"
+        for path in $SETTING; do
             if [ "$path" = "$SECRETS_FILE" ] && [ -s "$NEW_SECRETS" ]; then continue; fi
-            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then echo "$path"; fi
+            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then absent+=("$path"); fi
         done
-        # Docker would make a folder of that name, and the container would fail.
-        if [ ! -e "$HERE/mounted" ]; then continue; fi
+    done
+    # Docker would make a folder of that name, and the container would fail.
+    if [ -e "$HERE/mounted" ]; then
         while IFS=$TAB read -r path name; do
-            if ! containers_of "$stack" | grep -qxF -- "$name"; then continue; fi
+            is_wanted "$name" || continue
             if [ ! -e "$ROOT$path" ]; then
-                echo "$path"
+                absent+=("$path")
             elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
-                echo "$path (now an empty folder, which Docker made: rmdir it first)"
+                absent+=("$path (now an empty folder, which Docker made: rmdir it first)")
             fi
         done <"$HERE/mounted"
-    done | sort -u
+    fi
+    find_distinct ${absent[@]+"${absent[@]}"}
+    ABSENT_FILES=$DISTINCT
 }
 
 files_are_there() {
-    local absent
-    absent=$(absent_files)
-    if [ -z "$absent" ]; then return; fi
+    find_absent_files
+    if [ -z "$ABSENT_FILES" ]; then return; fi
     echo "install.sh: $KIND of this node need files that are not here:" >&2
-    printf '%s\n' "$absent" | sed 's/^/  /' >&2
+    sort <<<"$ABSENT_FILES" | prefixed '  ' >&2
     die "nothing was changed. Put them there, then run this again"
 }

@@ -26,23 +26,23 @@ will_be_created() { # PATH
     return 1
 }
 
-missing_mounts() {
-    local row name kind source stack
+# Sets `missing` of the caller to a sentence for each.
+find_missing_mounts() {
+    local row name kind source
+    missing=''
     for row in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
         IFS=: read -r name _ kind source <<<"$row"
-        if [[ $kind != read-only || $source != /* || -e $source ]] || will_be_created "$source"; then continue; fi
-        for stack in $(needed_stacks); do
-            if has_line "$(containers_of "$stack")" "$name"; then echo "$name mounts $source read-only, but it does not exist"; fi
-        done
+        if [[ $kind != read-only || $source != /* || -e $source ]] || ! is_wanted "$name" || will_be_created "$source"; then continue; fi
+        missing+=${missing:+$'\n'}"$name mounts $source read-only, but it does not exist"
     done
 }
 
 # Fails if it is too early to tell, because a package or the data disk can still bring a folder.
 check_mounts() { # [finally]
     local missing line
-    missing=$(missing_mounts)
+    find_missing_mounts
     if [ -z "$missing" ]; then return; fi
-    if [ -z "${1-}" ] && { [ -n "${PROCESSES:+$(missing_packages)}" ] || disk_is_new; }; then return 1; fi
+    if [ -z "${1-}" ] && { { [ -n "$PROCESSES" ] && lacks_packages; } || disk_is_new; }; then return 1; fi
     if refuses missing-mount; then
         die "no service was changed, because files are missing on $NODE:
   ${missing//$'\n'/$'\n'  }

@@ -4,24 +4,27 @@
 POLICY=/usr/sbin/policy-rc.d
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
 
-missing_packages() {
-    local name names installed=''
-    names=$(for name in $PROCESSES; do process_setting "$HERE" "$name" package; done)
-    if [ -n "$names" ]; then
+# Sets MISSING_PACKAGES, and fails if there are none.
+lacks_packages() {
+    local name names='' installed='' missing=()
+    for name in $PROCESSES; do names+=$'\n'$(process_setting "$HERE" "$name" package); done
+    if [ -n "${names//$'\n'/}" ]; then
         if command -v dpkg-query >/dev/null 2>&1; then
             installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
         fi
-        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || missing+=("$name"); done
     fi
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
-    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
-    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
-    if lacks_nvme_tool; then echo nvme-cli; fi
+    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || missing+=(tar); fi
+    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$ALERT_SECRETS" ]; then command -v curl >/dev/null 2>&1 || missing+=(curl ca-certificates); fi
+    if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
-        command -v iptables >/dev/null 2>&1 || echo iptables
-        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || echo ipset
+        command -v iptables >/dev/null 2>&1 || missing+=(iptables)
+        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
+    MISSING_PACKAGES=${missing[*]-}
+    [ -n "$MISSING_PACKAGES" ]
 }
 
 # Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.
@@ -80,8 +83,8 @@ restic_is_usable() {
 install_packages() {
     local names target told failed='' absent=()
     finish_packages
-    names=$(missing_packages | paste -sd' ')
-    if [ -z "$names" ]; then return; fi
+    lacks_packages || return 0
+    names=$MISSING_PACKAGES
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||

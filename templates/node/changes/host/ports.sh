@@ -16,18 +16,18 @@ is_running_here() { # CONTAINER or PROCESS
     return 1
 }
 
-# Prints the lines of ports.list whose ports their services do not have yet.
-new_port_claims() {
-    local line name containers
-    containers=$(started_containers)
+# Sets `claims` of the caller to the lines of ports.list whose ports their services do not have yet.
+find_new_port_claims() {
+    local line name
+    claims=''
     while IFS= read -r line; do
         name=${line%% *}
-        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$containers" "$name"; then continue; fi
+        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$STARTED_CONTAINERS" "$name"; then continue; fi
         # Earlier releases have no list. A helper of a running service can hold its port.
         if is_kept_port "$line" || { ! has_kept_ports && [[ $line == *' unknown' ]]; }; then
             if is_running_here "$name"; then continue; fi
         fi
-        echo "$line"
+        claims+=${claims:+$'\n'}$line
     done <"$HERE/ports.list"
 }
 
@@ -92,7 +92,7 @@ port_conflicts() { # CLAIMS
 check_ports() {
     local claims conflicts line
     if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
-    claims=$(new_port_claims)
+    find_new_port_claims
     if [ -z "$claims" ]; then return; fi
     if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
     conflicts=$(port_conflicts "$claims")

@@ -4,10 +4,10 @@
 # systemd skips an unknown name at boot without an error.
 sysctls_exist() {
     local name
-    while read -r name _; do
+    for name in ${SYSCTLS[@]+"${SYSCTLS[@]%% *}"}; do
         [ -e "/proc/sys/${name//.//}" ] ||
             die "this kernel has no parameter $name, and no service was changed. Correct \`sysctls\`, or load its module, also in /etc/modules-load.d"
-    done < <(sysctls)
+    done
 }
 
 has_sysctl() { # NAME VALUE
@@ -16,8 +16,9 @@ has_sysctl() { # NAME VALUE
 
 # systemd's own program reads all files in their order, so the node gets the value that it has after the next boot.
 set_sysctls() {
-    local name value
-    while read -r name value; do
+    local row name value
+    for row in ${SYSCTLS[@]+"${SYSCTLS[@]}"}; do
+        read -r name value <<<"$row"
         if has_sysctl "$name" "$value"; then continue; fi
         run /lib/systemd/systemd-sysctl "--prefix=/${name//.//}"
         if [ -n "$DRY" ] || has_sysctl "$name" "$value"; then
@@ -25,5 +26,5 @@ set_sysctls() {
         else
             say "  note: $name is $(cat "/proc/sys/${name//.//}"), and not $value. A later file can set it: grep -rF $name /etc/sysctl.conf /etc/sysctl.d"
         fi
-    done < <(sysctls)
+    done
 }

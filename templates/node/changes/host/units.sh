@@ -35,7 +35,7 @@ read_links() {
 
 enable_units() {
     local unit action state
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         if ! can_be_enabled "$unit"; then continue; fi
         case $unit in
         "rancher-gen-$MODE.target") action=enable ;;
@@ -50,14 +50,20 @@ enable_units() {
         set_enabled "$action" "$unit"
     done
     read_links
+    read_installed
 }
 
 control() { # ACTION UNIT: ends when systemd has done it
-    # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
-    case $1 in
-    start) if [ "$ACTION" != inspect ] && ! unit_is_active "$2"; then say "  systemctl $1 $2"; fi ;;
-    *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
-    esac
+    if [ "$1" != start ]; then
+        # Without new files, a reload mostly changes nothing.
+        if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi
+    elif [ "$ACTION" != inspect ] && ! unit_is_active "$2"; then
+        say "  systemctl $1 $2"
+    # A target that is active starts those of its units that are not.
+    elif [[ $2 != *.target ]]; then
+        return 0
+    fi
+    if [ -n "$DRY" ]; then return 0; fi
     waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
     # Somebody restarts the unit at the same time: then that is what to wait for.
     if unit_has_state "$2" 'activating|deactivating|reloading'; then

@@ -7,13 +7,12 @@ cannot_pull() { # IMAGE
 
 # An image that cannot be had is found out while the old containers still run.
 images_are_there() {
-    local row image stacks images=() absent=()
+    local row image images=() absent=()
     # A stopped engine starts with the containers, and pulls their images then.
     if ! engine_answers; then return; fi
-    stacks=$(needed_stacks)
     for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
         if find_image "${row##* }"; then continue; fi
-        if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
+        if has_line "$NEEDED_STACKS" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
     done
     if [ -n "${images[*]-}" ] && ! docker_has image "${images[@]}"; then # never empty
         for image in "${images[@]}"; do # never empty
@@ -47,7 +46,8 @@ pull_like() { # IMAGE REFERENCE
 
 keep_build() { # IMAGE ID
     local tag IMAGE_ID
-    tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
+    find_repository "$1"
+    tag=$REPOSITORY_NAME:rancher-gen-${BUILD_OF[$2]}
     add_kept_tag "$tag"
     if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
 }
@@ -56,11 +56,11 @@ keep_build() { # IMAGE ID
 keep_running_builds() {
     local name
     if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         name=$(image_of_job "$name")
         if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
     done
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then keep_build "${FACT[image]}" "$IMAGE_ID"; fi
     done
 }
@@ -69,12 +69,15 @@ keep_running_builds() {
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
     if ! has_kept_tags || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done
     while read -r tag; do
         find_image "$tag" || continue
-        if [[ $staying == *" ${tag##*-} "* ]] || ! change_quietly docker rmi "$tag"; then
+        if [[ $staying == *" ${tag##*-} "* ]]; then
+            kept+=("$tag")
+        elif ! change_quietly docker rmi "$tag"; then
+            stop_if_unreached "$told"
             kept+=("$tag")
         elif [[ $told == *Deleted:* ]]; then
             name=${tag##*-}
@@ -102,7 +105,7 @@ prepare_images() { run_with_secrets bash "$HERE/prepare.$1.sh" --pull "${2-}" "$
 
 pull_private_images() {
     local stack
-    for stack in $(needed_stacks); do
+    for stack in $NEEDED_STACKS; do
         if [ ! -e "$HERE/prepare.$stack.sh" ]; then continue; fi
         waiting_for 'images from private registries' '' change prepare_images "$stack" || fail_transfer "an image cannot be pulled, and no service was changed"
     done
@@ -110,12 +113,11 @@ pull_private_images() {
 
 # A registry can have anything under the name of such an image, so the name is never pulled.
 built_images_are_there() {
-    local row image stacks IMAGE_ID
+    local row image IMAGE_ID
     if [ -z "$BUILT" ] || ! engine_answers; then return 0; fi
-    stacks=$(needed_stacks)
     for row in "${CONTAINERS[@]}"; do # never empty
         image=${row##* }
-        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$NEEDED_STACKS" "${row%% *}"; then continue; fi
         if find_image "$image" || docker_has image "$image"; then continue; fi
         [ "$ACTION" = inspect ] ||
             die "$NODE lacks the image $image, which is built from source, and no service was changed. Run \`rancher-gen deploy\`, or bring the image here with \`docker save\` and \`docker load\`"
@@ -127,7 +129,7 @@ built_images_are_there() {
 # It needs the builds that `keep_running_builds` has read.
 record_running_builds() {
     local name lines=''
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then lines+=${lines:+$'\n'}"$name $IMAGE_ID ${BUILD_OF[$IMAGE_ID]}"; fi
     done
     write_running_builds "$lines"

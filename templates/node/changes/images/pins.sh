@@ -22,18 +22,20 @@ pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
 
 # Gets the builds while the old containers still run. It creates missing tags, so that nothing pulls them, and moves none.
 provide_pinned_builds() {
-    local image build source id
+    local row image build source id
     if ! has_pins || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
     engine_answers || start_engine
     keep_running_builds
-    while read -r image build source; do
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r _ _ image build source <<<"$row"
         find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null
         id=$IMAGE_ID
         keep_build "$image" "$id"
         if find_image "$image"; then continue; fi
         add_pulled_images "$image"
         add_tag "$id" "$image"
-    done < <(pinned_containers | cut -d' ' -f3- | sort -u)
+    done
 }
 
 point_tag() { # IMAGE BUILD
@@ -50,14 +52,16 @@ point_tag() { # IMAGE BUILD
 }
 
 use_pinned_builds() {
-    local stack name image build
+    local row stack name image build
     if [ -n "$DRY" ]; then return; fi
-    while read -r stack name image build _; do
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r stack name image build _ <<<"$row"
         if is_held "$name"; then continue; fi
         point_tag "$image" "$build"
         if [[ $stack == job@* ]]; then forget_borrowed_tag "${stack#job@}"; fi
         if [[ $stack != job@* ]] && runs_other_build "$name" "$build"; then REBUILT+=" $name" && mark_changed; fi
-    done < <(pinned_containers)
+    done
 }
 
 has_rebuilt_container() { # STACK
@@ -70,11 +74,13 @@ has_rebuilt_container() { # STACK
 
 # Somebody can move a tag during the installation.
 check_pinned_builds() {
-    local stack name image build
-    while read -r stack name image build _; do
+    local row stack name image build
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r stack name image build _ <<<"$row"
         if [[ $stack == job@* ]] || is_held "$name" || ! runs_other_build "$name" "$build"; then continue; fi
         die "$name does not run the build ${build:0:12} of $image. If the tag was moved meanwhile, run this again"
-    done < <(pinned_containers)
+    done
 }
 
 borrow_tag() { # JOB

@@ -13,7 +13,7 @@ before_files_change() {
     local line
     if [ -n "$DRY" ]; then return; fi
     # shellcheck disable=SC2046,SC2086
-    if [ -n "$HELD" ]; then write_hold $HELD $(on_hold); fi
+    if [ -n "$HELD" ]; then write_hold $HELD $ON_HOLD && read_installed; fi
     # systemd applies a new schedule from the last run on, and would start the job at once. A stopped timer forgets that run.
     for line in ${PUT[@]+"${PUT[@]}"}; do
         if live && [[ $line == *"$TAB$UNITS"/rancher-gen-job@*.timer && -e ${line#*"$TAB"} ]]; then attempt systemctl stop "${line##*/}"; fi
@@ -27,18 +27,19 @@ after_files_changed() {
         return
     fi
     if live; then resume_jobs; fi
-    for name in $(on_hold); do
+    for name in $ON_HOLD; do
         if is_held "$name"; then continue; fi
         mark_changed
         # A newer file restarts supervised containers.
-        for stack in $(started_stacks); do
+        for stack in $STARTED_STACKS; do
             if live && containers_of "$stack" | grep -qxF -- "$name"; then change touch -c "$(compose_file_of "rancher-gen-$stack.service")"; fi
         done
     done
     # shellcheck disable=SC2086
     if [ -n "$HELD" ]; then write_hold $HELD; else forget_hold; fi
+    read_installed
     if ! live; then return; fi
-    for name in $(job_list | cut -f1); do is_held "$name" || install_job_secrets "$name"; done
+    for name in $FOLDER_JOBS; do is_held "$name" || install_job_secrets "$name"; done
     forget_secrets_of_removed_jobs
 }
 
@@ -93,7 +94,7 @@ start_job() { # JOB
     if [ -z "$failed" ]; then
         output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
         if [ "$ACTION" != run ]; then output=$(last_lines_of_job "$1" <<<"$output"); fi
-        if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
+        if [ -n "$WITH_RESULT" ]; then report_string output "$output"; elif [ -n "$output" ]; then echo "$output"; fi
         report changed true
         say "$NODE: the job $1 has succeeded"
         return
@@ -111,7 +112,7 @@ start_job() { # JOB
 
 jobs_to_do() {
     local name job node
-    if ! live && [ -n "$(job_list && wait_list)" ]; then
+    if ! live && [ -n "$FOLDER_JOBS$(wait_list)" ]; then
         say "  still to do: run install.sh on the started node, for its jobs and the services that wait for them"
     elif [ -z "$BEFORE_JOBS$HOLDER" ]; then
         while read -r name job node; do say "  still to do: $(awaits "$name" "$job" "$node")"; done < <(open_waits)

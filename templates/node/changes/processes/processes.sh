@@ -34,7 +34,7 @@ processes_can_start() {
 # Stops the installed processes that this folder does not have. Their packages and their data stay.
 retire_processes() { # [all]
     local name unit units=() member=''
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         unit=$(process_setting "$ROOT$ETC" "$name" unit)
         if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
@@ -54,7 +54,8 @@ retire_processes() { # [all]
 enable_processes() {
     local name unit
     # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
+    find_servers $PROCESSES
+    for name in $SERVERS; do
         unit=$(process_setting "$HERE" "$name" unit)
         if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
     done
@@ -108,7 +109,8 @@ change_process() { # PROCESS
 change_processes() { # early|late: before or after the containers
     local name
     # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
+    find_servers $PROCESSES
+    for name in $SERVERS; do
         if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
     done
 }

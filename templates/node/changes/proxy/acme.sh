@@ -4,7 +4,7 @@
 # Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
 lego_is_usable() {
     local remedy="Put lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or give the listener a \`certificate-secret\`"
-    if [ -z "$(new_acme)" ]; then return; fi
+    if [ -z "$NEW_ACME" ]; then return; fi
     if command -v lego >/dev/null 2>&1; then
         [[ $(lego --help 2>&1) == *--http.webroot* ]] || die "$(command -v lego) is not lego 4, which the certificates need. $remedy"
     elif ! command -v apt-get >/dev/null 2>&1; then
@@ -14,7 +14,7 @@ lego_is_usable() {
 
 # A reload of HAProxy needs the placeholders of new domains.
 prepare_acme() {
-    if [ -z "$(new_acme)" ]; then remove_account_key && return; fi
+    if [ -z "$NEW_ACME" ]; then remove_account_key && return; fi
     change bash "$ACME" prepare || die "the placeholders of the certificates cannot be written"
 }
 
@@ -26,7 +26,7 @@ remove_account_key() {
 acme_action() { # export-key|import-key|order
     local key
     case $1 in
-    export-key) key=$(change bash "$ACME" "$1") && report acme-key "$(json "$key")" ;;
+    export-key) key=$(change bash "$ACME" "$1") && report_string acme-key "$key" ;;
     import-key) change bash "$ACME" "$1" ;;
     order) { change bash "$ACME" "$1" || [ "$?" = 3 ]; } && report_acme ;;
     *) usage ;;
@@ -35,7 +35,7 @@ acme_action() { # export-key|import-key|order
 
 # A deployment orders the certificates itself.
 acme_to_do() {
-    if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
+    if live && [[ -z $HOLDER && -n $NEW_ACME ]] && ! bash "$ACME" status >/dev/null; then
         say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
     fi
 }

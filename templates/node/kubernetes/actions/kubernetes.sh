@@ -130,7 +130,7 @@ kubernetes_kubeconfig() {
     local text
     ask_api get --raw=/readyz >/dev/null 2>&1 || die "its API server is not ready"
     text=$(sed -E "s|^( *server:) .*|\\1 $K8S_API|" "$K8S_ETC/$K8S_PROGRAM.yaml") || exit 1
-    if [ -n "$WITH_RESULT" ]; then report output "$(json "$text")"; else printf '%s\n' "$text"; fi
+    if [ -n "$WITH_RESULT" ]; then report_string output "$text"; else printf '%s\n' "$text"; fi
 }
 
 kubernetes_action() { # NAME [NODE]

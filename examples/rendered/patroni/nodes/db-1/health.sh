@@ -72,7 +72,7 @@ ask() { # CONTAINER SECONDS PORT [PATH HOST [FOLDER]]: one check; REASON says wh
         REASON='it is not running'
         return 1
     fi
-    answer=$(FOR_OTHERS=${FOR_OTHERS-} AS_HTTPS=${AS_HTTPS-} timeout -k 1 "$2" nsenter --target "$pid" --net bash -c "$PROBE" probe "${@:3}" 2>/dev/null) && return
+    answer=$(FOR_OTHERS=${FOR_OTHERS-} AS_HTTPS=${AS_HTTPS-} exec timeout -k 1 "$2" nsenter --target "$pid" --net bash -c "$PROBE" probe "${@:3}" 2>/dev/null) && return
     if [ -z "$answer" ]; then TIMED_OUT=yes; fi
     remedy=$(advice "$answer" "${4-}" "${5-}")
     REASON="port $3 ${answer:-does not answer within $2 s}${remedy:+. $remedy}"
@@ -90,29 +90,30 @@ execute() { # SECONDS COMMAND...: one check; REASON says why it failed
     return 1
 }
 
-# Prints the TCP ports that have listeners only on a loopback address, in the network of a process.
-loopback_ports() { # PID
-    local file address port
+# Sets `found` of the caller to the TCP ports that have listeners only on a loopback address, in the network of a process.
+find_loopback_ports() { # PID
+    local file address state port
     local -A on_loopback=() elsewhere=()
     for file in "/proc/$1/net/tcp" "/proc/$1/net/tcp6"; do
         # The kernel lists the listeners (0A) first, and the bytes of an address in reverse order.
-        while read -r _ address _; do
+        while read -r _ address _ state _; do
+            case $state in 0A) ;; st) continue ;; *) break ;; esac
             port=$((16#${address#*:}))
             case ${address%:*} in
             01????7F | 0000000000000000FFFF000001????7F | 00000000000000000000000001000000) on_loopback[$port]=yes ;;
             ??????7F) ;; # Resolvers, such as on 127.0.0.11 or 127.0.0.53.
             *) elsewhere[$port]=yes ;;
             esac
-        done < <(sed -n '1d; / 0A /!q; p' "$file" 2>/dev/null)
+        done 2>/dev/null <"$file"
     done
-    for port in "${!on_loopback[@]}"; do [ -n "${elsewhere[$port]-}" ] || printf '%s ' "$port"; done
+    for port in "${!on_loopback[@]}"; do [ -n "${elsewhere[$port]-}" ] || found+="$port "; done
 }
 
 # Fails if clients in other containers or on other nodes cannot connect. They need one port of each set.
 # A port without a listener passes, because a standby can have none.
 reachable() { # PID SET...
-    local found ports port
-    found=" $(loopback_ports "$1")"
+    local found=' ' ports port
+    find_loopback_ports "$1"
     for ports in "${@:2}"; do
         for port in $ports; do [[ $found == *" $port "* ]] || continue 2; done
         REASON="port ${ports%% *} listens only on a loopback address, which its clients cannot reach. Let the server listen on 0.0.0.0"

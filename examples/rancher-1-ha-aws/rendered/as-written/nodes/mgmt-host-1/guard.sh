@@ -53,7 +53,7 @@ explain_doubt() { # PROGRAM
 # Sets ANSWER, and fails if systemd does not answer.
 try_systemd() { # ARGUMENTS
     local code=0
-    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    { ANSWER=$(TZ=UTC systemctl "$@"); } 2>/dev/null || code=$?
     if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
     # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
     ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
@@ -107,6 +107,8 @@ DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer 
 only_lacks() { # ERRORS
     local line code=1
     while IFS= read -r line; do
+        # For example about the user's config.json.
+        if [[ $line == warning* || $line == *' level=warning '* ]]; then continue; fi
         if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
     done <<<"${1,,}"
     return "$code"
@@ -116,7 +118,7 @@ only_lacks() { # ERRORS
 call_docker() { # ARGUMENTS
     local output errors code separator=$'\036'
     ANSWER=''
-    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    output=$({ errors=$(exec 2>&1 >&3 3>&- && docker "$@"); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
     errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
     if [ "$code" != 0 ]; then
         DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}
@@ -282,6 +284,15 @@ small_mtu() {
     [ "$smallest" -lt 1500 ] && echo "$smallest"
 }
 
+# Most nodes have no such interface at all, which needs no process to find out.
+has_small_mtu() {
+    local file mtu
+    for file in /sys/class/net/*/mtu; do
+        if read -r mtu 2>/dev/null <"$file" && [ "$mtu" -lt 1500 ]; then return 0; fi
+    done
+    return 1
+}
+
 # --- the identities of data ------------------------------------------------------------------------------------------
 # Owns their record, and its comparison with the folders that are in its place.
 
@@ -328,7 +339,7 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
-write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else filter_lines "$IDENTITIES" true; fi; } # LINES
+write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
 
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 

@@ -121,7 +121,8 @@ K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_FIXED=() K8S_CHECKSUMS=()
 # By the path of a configuration file: its own mode and owner.
 declare -A MODES_OF=() OWNERS_OF=()
 
-HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
+HERE=${BASH_SOURCE[0]%/*}
+if [[ $HERE != /* || $HERE =~ /(\.|/|$) ]]; then HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1; fi
 # The folder of --root, or nothing on the running host.
 ROOT=''
 
@@ -168,23 +169,40 @@ file_has_line() { # FILE LINE
     has_line "$text" "$2"
 }
 
-digest() { # FILE
-    local line
-    line=$(sha256sum <"$1")
-    echo "${line%% *}"
+find_digest() { # FILE: sets DIGEST
+    DIGEST=$(sha256sum -- "$1")
+    # A backslash marks an unusual name.
+    DIGEST=${DIGEST#\\} DIGEST=${DIGEST%% *}
 }
 
+digest() { find_digest "$1" && echo "$DIGEST"; } # FILE
+
 # The texts are on no command line, because printf is part of the shell.
-digest_of() { # TEXTS
-    local line
-    line=$(printf '%s\0' "$@" | sha256sum)
-    echo "${line%% *}"
+find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
+
+digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
+
+# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+to_epoch() { # TIME
+    local year month day hour minute second
+    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+        EPOCH=$(date -d "$1" +%s)
+        return
+    fi
+    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
+    day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
+    EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
+}
+
+to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
 }
 
 is_older() { # TIME SECONDS
     local now
     printf -v now '%(%s)T' -1
-    [ "$((now - $(date -d "$1" +%s)))" -ge "$2" ]
+    to_epoch "$1" && [ "$((now - EPOCH))" -ge "$2" ]
 }
 
 is_ahead() { # TIME
@@ -219,11 +237,25 @@ ranges_overlap() { # RANGE RANGE
     [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
 }
 
+# Sets FILE_TEXT to a short file without its last line break, or to nothing for a missing one. It starts no process.
+read_file() { # FILE
+    FILE_TEXT=''
+    if [ -f "$1" ]; then IFS= read -rd '' FILE_TEXT <"$1"; fi
+    FILE_TEXT=${FILE_TEXT%$'\n'}
+}
+
 # Prints a short file without the start of a program, and nothing for a missing one.
 print_file() { # FILE
     local text=''
     if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
     printf %s "$text"
+}
+
+# Sets DISTINCT to the first occurrence of each word, a line each.
+find_distinct() { # WORDS
+    local word
+    DISTINCT=''
+    for word; do has_line "$DISTINCT" "$word" || DISTINCT+=${DISTINCT:+$'\n'}$word; done
 }
 
 prefixed() { # PREFIX for each line of the standard input
@@ -320,7 +352,7 @@ read_options() { # ARGUMENTS
         --diff) DIFF=yes ;;
         --secrets)
             if [ ! -f "${2-}" ] || [ ! -r "$2" ]; then die "--secrets needs a file that can be read"; fi
-            NEW_SECRETS=$(readlink -f "$2")
+            if [[ $2 == /* && ! -L $2 ]]; then NEW_SECRETS=$2; else NEW_SECRETS=$(readlink -f "$2"); fi
             shift
             ;;
         --mode) MODE=${2:-none} && shift ;;
@@ -372,6 +404,8 @@ json_list() { to_json_list "$@" && printf %s "$JSON"; } # TEXTS
 
 report() { RESULT[$1]=$2; } # KEY JSON
 
+report_string() { to_json "$2" && report "$1" "$JSON"; } # KEY TEXT
+
 report_item() { RESULT_LISTS[$1]+=${RESULT_LISTS[$1]:+,}$2; } # KEY JSON
 
 report_text() { # KEY TEXT: appends to a list
@@ -403,7 +437,7 @@ die() {
     stop_in_doubt
     echo "install.sh: $*" >&2
     advise_on_accepting
-    report error "$(json "$*")"
+    report_string error "$*"
     exit 1
 }
 
@@ -527,7 +561,14 @@ run() { # COMMAND...: it is printed, and has to succeed
 
 attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
     local told
-    try_to_run "$@" || true
+    try_to_run "$@" || stop_if_unreached "$told"
+}
+
+# A command that has not reached Docker says nothing about its object.
+stop_if_unreached() { # ERROR
+    if [[ ${1,,} =~ (cannot|failed\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; then
+        cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works: $1"
+    fi
 }
 
 cannot_write() { # PATH
@@ -541,8 +582,7 @@ cannot_write() { # PATH
 # After a power loss, the file has either its earlier lines or the new ones.
 replace_file() { # UMASK FILE LINES
     local file=$2
-    if { [ -d "${file%/*}/" ] || mkdir -p "${file%/*}"; } &&
-        (umask "$1" && shift 2 && if [ "$#" -gt 0 ]; then printf '%s\n' "$@"; fi >"$file.new") &&
+    if { [ -d "${file%/*}/" ] || mkdir -p "${file%/*}"; } && create_file "$1" "$file.new" "${@:3}" &&
         sync "$file.new" && mv -f "$file.new" "$file" && sync "${file%/*}/"; then
         return
     fi
@@ -550,13 +590,28 @@ replace_file() { # UMASK FILE LINES
     return 1
 }
 
+create_file() { # UMASK FILE LINES
+    local code=0
+    umask "$1"
+    if [ "$#" -gt 2 ]; then printf '%s\n' "${@:3}"; fi >"$2" || code=1
+    umask 022
+    return "$code"
+}
+
 write_file() { change replace_file 022 "$@" || cannot_write "$1"; } # FILE LINES
 
 write_private() { change replace_file 077 "$@" || cannot_write "$1"; } # FILE LINES
 
 put_setting() { # FILE TEXT
-    if [ "$(cat "$1" 2>/dev/null)" = "$2" ]; then return; fi
-    write_file "$1" "$2"
+    read_file "$1"
+    if [ "$FILE_TEXT" != "$2" ]; then write_file "$1" "$2"; fi
+}
+
+remove_file() { if [ -e "$1" ]; then change rm -f "$1"; fi; } # FILE
+
+# Unlike `remove_file`, it returns when the removal is on the disk.
+remove_for_good() { # FILE
+    if [ -e "$1" ]; then { change rm -f "$1" && change sync "${1%/*}/"; } || cannot_write "$1"; fi
 }
 
 append_lines() { # FILE LINES
@@ -571,8 +626,7 @@ filter_lines() { # FILE COMMAND...
     if [ ! -e "$1" ]; then return; fi
     text=$("${@:2}" <"$1") || die "$1 cannot be read"
     if [ "$text" = "$(<"$1")" ]; then return; fi
-    if [ -n "$text" ]; then write_file "$1" "$text" && return; fi
-    { change rm -f "$1" && change sync "${1%/*}/"; } || cannot_write "$1"
+    if [ -n "$text" ]; then write_file "$1" "$text"; else remove_for_good "$1"; fi
 }
 
 copy_whole() { # FROM TO
@@ -811,42 +865,76 @@ run_with_secrets() ( # COMMAND...
 
 DEFINITIONS=definitions.list
 
-defined_in() { # KIND COMPOSE-FILES: prints the values, and skips files that do not exist
-    local file
+# Sets DEFINED to the values, each with a line break. It skips files that do not exist.
+find_defined() { # KIND COMPOSE-FILES
+    local file values
+    DEFINED=''
     for file in "${@:2}"; do
         if [ ! -f "$file" ]; then continue; fi
         if table_describes "$file"; then
-            table_values "${file%/*}" "${file##*/}" "$1"
+            add_table_values "${file%/*}" "${file##*/}" "$1"
         else
-            search_compose_file "$1" "$file"
+            values=$(search_compose_file "$1" "$file")
+            DEFINED+=${values:+$values$'\n'}
         fi
     done
 }
 
-defined_topology() { # FOLDER: fails if the name is unknown
-    local name
-    name=$(table_values "$1" - topology)
-    if [ -n "$name" ]; then echo "$name"; else defined_in topology "$1"/compose*.yaml | grep -m1 .; fi
+defined_in() { find_defined "$@" && printf %s "$DEFINED"; } # KIND COMPOSE-FILES
+
+find_topology() { # FOLDER: sets TOPOLOGY, and fails if the name is unknown
+    DEFINED=''
+    add_table_values "$1" - topology
+    if [ -z "$DEFINED" ]; then find_defined topology "$1"/compose*.yaml; fi
+    TOPOLOGY=${DEFINED%%$'\n'*}
+    [ -n "$TOPOLOGY" ]
 }
 
 is_mounted_by() { # FOLDER|VOLUME COMPOSE-FILES
-    local sources
-    sources=$(defined_in mount "${@:2}")
-    has_line "$sources" "$1" || has_line "$sources" "$1/"
+    find_defined mount "${@:2}"
+    has_line "$DEFINED" "$1" || has_line "$DEFINED" "$1/"
 }
+
+# Sets FILE_TEXT to the lines that are no comments.
+read_compose_file() { # FILE
+    local line ending=$'\n'
+    FILE_TEXT=''
+    while [ -n "$ending" ]; do
+        # The last line can lack its line break.
+        IFS= read -r line || ending=''
+        if [[ ${line#"${line%%[![:space:]]*}"} != '#'* ]]; then FILE_TEXT+=$line$ending; fi
+    done <"$1"
+}
+
+# By the path of a compose file: its text, and the digest of that text. So each version of a file is hashed once.
+declare -A HASHED_TEXT=() HASH_OF=()
 
 table_describes() { # COMPOSE-FILE
-    local sum table=${1%/*}/$DEFINITIONS
+    local text table=${1%/*}/$DEFINITIONS
     [ -f "$table" ] || return 1
-    sum=$(sed '/^[[:space:]]*#/d' "$1" | sha256sum)
-    file_has_line "$table" "${1##*/}${TAB}digest$TAB${sum%% *}"
+    read_file "$1"
+    text=$FILE_TEXT
+    if [ "${HASHED_TEXT[$1]-unknown}" != "$text" ]; then
+        read_compose_file "$1"
+        find_digest <(printf %s "$FILE_TEXT")
+        HASHED_TEXT[$1]=$text HASH_OF[$1]=$DIGEST
+    fi
+    file_has_line "$table" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
 }
 
-table_values() { # FOLDER FILE KIND
+has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
+    local first
+    read_compose_file "$1"
+    first=$FILE_TEXT
+    read_compose_file "$2"
+    [ "$first" = "$FILE_TEXT" ]
+}
+
+add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     local file kind value
     if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
     while IFS=$TAB read -r file kind value; do
-        if [[ $file == "$2" && $kind == "$3" ]]; then printf '%s\n' "$value"; fi
+        if [[ $file == "$2" && $kind == "$3" ]]; then DEFINED+=$value$'\n'; fi
     done <"$1/$DEFINITIONS"
 }
 
@@ -904,22 +992,35 @@ one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
         { print }' "$1"
 }
 
-installed_topology() { defined_topology "$ETC"; }
-
-installed_images() { defined_in image "$ETC"/compose*.yaml; }
-
-# A folder without units is the bare installer of `rancher-gen status`.
-folder_images() {
-    if [ -d "$HERE/systemd" ]; then printf '%s\n' ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}; else installed_images; fi | sort -u
+# Sets FOLDER_IMAGES, a line each. A folder without units is the bare installer of `rancher-gen status`.
+find_folder_images() {
+    if [ -d "$HERE/systemd" ]; then
+        find_distinct ${CONTAINERS[@]+"${CONTAINERS[@]##* }"}
+    else
+        find_defined image "$ETC"/compose*.yaml
+        # shellcheck disable=SC2086
+        find_distinct $DEFINED
+    fi
+    FOLDER_IMAGES=$DISTINCT
 }
 
-logs_to_files() { has_line "$(defined_in log-driver "$1"/compose*.yaml)" json-file; } # FOLDER
+logs_to_files() { find_defined log-driver "$1"/compose*.yaml && has_line "$DEFINED" json-file; } # FOLDER
 
 # --- the lists of jobs -----------------------------------------------------------------------------------------------
 # Owns the reading of jobs.list, waits.list and job-servers.list, and the names of the units of jobs.
 
-# A line for each job, behind the jobs that it waits for: name, version, `once` or `scheduled`, and its servers on this node.
-job_list() { [ ! -e "$HERE/jobs.list" ] || cat "$HERE/jobs.list"; }
+# The names of this folder's jobs. jobs.list has a line for each, behind the jobs that it waits for: name, version,
+# `once` or `scheduled`, and its servers on this node.
+FOLDER_JOBS=''
+
+read_jobs() {
+    local name
+    FOLDER_JOBS=''
+    if [ ! -e "$HERE/jobs.list" ]; then return; fi
+    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/jobs.list"
+}
+
+has_waits() { [ -e "$HERE/waits.list" ]; }
 
 # A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
 wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
@@ -934,10 +1035,14 @@ job_remedy() { echo "To end it, run on $NODE: systemctl stop $(job_unit "$1")"; 
 
 image_of_job() { defined_in image "$ETC/compose.job@$1.yaml"; } # JOB that is installed
 
-installed_jobs() {
+# The names of the installed jobs, a line each.
+INSTALLED_JOBS=''
+
+read_installed_jobs() {
     local path
+    INSTALLED_JOBS=''
     for path in "$UNITS"/rancher-gen-job@*.service; do
-        if [ -e "$path" ]; then path=${path#*@} && echo "${path%.service}"; fi
+        if [ -e "$path" ]; then path=${path#*@} INSTALLED_JOBS+=${path%.service}$'\n'; fi
     done
 }
 
@@ -978,10 +1083,6 @@ installed_setting() ( # NAME: its values in the installed kubernetes.conf, a lin
 
 certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
 
-sysctls() { # NAME and VALUE, a line each
-    sed -n 's/^\([^# ]*\) = /\1 /p' "$HERE/sysctl.conf" 2>/dev/null
-}
-
 # Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
 mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
@@ -999,18 +1100,32 @@ backup_setting() { bash -c '. "$0" && printf "%s\n" "${!1}"' "$1/backups/$2/back
 # `restore --from-environment` brings this file. It is outside this folder, because the node keeps a copy of that.
 other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${HERE%/nodes/*}/other-storage.env"; fi; }
 
-# Prints the names of the secrets with URLs. Only a reporter has some.
-alert_secrets() { [ ! -d "$HERE/alerts" ] || sed -En 's/^(WEBHOOK|HEARTBEAT)=//p' "$HERE/alerts/node.conf"; }
-
 ACME=/etc/haproxy/acme.sh
 
-# Prints the script of this folder, if it has one.
-new_acme() {
-    local path
-    for path in "$HERE"/processes/*/files"$ACME"; do [ -e "$path" ] && echo "$path"; done
-}
-
 disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
+
+# The names of the secrets with URLs, which only a reporter of alerts has. The path of this folder's acme.sh, if it has one.
+ALERT_SECRETS='' NEW_ACME=''
+# "NAME VALUE" for each kernel parameter.
+SYSCTLS=()
+
+read_lists() {
+    local line path
+    ALERT_SECRETS='' NEW_ACME='' SYSCTLS=()
+    if [ -e "$HERE/alerts/node.conf" ]; then
+        while IFS= read -r line; do
+            if [[ $line == WEBHOOK=?* || $line == HEARTBEAT=?* ]]; then ALERT_SECRETS+=" ${line#*=}"; fi
+        done <"$HERE/alerts/node.conf"
+    fi
+    for path in "$HERE"/processes/*/files"$ACME"; do
+        if [ -e "$path" ]; then NEW_ACME=$path; fi
+    done
+    if [ -e "$HERE/sysctl.conf" ]; then
+        while IFS= read -r line; do
+            if [[ $line =~ ^([^#\ ]+)\ =\ (.*) ]]; then SYSCTLS+=("${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"); fi
+        done <"$HERE/sysctl.conf"
+    fi
+}
 
 # --- node.conf and the other settings of this folder -----------------------------------------------------------------
 # Owns their reading, and the questions about their lists of containers.
@@ -1026,6 +1141,9 @@ read_settings() {
     if ! has_engine || [ -n "$PROCESSES" ]; then KIND=services; fi
     SYSTEMCTL=(systemctl)
     if ! live; then SYSTEMCTL+=("--root=$ROOT"); fi
+    read_jobs
+    read_stacks
+    read_lists
     read_file_modes
     read_kubernetes_settings
 }
@@ -1098,10 +1216,14 @@ process_setting() { # FOLDER PROCESS KEY: the values, a line each
 
 is_process() { [ -e "$ETC/processes/$1/settings" ]; }
 
-installed_processes() {
+# The names of the installed host processes, a line each.
+INSTALLED_PROCESSES=''
+
+read_installed_processes() {
     local path
+    INSTALLED_PROCESSES=''
     for path in "$ROOT$ETC"/processes/*/settings; do
-        if [ -e "$path" ]; then path=${path%/*} && echo "${path##*/}"; fi
+        if [ -e "$path" ]; then path=${path%/*} INSTALLED_PROCESSES+=${path##*/}$'\n'; fi
     done
 }
 
@@ -1145,50 +1267,68 @@ units() { # TARGETS on standard input: the names of the units among them
     sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"
 }
 
-setting() { # NAME UNIT: the values of a setting
-    sed -n "s/^$1=//p" "$HERE/systemd/$2"
+find_setting() { # NAME UNIT: sets SETTING to its values, each with a line break
+    local line
+    SETTING=''
+    while IFS= read -r line; do
+        if [[ $line == "$1="* ]]; then SETTING+=${line#*=}$'\n'; fi
+    done <"$HERE/systemd/$2"
 }
 
 can_be_enabled() { # UNIT
     file_has_line "$ROOT$UNITS/$1" '[Install]' || file_has_line "$HERE/systemd/$1" '[Install]'
 }
 
-# The stacks that run in the chosen mode. Each has a unit, a compose file and a project of its name.
-started_stacks() {
+# What this folder runs in the chosen mode, a name on each line. Each stack has a unit, a compose file and a project of its name.
+STARTED_STACKS='' STARTED_CONTAINERS=''
+# The same with the jobs: their images, secrets and files have to be here.
+NEEDED_STACKS='' NEEDED_CONTAINERS=''
+
+read_stacks() {
+    local job stack row
+    STARTED_STACKS='' STARTED_CONTAINERS='' NEEDED_CONTAINERS=''
+    find_units_of_stacks "$HERE/systemd/rancher-gen-$MODE.target"
+    for stack in $STACK_UNITS; do stack=${stack#rancher-gen-} STARTED_STACKS+=${stack%.service}$'\n'; done
+    NEEDED_STACKS=$STARTED_STACKS
+    for job in $FOLDER_JOBS; do NEEDED_STACKS+=job@$job$'\n'; done
+    for stack in $NEEDED_STACKS; do
+        for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
+            if [ "${row%% *}" != "$stack" ]; then continue; fi
+            row=${row#* }
+            NEEDED_CONTAINERS+=${row%% *}$'\n'
+            if [[ $stack != job@* ]]; then STARTED_CONTAINERS+=${row%% *}$'\n'; fi
+        done
+    done
+}
+
+find_units_of_stacks() { # FILE of a mode's target: sets STACK_UNITS
     local line unit
-    if [ ! -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then return; fi
+    STACK_UNITS=''
+    if [ ! -e "$1" ]; then return; fi
     while IFS= read -r line; do
         [[ $line == Wants=* ]] || continue
         for unit in ${line#Wants=}; do
-            unit=${unit#rancher-gen-}
-            if [ "$unit" != firewall.service ]; then echo "${unit%.service}"; fi
+            if [ "$unit" != rancher-gen-firewall.service ]; then STACK_UNITS+=" $unit"; fi
         done
-    done <"$HERE/systemd/rancher-gen-$MODE.target"
+    done <"$1"
 }
 
-# The containers of the stacks that run.
-started_containers() {
-    local stack
-    for stack in $(started_stacks); do containers_of "$stack"; done
-}
-
-# The stacks whose images, secrets and files have to be here.
-needed_stacks() {
-    started_stacks
-    [ ! -e "$HERE/jobs.list" ] || sed "s/^/job@/; s/$TAB.*//" "$HERE/jobs.list"
-}
-
-compose_file_of() { # UNIT
+find_compose_file() { # UNIT: sets COMPOSE_FILE, and fails if the unit has none
     local line
-    [ -e "$UNITS/$1" ] || return 0
+    COMPOSE_FILE=''
+    [ -e "$UNITS/$1" ] || return 1
     while IFS= read -r line; do
-        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then echo "${BASH_REMATCH[1]}" && return; fi
+        if [[ $line =~ ^ExecStop.*\ -f\ ([^ ]*)\  ]]; then COMPOSE_FILE=${BASH_REMATCH[1]} && return; fi
     done <"$UNITS/$1"
+    return 1
 }
+
+compose_file_of() { if find_compose_file "$1"; then echo "$COMPOSE_FILE"; fi; } # UNIT
 
 # Such a unit cannot reload its containers: they stop together and start together.
 supervises() { # UNIT
-    ! grep -q '^ExecReload=' "$UNITS/$1"
+    read_file "$UNITS/$1"
+    [[ $FILE_TEXT != *$'\nExecReload='* ]]
 }
 
 waiting_unit_of() { echo "rancher-gen-waiting@${1#rancher-gen-}"; } # UNIT of a stack
@@ -1286,6 +1426,8 @@ read_addresses() {
         sed -n 's|^/||p' | sort -u
 }
 
+has_anonymous_volume() { facts_of "$1" && [[ "${FACT[volumes]} " =~ \ [0-9a-f]{64}\  ]]; } # CONTAINER
+
 anonymous_volumes() { # CONTAINER
     local volume
     facts_of "$1" || return
@@ -1366,6 +1508,8 @@ DOCKER_LACKS+='|(rwlayer|/overlay2/).*(no such file|invalid argument|nil)|layer 
 only_lacks() { # ERRORS
     local line code=1
     while IFS= read -r line; do
+        # For example about the user's config.json.
+        if [[ $line == warning* || $line == *' level=warning '* ]]; then continue; fi
         if [[ $line =~ $DOCKER_LACKS ]]; then code=0; elif [[ $line =~ error|cannot|failed ]]; then return 1; fi
     done <<<"${1,,}"
     return "$code"
@@ -1375,7 +1519,7 @@ only_lacks() { # ERRORS
 call_docker() { # ARGUMENTS
     local output errors code separator=$'\036'
     ANSWER=''
-    output=$({ errors=$(docker "$@" 2>&1 >&3 3>&-); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
+    output=$({ errors=$(exec 2>&1 >&3 3>&- && docker "$@"); } 3>&1; printf '\036%s\036%s' "$?" "$errors")
     errors=${output##*"$separator"} output=${output%"$separator"*} code=${output##*"$separator"}
     if [ "$code" != 0 ]; then
         DOCKER_ERROR=${errors:-\`docker $1\` has ended with exit code $code}
@@ -1612,10 +1756,12 @@ has_other_target() { # BACKEND/SERVER TARGETS
 # By Docker's id of an image: its build. By a short name: that id. By a build: the name under which a registry has it.
 declare -A BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
 
-repository_of() { # IMAGE
-    local name=${1%@*}
-    if [[ ${name##*/} == *:* ]]; then echo "${name%:*}"; else echo "$name"; fi
+find_repository() { # IMAGE: sets REPOSITORY_NAME
+    REPOSITORY_NAME=${1%@*}
+    if [[ ${REPOSITORY_NAME##*/} == *:* ]]; then REPOSITORY_NAME=${REPOSITORY_NAME%:*}; fi
 }
+
+repository_of() { find_repository "$1" && echo "$REPOSITORY_NAME"; } # IMAGE
 
 # Sets SHORT_NAME to the form in which Docker lists a name.
 shorten() { # IMAGE
@@ -1661,8 +1807,8 @@ read_images() { # NAMES or IDS
     ask_docker inspect --type=image -f "$format$BUILD_FORMAT" "$@"
     while IFS='|' read -r id names contents; do
         if [ -z "$contents" ]; then continue; fi
-        build=${BUILD_OF[$id]-$(digest_of "$contents")}
-        BUILD_OF[$id]=$build
+        if [ -z "${BUILD_OF[$id]-}" ]; then find_digest_of "$contents" && BUILD_OF[$id]=$DIGEST; fi
+        build=${BUILD_OF[$id]}
         for name in $names; do
             shorten "$name"
             ID_BY_NAME[$SHORT_NAME]=$id
@@ -1728,6 +1874,15 @@ small_mtu() {
     [ "$smallest" -lt 1500 ] && echo "$smallest"
 }
 
+# Most nodes have no such interface at all, which needs no process to find out.
+has_small_mtu() {
+    local file mtu
+    for file in /sys/class/net/*/mtu; do
+        if read -r mtu 2>/dev/null <"$file" && [ "$mtu" -lt 1500 ]; then return 0; fi
+    done
+    return 1
+}
+
 # --- all containers of this host -------------------------------------------------------------------------------------
 # Owns their list with their mounts, ports and networks, as it was last read from Docker.
 
@@ -1754,6 +1909,7 @@ read_containers() {
 {{end}}'
     # shellcheck disable=SC2086
     ask_docker inspect -f "${format//|/$US}" $ids
+    { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
@@ -1771,7 +1927,7 @@ read_containers() {
             fi
             ;;
         esac
-    done < <(sort <<<"$ANSWER")
+    done <<<"$ANSWER"
     return 0
 }
 
@@ -1976,23 +2132,34 @@ SAMPLE=rancher-gen-volume-sample
 remove_sample() { docker rm -fv "$SAMPLE" >/dev/null 2>&1 || true; }
 
 create_sample() { # IMAGE [OPTIONS of `docker create`]
+    local errors
     remove_sample
-    docker create --name "$SAMPLE" --net none "${@:2}" "$1" true >/dev/null 2>&1
+    errors=$(docker create --name "$SAMPLE" --net none "${@:2}" "$1" true 2>&1) || cannot_look_into "$1" "$errors"
 }
 
-sample_file() { docker cp -L "$SAMPLE:$1" - 2>/dev/null | tar -xOf - 2>/dev/null; } # PATH
+cannot_look_into() { cannot_tell "Docker cannot show the files of $1, so the owner of a new volume is unknown. Run this again when it can. Docker says: $2"; } # IMAGE ERRORS
+
+# Prints nothing if the image lacks the file.
+sample_file() { # PATH
+    local errors
+    {
+        errors=$(docker cp -L "$SAMPLE:$1" - 2>&1 >&3) || is_about_missing_file "${errors,,}" || cannot_look_into 'an image' "$errors"
+    } 3>&1 | tar -xOf - 2>/dev/null
+}
+
+is_about_missing_file() { [[ $1 =~ no\ such|not\ find|not\ a\ directory && $1 != *connect* ]]; } # ERRORS
 
 # Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
 ids_in_image() { # IMAGE USER[:GROUP]
     local user group uid gid
     IFS=: read -r user group <<<"$2"
-    create_sample "$1" || return
-    read -r uid gid < <(sample_file /etc/passwd | awk -F: -v user="$user" '$1 == user || $3 == user { print $3, $4; exit }')
+    create_sample "$1"
+    read -r uid gid < <(sample_file /etc/passwd | awk -F: -v user="$user" '($1 == user || $3 == user) && !found++ { print $3, $4 }')
     if [[ $user =~ ^[0-9]+$ ]]; then uid=$user; fi
     if [[ $group =~ ^[0-9]+$ ]]; then
         gid=$group
     elif [ -n "$group" ]; then
-        gid=$(sample_file /etc/group | awk -F: -v group="$group" '$1 == group { print $3; exit }')
+        gid=$(sample_file /etc/group | awk -F: -v group="$group" '$1 == group && !found++ { print $3 }')
     fi
     remove_sample
     [[ $uid:${gid:=0} =~ ^[0-9]+:[0-9]+$ ]] && echo "$uid:$gid"
@@ -2045,7 +2212,7 @@ has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
 # Sets ANSWER, and fails if systemd does not answer.
 try_systemd() { # ARGUMENTS
     local code=0
-    ANSWER=$(TZ=UTC systemctl "$@" 2>/dev/null) || code=$?
+    { ANSWER=$(TZ=UTC systemctl "$@"); } 2>/dev/null || code=$?
     if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
     # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
     ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
@@ -2261,7 +2428,7 @@ store_addresses() { # LINES [only]
 
 follows_addresses() { [ -n "${CLIENTS[*]-}" ] && [ -e "$KNOWN_ADDRESSES" ]; }
 
-forget_addresses() { RESTARTED_FOR=() && change rm -f "$KNOWN_ADDRESSES"; }
+forget_addresses() { RESTARTED_FOR=() && remove_file "$KNOWN_ADDRESSES"; }
 
 known_addresses() { print_file "$KNOWN_ADDRESSES"; }
 
@@ -2362,7 +2529,7 @@ aside_to_undo() { # SERVICE
 
 begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
 
-end_restore() { filter_lines "$BACKUPS/$1/restoring" true; } # SERVICE
+end_restore() { remove_for_good "$BACKUPS/$1/restoring"; } # SERVICE
 
 unfinished_restores() { services_with restoring; }
 
@@ -2407,7 +2574,7 @@ chosen_backup() { print_file "$BACKUPS/$1/chosen"; } # SERVICE
 # An undo takes the folders of the last restore, also if that has not ended. Any other choice allows a new undo.
 prepare_choice() { # SERVICE CHOICE
     if [ "$2" != undo ]; then
-        change rm -f "$BACKUPS/$1/undone"
+        remove_file "$BACKUPS/$1/undone"
     elif [ "$(aside_to_undo "$1")" != "$BACKUPS/$1/aside" ]; then
         change mv -f "$BACKUPS/$1/aside.next" "$BACKUPS/$1/aside"
     fi
@@ -2436,7 +2603,7 @@ record_terms() { put_setting "$BACKUPS/$1/terms" "$2"; } # SERVICE TERMS
 record_migration() { write_file "$BACKUPS/$1/migrated" "$HOLDER"; } # SERVICE
 
 # A backup with `copy: stopped` starts the timer again, and makes up for its run.
-is_paused_for_backup() { grep -qsF -- "$1 " "$BACKUPS"/*/paused; } # TIMER
+is_paused_for_backup() { has_backup_records && grep -qsF -- "$1 " "$BACKUPS"/*/paused; } # TIMER
 
 # --- builds that are kept, pinned or running -------------------------------------------------------------------------
 # Owns their records.
@@ -2448,35 +2615,58 @@ KEPT_TAGS=$STATE/builds
 PINS=$HERE/pins
 
 record_pin() { # "IMAGE BUILD [REGISTRY_DIGEST]"
-    local pattern='^[[:alnum:]][^ ]* [0-9a-f]+( [[:alnum:]][^ ]*@[^ ]+)?$'
+    local pin others=() pattern='^[[:alnum:]][^ ]* [0-9a-f]+( [[:alnum:]][^ ]*@[^ ]+)?$'
     [[ $1 =~ $pattern ]] || die "expected \`build IMAGE BUILD [REGISTRY-DIGEST]\`, and not: build $1"
-    write_file "$PINS" "$([ ! -e "$PINS" ] || awk -v image="${1%% *}" '$1 != image' "$PINS"; echo "$1")"
+    if has_pins; then
+        while read -r pin; do
+            if [ "${pin%% *}" != "${1%% *}" ]; then others+=("$pin"); fi
+        done <"$PINS"
+    fi
+    write_file "$PINS" ${others[@]+"${others[@]}"} "$1"
 }
 
-# Prints STACK, CONTAINER and the pin of each container or job that has one. A name with a digest cannot move, and needs none.
-pinned_containers() {
-    local row pin stacks
-    if [ ! -e "$PINS" ]; then return; fi
-    stacks=$(needed_stacks)
+# Sets PINNED to a row with STACK, CONTAINER and the pin for each container or job that has one.
+# A name with a digest cannot move, and needs none.
+find_pinned_containers() {
+    local row pin
+    PINNED=()
+    if ! has_pins; then return; fi
     while read -r pin; do
         for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
-            if [[ ${row##* } == "${pin%% *}" && ${row##* } != *@* ]] && has_line "$stacks" "${row%% *}"; then echo "${row% *} $pin"; fi
+            if [[ ${row##* } == "${pin%% *}" && ${row##* } != *@* ]] && has_line "$NEEDED_STACKS" "${row%% *}"; then PINNED+=("${row% *} $pin"); fi
         done
     done <"$PINS"
+}
+
+pinned_containers() {
+    find_pinned_containers
+    if [ -n "${PINNED[*]-}" ]; then printf '%s\n' "${PINNED[@]}"; fi # never empty
 }
 
 # NAME, Docker's id of the image, and its build, for each container. It is missing while an installation changes them.
 RUNNING_BUILDS=$STATE/running-builds
 
-forget_running_builds() { filter_lines "$RUNNING_BUILDS" true; }
+forget_running_builds() { remove_for_good "$RUNNING_BUILDS"; }
 
 kept_tags() { print_file "$KEPT_TAGS"; }
+
+# Sets KEPT_IMAGES to the names in both lists.
+read_kept_images() {
+    read_file "$KEPT_TAGS"
+    KEPT_IMAGES=$FILE_TEXT
+    read_file "$PULLED_IMAGES"
+    KEPT_IMAGES+=" $FILE_TEXT"
+}
 
 has_kept_tags() { [ -e "$KEPT_TAGS" ]; }
 
 add_kept_tag() { file_has_line "$KEPT_TAGS" "$1" || append_lines "$KEPT_TAGS" "$1"; } # TAG
 
-write_kept_tags() { if [ "$#" -gt 0 ]; then put_setting "$KEPT_TAGS" "$(printf '%s\n' "$@")"; else change rm -f "$KEPT_TAGS"; fi; } # TAGS
+write_kept_tags() { # TAGS
+    local lines
+    printf -v lines '%s\n' "$@"
+    if [ "$#" -gt 0 ]; then put_setting "$KEPT_TAGS" "${lines%$'\n'}"; else remove_file "$KEPT_TAGS"; fi
+}
 
 # The names of the images that this script has pulled or created, and so may remove.
 PULLED_IMAGES=$STATE/images
@@ -2487,7 +2677,7 @@ has_pulled_images() { [ -e "$PULLED_IMAGES" ]; }
 
 add_pulled_images() { append_lines "$PULLED_IMAGES" "$@"; } # NAMES
 
-write_pulled_images() { if [ "$#" -gt 0 ]; then write_private "$PULLED_IMAGES" "$@"; else change rm -f "$PULLED_IMAGES"; fi; } # NAMES
+write_pulled_images() { if [ "$#" -gt 0 ]; then write_private "$PULLED_IMAGES" "$@"; else remove_file "$PULLED_IMAGES"; fi; } # NAMES
 
 has_pins() { [ -e "$PINS" ]; }
 
@@ -2529,17 +2719,19 @@ drop_claims() { # FOLDER [SERVICE]
     done
 }
 
+has_left_data() { [ -e "$LEFT_DATA" ]; }
+
 has_used_data() { [ -e "$USED_DATA" ]; }
 
 used_data() { print_file "$USED_DATA"; }
 
 left_data() { print_file "$LEFT_DATA"; }
 
-write_used_data() { if [ -n "$1" ]; then put_setting "$USED_DATA" "$1"; else change rm -f "$USED_DATA"; fi; } # LINES
+write_used_data() { if [ -n "$1" ]; then put_setting "$USED_DATA" "$1"; else remove_file "$USED_DATA"; fi; } # LINES
 
 add_left_data() { file_has_line "$LEFT_DATA" "$1$TAB$2" || append_lines "$LEFT_DATA" "$1$TAB$2"; } # SERVICE FOLDER
 
-forget_left_data() { change rm -f "$LEFT_DATA"; }
+forget_left_data() { remove_file "$LEFT_DATA"; }
 
 # --- the records of `rancher-gen deploy` -----------------------------------------------------------------------------
 # Owns the topology that this node runs, the cluster's record, and its history.
@@ -2555,8 +2747,10 @@ HISTORY=$STATE/history
 keep_record() {
     local text
     if [ ! -e "$HERE/record.json" ]; then return; fi
-    text=$(digest_of_list)$'\n'$(<"$HERE/record.json")
-    if [ ! -e "$RECORD" ] || [ "$(<"$RECORD")" != "$text" ]; then write_private "$RECORD" "$text"; fi
+    find_digest_of_list
+    text=$DIGEST$'\n'$(<"$HERE/record.json")
+    read_file "$RECORD"
+    if [ "$FILE_TEXT" != "$text" ]; then write_private "$RECORD" "$text"; fi
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
@@ -2575,11 +2769,11 @@ last_deployment() { # number|result|version
 
 record_is_valid() {
     local first_line
-    [ -s "$RECORD" ] && IFS= read -r first_line <"$RECORD" && [ "$first_line" = "$(digest_of_list)" ]
+    [ -s "$RECORD" ] && IFS= read -r first_line <"$RECORD" && find_digest_of_list && [ "$first_line" = "$DIGEST" ]
 }
 
 # For a change of the installed files after which the services of the record still run.
-renew_record() { write_private "$RECORD" "$(digest_of_list)" "$(tail -n1 "$RECORD")"; }
+renew_record() { find_digest_of_list; write_private "$RECORD" "$DIGEST" "$(tail -n1 "$RECORD")"; }
 
 has_cluster_record() { [ -e "$CLUSTER_RECORD" ]; }
 
@@ -2587,7 +2781,12 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 write_history() { write_private "$HISTORY" "$1"; } # JSON
 
-report_cluster_record() { if [ -s "$CLUSTER_RECORD" ]; then report cluster "$(tr -d '\n' <"$CLUSTER_RECORD")"; fi; }
+report_cluster_record() {
+    local lines=() IFS=''
+    if [ -s "$CLUSTER_RECORD" ]; then mapfile -t lines <"$CLUSTER_RECORD" && report cluster "${lines[*]-}"; fi
+}
+
+has_cluster_data() { read_file "$CLUSTER_RECORD" && [[ $FILE_TEXT == *'\t'* ]]; }
 
 report_history() {
     report_file history "$HISTORY"
@@ -2596,7 +2795,8 @@ report_history() {
 
 # The files hold JSON. They are reported as text, so that a damaged one spoils nothing else.
 report_file() { # KEY FILE
-    if [ -s "$2" ]; then report "$1" "$(json "$(tail -n1 "$2")")"; fi
+    local lines
+    if [ -s "$2" ]; then mapfile -t lines <"$2" && report_string "$1" "${lines[${#lines[@]} - 1]}"; fi
 }
 
 # --- the copies of a move --------------------------------------------------------------------------------------------
@@ -2657,7 +2857,7 @@ holder_of_drain() { head -n1 "$DRAINED/$1"; } # ADDRESS
 
 seconds_of_drain() { sed -n 2p "$DRAINED/$1"; } # ADDRESS
 
-forget_drain() { change rm -f "$DRAINED/$1"; } # ADDRESS
+forget_drain() { remove_file "$DRAINED/$1"; } # ADDRESS
 
 # The lock keeps a repeated drain from undoing the return of a target.
 with_drains_locked() { { flock 6 && "$@"; } 6<"$DRAINED"; } # COMMAND...
@@ -2760,7 +2960,7 @@ renew_kept_installer() {
 
 copy_this_folder() { # TO healthy|first
     local name
-    rm -rf "$1" && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
+    { [ ! -e "$1" ] || rm -rf "$1"; } && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
     # These belong to one deployment.
     rm -f "$1/pins" "$1/salt"
     for name in $SETS; do
@@ -2791,9 +2991,14 @@ with_installed_clients() { # COMMAND
     "$@" # never empty
 }
 
-# The kept folder is the last healthy one, so it counts only on a node without a firewall.
-installed_address() {
-    sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf" 2>/dev/null | grep -m1 .
+# Sets INSTALLED_ADDRESS. The kept folder is the last healthy one, so it counts only on a node without a firewall.
+find_installed_address() {
+    local file pattern=$'\n'"ADDRESSES=['\"]*([0-9.]+)"
+    for file in "$ETC/iptables/firewall.conf" "$KEPT_FOLDER/node.conf"; do
+        read_file "$file"
+        if [[ $'\n'$FILE_TEXT =~ $pattern ]]; then INSTALLED_ADDRESS=${BASH_REMATCH[1]} && return; fi
+    done
+    return 1
 }
 
 # --- gates -----------------------------------------------------------------------------------------------------------
@@ -2832,7 +3037,10 @@ HOLD=$STATE/held
 # The services that this run leaves as they are.
 HELD=''
 
-on_hold() { [ ! -e "$ROOT$HOLD" ] || paste -sd' ' "$ROOT$HOLD"; }
+# The names in that file, with spaces between them.
+ON_HOLD=''
+
+read_hold() { read_file "$ROOT$HOLD" && ON_HOLD=${FILE_TEXT//$'\n'/ }; }
 
 is_held() { [[ " $HELD " == *" $1 "* ]]; }
 
@@ -2842,7 +3050,7 @@ has_hold() { [ -e "$ROOT$HOLD" ]; }
 
 is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
 
-forget_hold() { change rm -f "$ROOT$HOLD"; }
+forget_hold() { remove_file "$ROOT$HOLD"; }
 
 # --- the identities of data ------------------------------------------------------------------------------------------
 # Owns their record, and its comparison with the folders that are in its place.
@@ -2890,7 +3098,7 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
-write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else filter_lines "$IDENTITIES" true; fi; } # LINES
+write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
 
 # --- the list of installed files -------------------------------------------------------------------------------------
 # Owns the record `installed`, and the question whether a file is ours.
@@ -2907,9 +3115,18 @@ list_lines() { print_file "$ROOT$LIST"; }
 
 listed_folders() { list_lines | grep '^folder '; }
 
-digest_of_list() { digest "$ROOT$LIST"; }
+find_digest_of_list() { find_digest "$ROOT$LIST"; }
 
-forget_list() { change rm -f "$ROOT$LIST"; }
+forget_list() { remove_file "$ROOT$LIST"; }
+
+read_list() { # sets LIST_LINES, and LISTED to the targets of earlier runs
+    local line
+    LIST_LINES=() LISTED=()
+    if has_list; then mapfile -t LIST_LINES <"$ROOT$LIST"; fi
+    for line in ${LIST_LINES[@]+"${LIST_LINES[@]}"}; do
+        if [ "${line:64:3}" = '  /' ] && [[ $line != 'folder '* ]]; then LISTED+=("${line:66}"); fi
+    done
+}
 
 listed() { # all targets of earlier runs
     if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
@@ -2918,7 +3135,8 @@ listed() { # all targets of earlier runs
 write_list() { # LINES
     local lines
     if [ -n "$DRY" ]; then return; fi
-    lines=$(printf '%s\n' "$@" | grep . | sort -u)
+    printf -v lines '%s\n' "$@"
+    { lines=$(sort -u) lines=${lines#$'\n'}; } <<<"$lines"
     [ -n "$lines" ] || cannot_write "$ROOT$LIST"
     # With the digest of a file, other users could test guesses of its secret.
     if [ -n "$FILLED_FILES" ]; then write_private "$ROOT$LIST" "$lines"; else write_file "$ROOT$LIST" "$lines"; fi
@@ -2927,7 +3145,7 @@ write_list() { # LINES
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
 ours() { # TARGET
     if is_original "$1"; then return; fi
-    [ -e "$ROOT$LIST" ] && file_has_line "$ROOT$LIST" "$(digest "$ROOT$1")  $1"
+    has_list && find_digest "$ROOT$1" && file_has_line "$ROOT$LIST" "$DIGEST  $1"
 }
 
 # --- the lock of the installer ---------------------------------------------------------------------------------------
@@ -2937,7 +3155,8 @@ LOCK=/run/rancher-gen-install.lock
 
 announce_other_run() {
     local name process
-    for name in $(installed_jobs); do
+    read_installed_jobs
+    for name in $INSTALLED_JOBS; do
         if [ -e "$UNITS/rancher-gen-job@$name.timer" ] || ! job_is_running "$name"; then continue; fi
         announce_wait "the job $name, which an earlier run has started" "$(job_remedy "$name")"
         return
@@ -2954,7 +3173,7 @@ lock_installer() {
         if [ "$ACTION" = send ]; then announce_other_run >&2; else announce_other_run; fi
         flock 8 || die "$LOCK cannot be locked"
     fi
-    change_lock tee "$LOCK" <<<"$$" >/dev/null
+    echo "$$" >"$LOCK"
 }
 
 # --- the runs of jobs ------------------------------------------------------------------------------------------------
@@ -2996,7 +3215,7 @@ record_successes_elsewhere() {
     done < <(wait_list)
 }
 
-forget_borrowed_tag() { if [ -e "$ROOT$JOBS/$1/borrowed" ]; then change rm -f "$ROOT$JOBS/$1/borrowed"; fi; } # JOB
+forget_borrowed_tag() { remove_file "$ROOT$JOBS/$1/borrowed"; } # JOB
 
 # Prints when the last run began, in seconds since 1970, and its exit code if it has one.
 last_run() { # JOB
@@ -3009,7 +3228,7 @@ last_run() { # JOB
 
 secrets_file_of_job() { echo "$JOBS/$1/secrets.env"; } # JOB
 
-write_job_secrets() { if [ -z "$2" ]; then change rm -f "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$2"; fi; } # JOB TEXT
+write_job_secrets() { if [ -z "$2" ]; then remove_file "$JOBS/$1/secrets.env"; else write_private "$JOBS/$1/secrets.env" "$2"; fi; } # JOB TEXT
 
 # The other records of a removed job stay, because a rollback can bring it back.
 forget_secrets_of_removed_jobs() {
@@ -3017,7 +3236,7 @@ forget_secrets_of_removed_jobs() {
     for path in "$JOBS"/*/secrets.env; do
         if [ ! -e "$path" ]; then continue; fi
         path=${path%/*}
-        if [ -z "$(job_field "${path##*/}" 1)" ]; then change rm -f "$path/secrets.env"; fi
+        if [ -z "$(job_field "${path##*/}" 1)" ]; then remove_file "$path/secrets.env"; fi
     done
 }
 
@@ -3166,7 +3385,7 @@ was_stopped_for_copy() { grep -qswF "$1" "$STOPPED"; } # USER
 # shellcheck disable=SC2016 # awk expands it
 forget_users_of() { folder=$1 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'; } # FOLDER
 
-forget_stopped_users() { change rm -f "$STOPPED"; }
+forget_stopped_users() { remove_file "$STOPPED"; }
 
 add_sent() { append_lines "$SENT" "$1$TAB$2"; } # FINGERPRINT FOLDER
 
@@ -3174,7 +3393,7 @@ sent_fingerprint() { folder=$1 awk -F"$TAB" '$2 == ENVIRON["folder"] { sum = $1 
 
 has_restarted_since_copy() { [ ! -e "$SENT" ] && grep -qs . "$STOPPED"; }
 
-forget_sent() { change rm -f "$SENT"; }
+forget_sent() { remove_file "$SENT"; }
 
 add_paused_job() { append_lines "$PAUSED" "$1"; } # JOB
 
@@ -3186,7 +3405,7 @@ is_paused() { file_has_line "$PAUSED" "$1"; } # JOB
 
 forget_paused_job() { filter_lines "$PAUSED" sed "/^$1\$/d"; } # JOB
 
-forget_paused_jobs() { change rm -f "$PAUSED"; }
+forget_paused_jobs() { remove_file "$PAUSED"; }
 
 # --- the identity of this node ---------------------------------------------------------------------------------------
 # Owns its recorded name and environment.
@@ -3233,7 +3452,7 @@ recall_options() {
         IFS= read -r value
         if [ -z "${!name}" ] || [ "$name" = ACCEPTED ]; then printf -v "$name" %s "${!name}$value"; fi
     done <"$OPTIONS"
-    change rm -f "$OPTIONS"
+    remove_file "$OPTIONS"
 }
 
 # --- the files that ours have replaced -------------------------------------------------------------------------------
@@ -3279,7 +3498,7 @@ is_installing_packages() { [ -e "$ENABLED_BEFORE" ]; }
 
 newly_enabled_services() { enabled_services | grep -vxFf "$ENABLED_BEFORE"; }
 
-forget_enabled_services() { change rm -f "$ENABLED_BEFORE"; }
+forget_enabled_services() { remove_file "$ENABLED_BEFORE"; }
 
 # --- the settings that host processes run with -----------------------------------------------------------------------
 # Owns their records.
@@ -3426,10 +3645,11 @@ provide_filled_files() { [ -n "$FILLED_FILES" ] || FILLED_FILES=$(mktemp -d /run
 # A folder for each container that has a stand-in, from before its start until after its removal.
 STAND_INS=$STATE/stand-ins
 
-stand_ins() {
+find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
     local folder
+    WITH_STAND_INS=''
     for folder in "$STAND_INS"/*; do
-        if [ -d "$folder" ]; then echo "${folder##*/}"; fi
+        if [ -d "$folder" ]; then WITH_STAND_INS+=" ${folder##*/}"; fi
     done
 }
 
@@ -3490,7 +3710,7 @@ take_over_records() { print_file "$TAKEN"; }
 # Prints each folder or volume that has replaced an anonymous volume.
 copied_targets() { awk -F"$US" '$1 == "copied" || $1 == "former" { print $2 }' "$TAKEN"; }
 
-forget_way_back() { change rm -f "$TAKEN"; }
+forget_way_back() { remove_file "$TAKEN"; }
 
 # --- images on their way to the disk ---------------------------------------------------------------------------------
 # Owns the record of a load or a pull.
@@ -3502,7 +3722,7 @@ TRANSFER_OF_THIS_BOOT=/run/rancher-gen-transfer
 # It exists from the discovery of a cut transfer until the next healthy installation.
 CUT_TRANSFER=$STATE/cut-transfer
 
-forget_cut_transfer() { filter_lines "$CUT_TRANSFER" true; }
+forget_cut_transfer() { remove_for_good "$CUT_TRANSFER"; }
 
 record_transfer() { # NAMES, and the IDS of the present images
     change touch "$TRANSFER_OF_THIS_BOOT"
@@ -3517,7 +3737,7 @@ transferred_names() { head -n1 "$TRANSFER"; }
 
 was_here_before_transfer() { file_has_line "$TRANSFER" "$1"; } # ID
 
-forget_transfer() { filter_lines "$TRANSFER" true; }
+forget_transfer() { remove_for_good "$TRANSFER"; }
 
 record_cut_transfer() { write_file "$CUT_TRANSFER" "cut: $1"; } # NAMES
 
@@ -3542,7 +3762,7 @@ has_unloaded_rules() { [ -n "$INTERRUPTED" ] && ! file_has_line "$ROOT$UNFINISHE
 
 mark_unfinished() { [ -e "$ROOT$UNFINISHED" ] || mark_rules_loaded; }
 
-mark_finished() { change rm -f "$ROOT$UNFINISHED"; }
+mark_finished() { remove_file "$ROOT$UNFINISHED"; }
 
 # --- active members --------------------------------------------------------------------------------------------------
 # Owns the question which member of a service is the active one, and which targets HAProxy has.
@@ -3626,40 +3846,44 @@ report_retention() {
 
 # Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
 look_at_builds() {
-    local name names unknown='' ids=''
+    local name unknown='' images
     BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
     if ! has_engine || docker_is_stopped; then return 1; fi
-    names=$(present_containers)
-    for name in $names; do has_looked_at "$name" || unknown+=" $name"; done
+    for name in $PRESENT_CONTAINERS; do has_looked_at "$name" || unknown+=" $name"; done
     # shellcheck disable=SC2086
     if [ "$DOCKER_STATE" != silent ]; then look_at $unknown; fi
     can_ask_docker || return 1
-    for name in $names; do
-        if facts_of "$name"; then ids+=" ${FACT[image_id]}"; fi
+    find_folder_images
+    find_defined image "$ETC"/compose*.yaml
+    read_kept_images
+    images="$FOLDER_IMAGES $DEFINED $KEPT_IMAGES"
+    for name in $PRESENT_CONTAINERS; do
+        if facts_of "$name"; then images+=" ${FACT[image_id]}"; fi
     done
-    # shellcheck disable=SC2046,SC2086
-    read_images $({ folder_images; installed_images; kept_tags; pulled_images; } 2>/dev/null | sort -u) $ids
+    # shellcheck disable=SC2086
+    find_distinct $images && read_images $DISTINCT
     return 0
 }
 
 report_builds() {
     local name build
     if [ -z "$WITH_RESULT" ] || ! live || ! look_at_builds; then return 0; fi
-    for name in $(folder_images); do
+    for name in $FOLDER_IMAGES; do
         if find_image "$name"; then report_row tags "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
     done
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then report_row running-builds "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
     done
-    for build in $(printf '%s\n' ${BUILD_OF[@]+"${BUILD_OF[@]}"} | sort -u); do report_row builds "$build" "${SOURCE_OF[$build]-}"; done
+    find_distinct ${BUILD_OF[@]+"${BUILD_OF[@]}"}
+    for build in $DISTINCT; do report_row builds "$build" "${SOURCE_OF[$build]-}"; done
 }
 
 # Succeeds if this run has read the images of all containers and jobs.
 knows_running_builds() {
     local name
     [ -n "${BUILD_OF[*]-}" ] || return
-    for name in $(installed_jobs); do find_image "$(image_of_job "$name")" || return; done
-    for name in $(present_containers); do find_image_of "$name" || return; done
+    for name in $INSTALLED_JOBS; do find_image "$(image_of_job "$name")" || return; done
+    for name in $PRESENT_CONTAINERS; do find_image_of "$name" || return; done
 }
 
 # Sets IMAGE_ID to the image of a container that has this name and build.
@@ -3684,7 +3908,7 @@ next_image_of() { # CONTAINER
     local row stack name image build
     for row in "${CONTAINERS[@]}"; do # never empty
         read -r stack name image <<<"$row"
-        if [ "$name" != "$1" ] || ! has_line "$(needed_stacks)" "$stack"; then continue; fi
+        if [ "$name" != "$1" ] || ! has_line "$NEEDED_STACKS" "$stack"; then continue; fi
         # The tag can still name the running build.
         build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
         if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
@@ -3755,7 +3979,7 @@ is_settling() { [[ $1 == 'it keeps crashing'* ]]; } # REASON
 # Reports how often each service was restarted after a crash, if the last time is recent.
 report_crashes() {
     local name unit count started
-    for name in $(installed_processes) $(installed_containers names); do
+    for name in $INSTALLED_PROCESSES $INSTALLED_CONTAINERS; do
         if is_process "$name"; then
             unit=$(process_setting "$ETC" "$name" unit)
         elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
@@ -3785,7 +4009,7 @@ names_with_data() { # FOLDER [FOLDERS, a line each]
 # Prints the running containers and the units of the running processes that use a folder. Docker 1.10 has no filter for volumes.
 users_of() { # FOLDER [FOLDERS around it whose users count too]
     local name unit ids
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         [ -n "$(process_setting "$ETC" "$name" data | sed 's/^/- /' | names_with_data "$@")" ] || continue
         unit=$(process_setting "$ETC" "$name" unit)
         unit_has_state "$unit" 'inactive|failed' || echo "$unit"
@@ -3803,7 +4027,7 @@ users_of() { # FOLDER [FOLDERS around it whose users count too]
 writers_of() { # FOLDER|VOLUME
     local path names
     path=$(path_of "$1") || exit 1
-    names=$(present_containers)
+    names=$PRESENT_CONTAINERS
     if [ -z "$names" ]; then return; fi
     # shellcheck disable=SC2016,SC2086 # Docker expands it
     print_from_docker inspect --type=container -f '{{$name := .Name}}{{range .Mounts}}{{if .RW}}{{$name}} {{.Source}}{{println}}{{end}}{{end}}' $names |
@@ -3813,10 +4037,10 @@ writers_of() { # FOLDER|VOLUME
 # Prints the units of the installed host processes and jobs that use a folder.
 units_with() { # FOLDER|VOLUME
     local name
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         if has_line "$(process_setting "$ETC" "$name" data)" "$1"; then process_setting "$ETC" "$name" unit; fi
     done
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         if is_mounted_by "$1" "$ETC/compose.job@$name.yaml"; then job_unit "$name"; fi
     done
 }
@@ -3826,11 +4050,19 @@ units_with() { # FOLDER|VOLUME
 
 # Like `locate_data`. While Docker is down no container starts, and guard.sh checks the data before any does.
 path_if_known() { # FOLDER|VOLUME
-    locate_data "$1"
-    case $? in
-    0) return 0 ;;
-    2) is_report || docker_is_down || docker_cannot_tell ;;
-    esac
+    local code=0
+    locate_data "$1" || code=$?
+    if [ "$code" = 2 ]; then is_report || docker_is_down || docker_cannot_tell; fi
+    return "$code"
+}
+
+# Fails if the installed version has no data of any kind, so that the lists below would be empty.
+may_have_data() {
+    local name
+    if ! has_node_record || has_used_data; then return 0; fi
+    for name in $INSTALLED_CONTAINERS; do
+        if ! has_looked_at "$name" || has_anonymous_volume "$name"; then return 0; fi
+    done
     return 1
 }
 
@@ -3842,7 +4074,7 @@ used_folders() {
     fi
     # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
     can_ask_docker || return 0
-    for name in $(installed_containers names); do
+    for name in $INSTALLED_CONTAINERS; do
         print_from_docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" |
             while IFS= read -r folder; do
                 if [ -d "$folder" ]; then echo "$(service_of "$name")$TAB$folder"; fi
@@ -3857,7 +4089,7 @@ anonymous_data() { # CONTAINERS
     for name; do
         service=$(service_of "$name")
         if [[ $with_folder == *$'\n'"$service$TAB"* ]]; then continue; fi
-        if [ -n "$(anonymous_volumes "$name")" ]; then echo "$service$TAB$ANONYMOUS"; fi
+        if has_anonymous_volume "$name"; then echo "$service$TAB$ANONYMOUS"; fi
     done
 }
 
@@ -3865,8 +4097,8 @@ anonymous_data() { # CONTAINERS
 list_data() { # [LINES of `unfinished_moves`, if the caller has them]
     set -- "${1-$(unfinished_moves)}"
     if ! live; then die "--data is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $(installed_containers names); } | prefixed "used$TAB"
+    # shellcheck disable=SC2086
+    { used_folders; printf %s "${1:+$1$'\n'}"; anonymous_data $INSTALLED_CONTAINERS; } | prefixed "used$TAB"
     left_data | prefixed "left$TAB"
 }
 
@@ -3874,7 +4106,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 leaving_data() {
     local name
     used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
-    for name in $(installed_containers names); do
+    for name in $INSTALLED_CONTAINERS; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
 }
@@ -3921,7 +4153,7 @@ unfinished_moves() {
         defined_in writable "$ETC"/compose*.yaml
         sed -n "s/^data$TAB//p" "$ETC"/processes/*/settings 2>/dev/null
     )
-    known=$({ claims && copies; } | cut -sf2) HELD=$(on_hold)
+    known=$({ claims && copies; } | cut -sf2) HELD=$ON_HOLD
     while IFS=$TAB read -r _ service folder; do
         has_line "$mounts" "$folder" || has_line "$mounts" "$folder/" || continue
         has_line "$known" "$folder" || holds_service "$service" || echo "$service$TAB$folder"
@@ -3930,6 +4162,7 @@ unfinished_moves() {
 
 report_data() {
     local state service folder id unfinished
+    may_have_data || has_left_data || has_copies || has_cluster_data || return 0
     unfinished=$(unfinished_moves)
     while IFS=$TAB read -r state service folder; do report_row data "$state" "$service" "$folder"; done < <(list_data "$unfinished")
     while IFS=$TAB read -r state folder id; do report_row copies "$state" "$folder" "$id"; done < <(
@@ -4055,7 +4288,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
     local told code status='' pid=$$ timed_out=3
     if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out bash "$ETC/health.sh" "$1" 2>&1)
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out exec bash "$ETC/health.sh" "$1" 2>&1)
         code=$?
         case $code in
         0) IS_CHECKED=yes && return 0 ;;
@@ -4093,11 +4326,11 @@ report_health() {
     local name names failed='' stopped='' pauses=2
     if [ -z "$WITH_RESULT" ] || [[ $ACTION == status || $ACTION == maintain ]]; then pauses=0; fi
     if has_engine && docker_is_stopped; then stopped=yes; fi
-    names="$(installed_processes) $(installed_containers names) $(kept_containers)"
+    names="$INSTALLED_PROCESSES $PRESENT_CONTAINERS"
     # shellcheck disable=SC2086
     if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
-    # shellcheck disable=SC2086
-    for name in $(installed_servers_among $names); do
+    find_installed_servers
+    for name in $SERVERS; do
         WHY=''
         if is_rebooting; then
             WHY='its node is about to reboot'
@@ -4105,6 +4338,7 @@ report_health() {
             WHY='Docker is stopped. To start it: systemctl start docker'
             if missing_mount_of_docker >/dev/null; then WHY='Docker waits for its disk'; fi
         else
+            # shellcheck disable=SC2086
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
             if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
             if [ -z "$WHY" ]; then
@@ -4190,67 +4424,71 @@ health_all() {
 }
 
 # --- the installed version ----------------------------------------------------------------------------------------
-# Owns the questions about the installed units. They work from any folder, and on nodes that version 0.1 installed.
+# Owns the snapshot of the installed units. It works from any folder, and on nodes that version 0.1 installed.
 
-find_installed_mode() { # sets `mode` of the caller
-    for mode in managed static; do
-        if [ -e "$ROOT$UNITS/rancher-gen-$mode.target" ] && unit_is_enabled "rancher-gen-$mode.target"; then return 0; fi
-    done
-    return 1
-}
+INSTALLED_MODE=''
+# The containers of that mode, a name on each line. The present ones include the held ones that no compose file has any more.
+INSTALLED_CONTAINERS='' PRESENT_CONTAINERS=''
+# By the name of an installed container: its unit.
+declare -A UNIT_OF=()
 
-installed_mode() {
-    local mode
-    if find_installed_mode; then echo "$mode"; fi
-}
-
-# A line for each container of the enabled mode: its unit and its name.
-installed_containers() { # [names]: only the names
-    local mode target line unit file name
-    find_installed_mode && target=$UNITS/rancher-gen-$mode.target && [ -e "$target" ] || return 0
-    while IFS= read -r line; do
-        [[ $line == Wants=* ]] || continue
-        for unit in ${line#Wants=}; do
-            if [ "$unit" = rancher-gen-firewall.service ]; then continue; fi
-            file=$(compose_file_of "$unit")
-            [ -n "$file" ] || continue
-            if [ -n "${1-}" ]; then unit=''; fi
-            for name in $(defined_in container "$file"); do echo "${unit:+$unit }$name"; done
-        done
-    done <"$target"
-}
-
-present_containers() { installed_containers names && kept_containers; }
-
-is_installed() { has_node_record || [ -n "$(installed_mode)" ]; }
-
-# Prints the held containers that the installed compose files no longer have.
-kept_containers() {
+# `main` takes this snapshot. The steps that install or remove files, enable units or change the hold renew it.
+read_installed() {
     local name
-    if ! has_hold; then return; fi
-    for name in $(on_hold); do
-        if is_process "$name" || [ -e "$UNITS/$(job_unit "$name")" ]; then continue; fi
-        installed_containers names | grep -qxF -- "$name" || echo "$name"
+    read_installed_jobs
+    read_installed_processes
+    read_hold
+    read_installed_mode
+    read_installed_containers
+    PRESENT_CONTAINERS=$INSTALLED_CONTAINERS
+    for name in $ON_HOLD; do
+        if is_process "$name" || has_line "$INSTALLED_JOBS" "$name" || [ -n "${UNIT_OF[$name]-}" ]; then continue; fi
+        PRESENT_CONTAINERS+=$name$'\n'
     done
 }
+
+read_installed_mode() {
+    for INSTALLED_MODE in managed static; do
+        if [ -e "$ROOT$UNITS/rancher-gen-$INSTALLED_MODE.target" ] && unit_is_enabled "rancher-gen-$INSTALLED_MODE.target"; then return; fi
+    done
+    INSTALLED_MODE=''
+}
+
+read_installed_containers() {
+    local unit name
+    INSTALLED_CONTAINERS='' UNIT_OF=()
+    find_units_of_stacks "$UNITS/rancher-gen-$INSTALLED_MODE.target"
+    for unit in $STACK_UNITS; do
+        find_compose_file "$unit" || continue
+        find_defined container "$COMPOSE_FILE"
+        INSTALLED_CONTAINERS+=$DEFINED
+        for name in $DEFINED; do UNIT_OF[$name]=$unit; done
+    done
+}
+
+is_installed() { has_node_record || [ -n "$INSTALLED_MODE" ]; }
 
 exists_here() { # SERVICE
     is_process "$1" || { can_ask_docker && docker_has container "$1"; }
 }
 
-servers_among() { # NAMES in this folder: those that have to run now
+# Sets SERVERS to those that have to run now.
+find_servers() { # NAMES in this folder
     local name
+    SERVERS=''
     for name; do
-        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then echo "$name"; fi
+        if ! is_held "$name" && [ ! -e "$HERE/systemd/rancher-gen-job@$name.service" ]; then SERVERS+=" $name"; fi
     done
 }
 
-installed_servers_among() { # NAMES that are installed: those that have to run now
+# Sets SERVERS to the installed processes and containers that have to run now.
+find_installed_servers() {
     local name
-    for name; do
-        if [ -e "$UNITS/rancher-gen-job@$name.service" ] && is_process "$name"; then continue; fi
+    SERVERS=''
+    for name in $INSTALLED_PROCESSES $PRESENT_CONTAINERS; do
+        if has_line "$INSTALLED_JOBS" "$name" && is_process "$name"; then continue; fi
         if is_on_hold "$name" && ! exists_here "$name"; then continue; fi
-        echo "$name"
+        SERVERS+=" $name"
     done
 }
 
@@ -4260,13 +4498,14 @@ is_enabled() {
 
 choose_mode() {
     if [ -z "$MODE" ]; then
-        MODE=$(installed_mode)
+        MODE=$INSTALLED_MODE
         case " $MODES " in *" $MODE "*) ;; *) MODE=${MODES%% *} ;; esac
     fi
     case " $MODES " in
     *" $MODE "*) ;;
     *) die "$NODE has no mode $MODE; it has: $MODES" ;;
     esac
+    read_stacks
 }
 
 right_host() {
@@ -4281,10 +4520,7 @@ right_host() {
 
 # Prints the unit that restarts a container in place of Docker.
 supervisor_of() { # CONTAINER, with its FACT
-    local unit
-    if [ "${FACT[policy]}" != no ]; then return; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
-    if [ -n "$unit" ] && supervises "$unit"; then echo "$unit"; fi
+    if [[ ${FACT[policy]} == no && -n ${UNIT_OF[$1]-} ]] && supervises "${UNIT_OF[$1]}"; then echo "${UNIT_OF[$1]}"; fi
 }
 
 # --- jobs ------------------------------------------------------------------------------------------------------------
@@ -4292,7 +4528,7 @@ supervisor_of() { # CONTAINER, with its FACT
 
 due_jobs() {
     local name
-    for name in $(job_list | cut -f1); do
+    for name in $FOLDER_JOBS; do
         if is_due "$name"; then echo "$name"; fi
     done
 }
@@ -4350,8 +4586,8 @@ report_tunnel() {
     local device dump port endpoint allowed keepalive
     read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
     # The first line has the private key, which stays in this variable.
-    if ! dump=$(wg show "$device" dump 2>/dev/null); then
-        if grep -qsx DEVTYPE=wireguard "/sys/class/net/$device/uevent"; then
+    if ! command -v wg >/dev/null || ! dump=$(wg show "$device" dump 2>/dev/null); then
+        if file_has_line "/sys/class/net/$device/uevent" DEVTYPE=wireguard; then
             say "  note: its address is on the WireGuard interface $device. Without the package wireguard-tools, nothing checks that the firewall keeps that tunnel open"
         fi
         return 0
@@ -4369,7 +4605,7 @@ report_tunnel() {
 # Docker cannot change the MTU of a network, and a new network needs new containers. So this is the user's decision.
 tell_large_mtu() {
     local mtu row name present remedy
-    if [ -z "${NETWORKS[*]-}" ] || ! mtu=$(small_mtu) || docker_is_stopped || ! engine_answers; then return; fi
+    if [ -z "${NETWORKS[*]-}" ] || ! has_small_mtu || ! mtu=$(small_mtu) || docker_is_stopped || ! engine_answers; then return; fi
     for row in "${NETWORKS[@]}"; do # never empty
         name=${row%% *}
         ask_docker network inspect -f '{{index .Options "com.docker.network.driver.mtu"}}' "$name" || continue
@@ -4392,16 +4628,16 @@ MACHINE_ID=/etc/machine-id
 PRODUCT_ID=/sys/class/dmi/id/product_uuid
 
 report_machine() {
-    local ids address name
-    if name=$(installed_topology); then report topology "$(json "$name")"; fi
+    local ids address
+    if find_topology "$ETC"; then report_string topology "$TOPOLOGY"; fi
     ids=$(cat "$MACHINE_ID" "$PRODUCT_ID" 2>/dev/null)
     # Linux before 4.17 prints the UUID in capitals.
-    if [ -n "$ids" ]; then ids=$(digest_of rancher-gen "${ids,,}") && report machine "\"${ids:0:16}\""; fi
-    report architecture "$(json "$(uname -m)")"
+    if [ -n "$ids" ]; then find_digest_of rancher-gen "${ids,,}" && report_string machine "${DIGEST:0:16}"; fi
+    report_string architecture "$(uname -m)"
     while read -r _ _ _ address _; do
         if [[ $address != 127.* ]]; then report_text addresses "${address%/*}"; fi
     done < <(ip -o -4 address show 2>/dev/null)
-    if address=$(installed_address); then report installed-address "\"$address\""; fi
+    if find_installed_address; then report_string installed-address "$INSTALLED_ADDRESS"; fi
 }
 
 # Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
@@ -4416,16 +4652,14 @@ report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report nee
 # --- containers with new files ---------------------------------------------------------------------------------------
 # Owns the question which containers need a restart.
 
-# Containers that started before their configuration files changed.
-waiting_for_restart() {
-    local stack name started
-    if [ ! -d "$ETC/files" ]; then return; fi
-    for stack in $(started_stacks); do
-        for name in $(containers_of "$stack"); do
-            if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
-            { facts_of "$name" && started=$(date -d "${FACT[started]}" +%s.%N); } || continue
-            if [ -n "$(find "$ETC/files/$name" -type f -newermt "@$started")" ]; then echo "$name"; fi
-        done
+# Sets OUTDATED to the containers that started before their configuration files changed.
+find_outdated() {
+    local name started
+    OUTDATED=''
+    for name in $STARTED_CONTAINERS; do
+        if [ ! -d "$ETC/files/$name" ] || is_held "$name"; then continue; fi
+        { facts_of "$name" && started=$(date -d "${FACT[started]}" +%s.%N); } || continue
+        if [ -n "$(find "$ETC/files/$name" -type f -newermt "@$started")" ]; then OUTDATED+=${OUTDATED:+ }$name; fi
     done
 }
 
@@ -4436,7 +4670,8 @@ waiting_for_restart() {
 report_secret_digests() { # NAMES
     local name sum
     if [ ! -e "$HERE/salt" ]; then return; fi
-    for name in $(printf '%s\n' "$@" | sort -u); do
+    find_distinct "$@"
+    for name in $DISTINCT; do
         if [ -z "${SECRET_VALUES[$name]-}" ]; then continue; fi
         sum=$(digest_of "$(<"$HERE/salt")" "$name" "${SECRET_VALUES[$name]}")
         report_row secret-digests "$name" "${sum:0:8}"
@@ -4487,6 +4722,8 @@ main() { # ARGUMENTS
     local function
     export LC_ALL=C
     umask 022
+    # Bash before 5.1 writes each `<<<` to a file. In memory, that also works on a full disk. Other programs do not inherit it.
+    TMPDIR=${TMPDIR:-/run}
     PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     # The run can end inside a command whose output is redirected, so `on_exit` needs copies. No background process may keep them.
     exec 4>&1 5>&2
@@ -4496,6 +4733,7 @@ main() { # ARGUMENTS
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
+    if [[ $ACTION != *lock ]]; then read_installed; fi
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
@@ -4504,7 +4742,7 @@ on_exit() {
     if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
     if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
     if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
-    if explain_doubt install.sh; then report error "$(json "$DOUBT")"; fi
+    if explain_doubt install.sh; then report_string error "$DOUBT"; fi
     if [ -n "$WITH_RESULT" ]; then print_result; fi
     if [ -n "${DOUBT-}" ]; then exit 1; fi
 }
@@ -4658,7 +4896,7 @@ kubernetes_kubeconfig() {
     local text
     ask_api get --raw=/readyz >/dev/null 2>&1 || die "its API server is not ready"
     text=$(sed -E "s|^( *server:) .*|\\1 $K8S_API|" "$K8S_ETC/$K8S_PROGRAM.yaml") || exit 1
-    if [ -n "$WITH_RESULT" ]; then report output "$(json "$text")"; else printf '%s\n' "$text"; fi
+    if [ -n "$WITH_RESULT" ]; then report_string output "$text"; else printf '%s\n' "$text"; fi
 }
 
 kubernetes_action() { # NAME [NODE]
@@ -5314,24 +5552,27 @@ lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-sel
 # --- the list of checks ----------------------------------------------------------------------------------------------
 # Owns their order. `deploy`, `status` and the alerts all read their problems.
 
-# Each check calls `problem`. So do the reports of health, crashes, jobs, stand-ins and certificates.
-CHECKS='check_promises check_backups check_disks check_maintenance check_proxy_certificates check_watcher'
-
-check_promises() {
-    # An inspection compares the firewall with the new rules anyway, and the memory does not affect its plan.
-    if [ "$ACTION" != inspect ]; then
-        check_firewall
-        check_memory
-    fi
-    check_docker_rules
-    check_data
-    check_builds
-    check_timers
-}
+# Generated from problems.txt: the function, and `deploy` if an inspection runs it too. Each function calls `problem`.
+CHECKS=(
+    'check_firewall status'
+    'check_memory status'
+    'check_docker_rules deploy'
+    'check_data deploy'
+    'check_builds deploy'
+    'check_timers deploy'
+    'check_backups status'
+    'check_disks status'
+    'check_proxy_certificates status'
+    'check_maintenance status'
+    'check_watcher status'
+)
 
 run_checks() {
-    local check
-    if is_installed; then for check in $CHECKS; do "$check"; done; fi
+    local row
+    is_installed || return 0
+    for row in "${CHECKS[@]}"; do # never empty
+        if [[ $ACTION != inspect || $row == *' deploy' ]]; then "${row% *}"; fi
+    done
 }
 
 # --- the age of backups ----------------------------------------------------------------------------------------------
@@ -5391,15 +5632,26 @@ check_data() {
             'Attach the disk, and run there' "mount $mount"
         return
     fi
-    # shellcheck disable=SC2046
-    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $(installed_containers names)); fi
+    # shellcheck disable=SC2086
+    if ! docker_is_stopped && can_ask_docker; then hidden=$(hidden_mounts $INSTALLED_CONTAINERS); fi
     while IFS=$TAB read -r service folder; do
-        if ! recorded_identity "$folder" >/dev/null || ! path=$(path_if_known "$folder"); then continue; fi
+        recorded_identity "$folder" >/dev/null || continue
+        path=$(path_if_known "$folder")
+        case $? in
+        1) continue ;;
+        2) leave_data_undecided "$service" "$folder" && continue ;;
+        esac
         state=$(state_of_data "$folder" "$path")
         # A container can have the only copy of some writes. No advice may replace that, so it comes first.
         check_containers "$service" "$folder" "$state" "$hidden" || continue
         check_folder "$service" "$folder" "$state" "$path"
     done < <(used_data)
+}
+
+# While Docker is down, the health of the services tells that.
+leave_data_undecided() { # SERVICE VOLUME
+    undecided data "$1"
+    if is_report && ! docker_is_down; then report_row problems data "$1" "Docker does not answer, so the data of $1 in the volume $2 was not checked"; fi
 }
 
 # Fails if it has reported a problem.
@@ -5557,7 +5809,7 @@ check_memory_kills() {
     kills=$(dmesg 2>/dev/null | sed -n 's/^\[ *\([0-9]*\).*oom-kill:constraint=\([A-Z_]*\).*task_memcg=\([^,]*\).*/\1 \2 \3/p')
     if [ -z "$kills" ]; then return; fi
     IFS=. read -r now _ </proc/uptime
-    for name in $(installed_processes) $(installed_containers names); do
+    for name in $INSTALLED_PROCESSES $INSTALLED_CONTAINERS; do
         if is_process "$name"; then
             group=/$(process_setting "$ETC" "$name" unit)
         elif [ -n "${FACTS[$name]-}" ] && facts_of "$name"; then
@@ -5582,60 +5834,63 @@ check_memory_kills() {
 # --- jobs, stand-ins and certificates --------------------------------------------------------------------------------
 # Owns their reports, which also find their problems.
 
-check_job() { # JOB FIELDS of its report, EXIT_CODE|''
-    local code reason='its last run was interrupted, or could not start'
+# It reads the variables of `report_jobs`.
+check_job() { # JOB
+    local reason='its last run was interrupted, or could not start' previous
     # A deployment can have gone back to a version whose job had succeeded before.
-    if [[ $2 == *'"other-version":true'* && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
-    case $2 in
-    *'"paused":true'*) reason="its timer is stopped for a copy of data, until \`deploy\` has finished" ;;
-    *'"running":true'*)
+    if [[ -n $is_other_version && ! -e $UNITS/rancher-gen-job@$1.timer ]]; then return; fi
+    if is_paused "$1"; then
+        reason="its timer is stopped for a copy of data, until \`deploy\` has finished"
+    elif [ -n "$is_running" ]; then
         # A frequent job can be running at every check, so the run before it counts.
-        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! code=$(code_of_previous_run "$1"); then
+        if [ ! -e "$UNITS/rancher-gen-job@$1.timer" ] || ! previous=$(code_of_previous_run "$1"); then
             undecided job "$1" && return
         fi
-        if [ "$code" = 0 ]; then return; fi
+        if [ "$previous" = 0 ]; then return; fi
+        reason="its last run ended with exit code $previous"
+    elif [ -n "$is_timed_out" ]; then
+        reason="its last run was stopped at its \`time-limit\`"
+    elif [[ -z $began || $code == 0 ]]; then
+        return
+    elif [ -n "$code" ]; then
         reason="its last run ended with exit code $code"
-        ;;
-    *'"timed-out":true'*) reason="its last run was stopped at its \`time-limit\`" ;;
-    *'"exit-code":0'*) return ;;
-    *'"exit-code":'*) reason="its last run ended with exit code $3" ;;
-    *'"started":'*) ;;
-    *) return ;;
-    esac
+    fi
     problem job "$1" "job $1: $reason"
 }
 
 report_jobs() {
-    local name began code version fields
+    local name began code version fields is_running is_timed_out is_other_version
     # A service that waits for data has its reason in the report of health.
-    for name in $(on_hold); do
+    for name in $ON_HOLD; do
         if is_held_back "$name"; then continue; fi
         report_text held "$name"
         service_problem "$name" 'it waits for an unfinished deployment'
     done
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
+        began='' code='' is_running='' is_timed_out='' is_other_version=''
         fields="\"name\":\"$name\",\"image\":$(json "$(image_of_job "$name")")"
         if is_paused "$name"; then fields+=',"paused":true'; fi
-        if job_is_running "$name"; then fields+=',"running":true'; fi
+        if job_is_running "$name"; then is_running=yes fields+=',"running":true'; fi
         if read -r began code < <(last_run "$name"); then
             fields+=",\"started\":\"$(date -ud "@$began" '+%F %T')\"${code:+,\"exit-code\":$code}"
-            if [ "$code" != 0 ] && has_timed_out "$name"; then fields+=',"timed-out":true'; fi
+            if [ "$code" != 0 ] && has_timed_out "$name"; then is_timed_out=yes fields+=',"timed-out":true'; fi
             version=$(version_of_last_run "$name")
-            grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || fields+=',"other-version":true'
+            grep -qF " $name $version" "$UNITS/$(job_unit "$name")" || is_other_version=yes fields+=',"other-version":true'
         fi
-        check_job "$name" "$fields" "${code-}"
+        check_job "$name"
         report_item jobs "{$fields}"
     done
 }
 
 report_stand_ins() {
     local name
-    for name in $(stand_ins); do
+    find_stand_ins
+    for name in $WITH_STAND_INS; do
         report_text stand-ins "$name"
         problem update "$name" "the update of $name has not finished, and its stand-in still runs"
     done
     for name in "${!FACTS[@]}"; do
-        if [ -e "$HERE/stand-ins/$name" ] && [ -n "$(anonymous_volumes "$name")" ]; then report_text with-anonymous-volumes "$name"; fi
+        if [ -e "$HERE/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
     done
 }
 
@@ -5648,9 +5903,9 @@ report_gates() {
 # A plan needs the state for the new domains and the new directory.
 report_acme() {
     local script=$ACME name state expiry problem account
-    if [ "$ACTION" = inspect ]; then script=$(new_acme); fi
+    if [ "$ACTION" = inspect ]; then script=$NEW_ACME; fi
     if [ ! -e "$script" ]; then return; fi
-    if account=$(bash "$script" account); then report acme-account "$(json "$account")"; fi
+    if account=$(bash "$script" account); then report_string acme-account "$account"; fi
     while IFS=$TAB read -r name state expiry problem; do
         report_row domains "$name" "$state" "${expiry#-}" "$problem"
         if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
@@ -5863,8 +6118,9 @@ stop_clients() { # NAMES
         if is_process "$name"; then
             control_users stop "$(process_setting "$ETC" "$name" unit)"
         elif has_line "$(wait_list | cut -f1)" "$name"; then
-            # shellcheck disable=SC2046
-            write_hold "$name" $(on_hold)
+            # shellcheck disable=SC2086
+            write_hold "$name" $ON_HOLD
+            read_installed
             remove_container "$name"
         else
             control_users stop "$name"
@@ -5985,7 +6241,7 @@ stale_clients() { # LINES of `read_addresses`
 
 loses_container() {
     local stack name
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         for name in $(print_from_docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
             has_line "$(containers_of "$stack")" "$name" || is_held "$name" || return 0
         done
@@ -6093,10 +6349,11 @@ remove_others() { # STACK
     done
 }
 
-snapshot() { # CONTAINERS: prints the name, the id and the start time of each
+find_starts() { # CONTAINERS: sets STARTS to a line with the name, the id and the start time of each
     local name
+    STARTS=''
     for name; do
-        if facts_of "$name"; then echo "$name ${FACT[id]} ${FACT[started]}"; fi
+        if facts_of "$name"; then STARTS+=${STARTS:+$'\n'}"$name ${FACT[id]} ${FACT[started]}"; fi
     done
 }
 
@@ -6120,13 +6377,13 @@ change_stack() { # STACK
 
 change_containers() {
     local stack unit
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         # The plan of a deployment has these removals from the installed files.
         if [ "$ACTION" != inspect ] && ! keeps_containers && engine_answers; then remove_others "$stack"; fi
     done
     remove_old_networks
     change_processes early
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         case $unit in
         *.timer) control start "$unit" ;;
         # Elsewhere, the target of the mode starts it.
@@ -6134,13 +6391,13 @@ change_containers() {
         "$NETWORK") keeps_networks || change systemctl start "$unit" || unit_failed "$unit" ;;
         esac
     done
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         if unit_is_active "rancher-gen-$stack.service"; then change_stack "$stack"; fi
     done
     if [ -e "$HERE/systemd/rancher-gen-$MODE.target" ]; then control start "rancher-gen-$MODE.target"; fi
     if [ -n "$DRY" ]; then return; fi
     FACTS=()
-    for stack in $(started_stacks); do
+    for stack in $STARTED_STACKS; do
         unit=rancher-gen-$stack.service
         if ! unit_is_active "$unit"; then unit_failed "$unit"; fi
     done
@@ -6149,7 +6406,8 @@ change_containers() {
 # The new configuration files can be the repair, and the restart of a broken container interrupts nothing.
 restart_broken() {
     local name
-    for name in $(waiting_for_restart); do
+    find_outdated
+    for name in $OUTDATED; do
         # A single failed check can be chance.
         is_well "$name" || { sleep "$STEADY" && unless_busy is_well "$name"; } || run docker restart "$name"
     done
@@ -6167,13 +6425,12 @@ correct_listed_states() { # CONTAINERS
 }
 
 record_restarts() {
-    local names
-    names=$(waiting_for_restart)
+    find_outdated
     # shellcheck disable=SC2086
-    write_restarts $names
+    write_restarts $OUTDATED
     if has_restarts; then
         report next '"restart"'
-        say "$NODE: configuration files of running containers have changed: ${names//$'\n'/ }"
+        say "$NODE: configuration files of running containers have changed: $OUTDATED"
         say "  to restart these, one after the other: $HERE/install.sh --restart"
     fi
 }
@@ -6183,7 +6440,7 @@ record_restarts() {
 
 # Networks whose addresses a new network needs: those of a project that is taken over, and earlier ones of ours.
 THEIR_NETWORKS=() OLD_NETWORKS=()
-PROBLEMS=() WANTED=''
+PROBLEMS=()
 
 # Succeeds if a deployment has no network to create or to remove.
 keeps_networks() {
@@ -6204,7 +6461,7 @@ keeps_containers() {
     [ -n "${OWN[*]-}" ]
 }
 
-is_wanted() { [[ $WANTED == *" $1 "* ]]; } # NAME
+is_wanted() { has_line "$NEEDED_CONTAINERS" "$1"; } # NAME
 
 is_new() { # CONTAINER or JOB
     local id
@@ -6328,11 +6585,9 @@ check_networks() {
 
 # Fails if Docker cannot be asked yet. It changes nothing.
 check_neighbours() {
-    local stack
     if ! live || [ -z "$COMPOSE" ]; then return 0; fi
     if docker_is_stopped || ! read_containers; then return 1; fi
     PROBLEMS=()
-    WANTED=" $(for stack in $(needed_stacks); do containers_of "$stack"; done | paste -sd' ') "
     find_conflicts
     find_one_off_conflicts
     plan_take_over
@@ -6394,8 +6649,8 @@ REPLACING=''
 # Runs before the containers change.
 expect_replacements() {
     local stack unit name
-    for stack in $(started_stacks); do
-        unit=$(waiting_unit_of "rancher-gen-$stack.service")
+    for stack in $STARTED_STACKS; do
+        unit=rancher-gen-waiting@$stack.service
         if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
         REPLACING+=" $unit"
         for name in $(waiting_containers "$stack"); do
@@ -6428,7 +6683,8 @@ awaits_replacement() { # NAME
 replacement_patience() {
     local unit seconds most=0
     for unit in $REPLACING; do
-        seconds=$(setting TimeoutStopSec "rancher-gen-${unit#*@}")
+        find_setting TimeoutStopSec "rancher-gen-${unit#*@}"
+        seconds=${SETTING%$'\n'}
         if [ "${seconds:-0}" -gt "$most" ]; then most=$seconds; fi
     done
     echo "$most"
@@ -6476,7 +6732,8 @@ end_stand_in() { # CONTAINER
 # Comes after the regular containers have passed their health checks.
 end_stand_ins() {
     local name
-    for name in $(stand_ins); do is_held "$name" || end_stand_in "$name"; done
+    find_stand_ins
+    for name in $WITH_STAND_INS; do is_held "$name" || end_stand_in "$name"; done
 }
 
 # shellcheck disable=SC2086
@@ -6839,8 +7096,9 @@ is_worth_waiting() {
 wait_until_healthy() { # CONTAINERS
     local name names bad good best=-1 since=$SECONDS begin=$SECONDS crashing=$SECONDS round patience
     local -A announced=() reasons=() passed=() settling=()
-    names=$(servers_among "$@")
-    patience=$((PATIENCE + $(replacement_patience)))
+    find_servers "$@"
+    names=$SERVERS patience=$PATIENCE
+    if [ -n "$REPLACING" ]; then patience=$((PATIENCE + $(replacement_patience))); fi
     for ((round = 1; ; round++)); do
         look_at_replacements
         # shellcheck disable=SC2086
@@ -6896,11 +7154,11 @@ advise() {
 
 # The claims come before the files, because a reboot starts the services of the installed files.
 record_data() {
-    local lines folder
+    local lines='' folder
     record_held_back
     forget_former_identities
     record_left_data
-    lines=$(starting_data && held_data)
+    if [ -e "$HERE/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
     write_used_data "$lines"
     if [ -z "$lines" ] || ! has_copies; then return; fi
     while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"
@@ -6947,6 +7205,7 @@ To bring it back first, place its service on $NODE again, and use \`rancher-gen 
 # An update can stop between the old node of a service and its new one. The next update finds the data in this record.
 record_left_data() {
     local service folder place
+    may_have_data || return 0
     while IFS=$TAB read -r service folder; do
         # `rancher-gen deploy` knows where the data goes, and says that itself.
         if [[ $ACTION != inspect || ! -e $HERE/record.json ]] && ! is_mounted_by "$folder" "$HERE"/compose*.yaml; then
@@ -6979,14 +7238,14 @@ record_received() { # SERVICE FOLDER|VOLUME
 # Keeps the writers of a folder from starting, also at boot. It needs nothing from the installed units, which can be of any version.
 # Compose would create a removed container again, so its unit only starts the other containers as they are.
 fence() { # FOLDER|VOLUME
-    local unit name writers others installed
+    local unit name writers others
     writers=$(writers_of "$1") || exit 1
-    installed=$(installed_containers)
     for unit in $(units_with "$1"); do write_fence "$unit" '[Unit]' "AssertPathExists=!$UNITS/$unit.d/$FENCE"; done
-    for unit in $(echo "$installed" | cut -d' ' -f1 | uniq); do
+    find_distinct ${UNIT_OF[@]+"${UNIT_OF[@]}"}
+    for unit in $DISTINCT; do
         is_mounted_by "$1" "$(compose_file_of "$unit")" || continue
         # An earlier move can have left out other containers.
-        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(sed -n "s/^$unit //p" <<<"$installed")
+        others=$(sed -n 's/^ExecStart=.* docker start//p' "$UNITS/$unit.d/$FENCE" 2>/dev/null) || others=$(defined_in container "$(compose_file_of "$unit")")
         others=$(for name in $others; do has_line "$writers" "$name" || printf ' %s' "$name"; done)
         write_fence "$unit" '[Service]' Type=oneshot RemainAfterExit=yes Restart=no ExecStartPre= ExecStart= \
             "ExecStart=-/usr/bin/env ${others:+docker start}${others:-true}" ExecReload= ExecReload=/bin/true
@@ -7029,7 +7288,7 @@ remove_fences() {
 # A starter and Compose cannot take over each other's containers, and Docker gives a new container new anonymous volumes.
 announce_mode_change() {
     local name volume
-    case $(installed_mode) in '' | "$MODE") return ;; esac
+    case $INSTALLED_MODE in '' | "$MODE") return ;; esac
     can_ask_docker || return 0
     for name in $STARTED; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) continue ;; esac
@@ -7064,6 +7323,7 @@ create_folders() {
 # An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
 record_identities() {
     local folder path identity lines=''
+    if ! has_used_data && ! has_left_data; then write_identities '' && return; fi
     while IFS= read -r folder; do
         identity=$(recorded_identity "$folder")
         if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
@@ -7084,7 +7344,7 @@ forget_former_identities() {
 refuse_lost_data() { # [SERVICE]: only this one
     local service folder problems=''
     # `rancher-gen deploy` knows whether another member has a copy, so it decides from the report.
-    if ! live || [ "$ACTION" = inspect ]; then return; fi
+    if ! live || ! has_identities || [ "$ACTION" = inspect ]; then return; fi
     while IFS=$TAB read -r service folder; do
         if [ "$service" != "${1-$service}" ] || is_left "$service" || ! is_lost "$folder"; then continue; fi
         problems+=$'\n'"  the data of $service in $(place_of "$folder") is gone. To start without it, add: --leave $service"
@@ -7109,12 +7369,12 @@ control_users() { # start|stop NAMES
 # Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
 pause_jobs() {
     local name until=$((SECONDS + 60))
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         unit_is_active "rancher-gen-job@$name.timer" || continue
         add_paused_job "$name"
         change systemctl stop "rancher-gen-job@$name.timer" || die "the timer of $name cannot be stopped"
     done
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         job_is_running "$name" || continue
         announce_wait "the job $name, for a minute at most" "$(job_remedy "$name")"
         while job_is_running "$name" && [ "$SECONDS" -lt "$until" ]; do sleep 1; done
@@ -7132,7 +7392,7 @@ resume_jobs() { # [staying]
         if [ -z "${1-}" ] || [ -n "$(job_field "$name" 1)" ]; then change systemctl start "rancher-gen-job@$name.timer" >/dev/null 2>&1; fi
     done
     # The next installation starts or removes the other timers.
-    if [ -z "${1-}" ] || ! paused_jobs | grep -qvxF -- "$(job_list | cut -f1)"; then forget_paused_jobs; fi
+    if [ -z "${1-}" ] || ! paused_jobs | grep -qvxF -- "$FOLDER_JOBS"; then forget_paused_jobs; fi
 }
 
 # --- the owners of new named volumes ---------------------------------------------------------------------------------
@@ -7231,6 +7491,7 @@ has_other_authority() { # NAME SECRET
 
 certificates_are_valid() {
     local name secret owner names link problem problems=''
+    if [ ! -e "$HERE/certificates.list" ]; then return; fi
     while IFS=$TAB read -r name secret owner names link; do
         if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
             die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"
@@ -7335,7 +7596,7 @@ take_away_folders() { # FOLDERS as the list has them: those that are empty now
 }
 
 install_files() { # [firewall]: only the files that the firewall needs
-    local line target old=() folders=() staged=() rest=()
+    local line target folders=() staged=() rest=()
     say "$NODE: files"
     keep_originals
     for line in ${PUT[@]+"${PUT[@]}"}; do
@@ -7345,13 +7606,13 @@ install_files() { # [firewall]: only the files that the firewall needs
         *) rest+=("$line") ;;
         esac
     done
-    mapfile -t old < <(list_lines)
-    for line in ${old[@]+"${old[@]}"}; do
+    read_list
+    for line in ${LIST_LINES[@]+"${LIST_LINES[@]}"}; do
         if [[ $line == 'folder '* ]]; then folders+=("$line"); fi
     done
     folders+=(${FOLDERS[@]+"${FOLDERS[@]}"})
     # Old and new files are both ours until all are in place, so that an interrupted run can be repeated.
-    write_list ${old[@]+"${old[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
+    write_list ${LIST_LINES[@]+"${LIST_LINES[@]}"} ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     stage_all ${staged[@]+"${staged[@]}"}
     if [ -n "$NEW_RULES" ]; then
         # If the host restarts before the new rules are loaded, the present ones return.
@@ -7368,6 +7629,7 @@ install_files() { # [firewall]: only the files that the firewall needs
         return
     fi
     for target in ${DROP[@]+"${DROP[@]}"}; do take_away "$target"; done
+    if [ -n "${DROP[*]-}" ]; then read_installed; fi
     if [ -n "${DROP[*]-}${FOLDERS[*]-}$INTERRUPTED" ]; then take_away_folders ${folders[@]+"${folders[@]}"}; fi
     write_list ${folders[@]+"${folders[@]}"} "${NEW[@]}" # never empty
     forget_originals
@@ -7393,10 +7655,12 @@ put_staged() { # SOURCE<tab>TARGET of each file
         folders+=("$ROOT${target%/*}/")
     done
     [ "$#" = 0 ] || change sync "${folders[@]}" || cannot_write "$ROOT$target" # never empty
+    read_installed
 }
 
 keep_originals() {
     local target
+    if [ -z "$PROCESSES" ]; then return; fi
     while IFS= read -r target; do
         if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
         keep_original "$target"
@@ -7514,8 +7778,8 @@ plan() {
     [ -n "$all" ] || die "there is nothing here to install"
     # One process reads all files. It escapes unusual names, so `digest` reads those again.
     mapfile -t paths <<<"${all//$TAB/$'\n'$ROOT}"
-    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done < <(sha256sum -- "${paths[@]}" 2>/dev/null) # never empty
-    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}" 2>/dev/null) # never empty
+    while IFS= read -r sum; do sums[${sum:66}]=${sum:0:64}; done 2>/dev/null < <(sha256sum -- "${paths[@]}") # never empty
+    while IFS=$TAB read -r sum target; do modes[$target]=$sum; done 2>/dev/null < <(stat --printf '%a %u:%g\t%n\n' -- "${paths[@]}") # never empty
     while IFS=$TAB read -r source target; do
         sum=${sums[$source]-$(digest "$source")}
         NEW+=("$sum  $target")
@@ -7531,7 +7795,7 @@ plan() {
         "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
         "$ETC"/compose*.yaml)
             # A newer file restarts supervised containers, so new comments wait for the next change.
-            if differs_in_comments_only "$source" "$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
+            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
                 NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
                 continue
             fi
@@ -7540,17 +7804,8 @@ plan() {
         PUT+=("$source$TAB$target")
     done <<<"$all"
     note_folders_of "$STATE"
-    while IFS= read -r target; do
-        if is_planned "$target"; then continue; fi
-        if [ ! -e "$ROOT$target" ]; then
-            if has_original "$target"; then DROP+=("$target"); fi
-            continue
-        fi
-        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
-        DROP+=("$target")
-        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
-        ours "$target" || KEEP+=("$target")
-    done < <(listed)
+    plan_removals
+    find_planned_units
     if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
         if has_empty_list; then
             die "the list of installed files in $STATE is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
@@ -7562,6 +7817,23 @@ plan() {
     if dropped "$FIREWALL" && refuses firewall-removal; then
         die "this folder has no firewall, and the installed one would go; --accept firewall-removal removes it"
     fi
+}
+
+plan_removals() {
+    local target unplanned=()
+    read_list
+    for target in ${LISTED[@]+"${LISTED[@]}"}; do is_planned "$target" || unplanned+=("$target"); done
+    if [ -z "${unplanned[*]-}" ]; then return; fi
+    while IFS= read -r target; do
+        if [ ! -e "$ROOT$target" ]; then
+            if has_original "$target"; then DROP+=("$target"); fi
+            continue
+        fi
+        if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
+        DROP+=("$target")
+        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
+        ours "$target" || KEEP+=("$target")
+    done < <(printf '%s\n' "${unplanned[@]}" | sort -u) # never empty
 }
 
 dropped() { # TARGET
@@ -7620,7 +7892,7 @@ report_differences() {
         target=${line#*"$TAB"}
         report_text put "$target"
         if [[ $ACTION == inspect && $target == "$ETC"/compose*.yaml && -e $target ]]; then
-            report_row compose-files "${target##*/}" "$(cat "$target")"
+            report_row compose-files "${target##*/}" "$(<"$target")"
         fi
     done
     for target in ${DROP[@]+"${DROP[@]}"}; do report_text remove "$target"; done
@@ -7628,9 +7900,11 @@ report_differences() {
 
 # Takes the files of the services that still wait out of the plan. A dry run shows the changes that follow the jobs.
 hold_waiting() {
-    local name
+    local name waiting=''
     if [ -n "$DRY" ]; then return; fi
-    for name in $(open_waits | cut -d' ' -f1) $(waits_for_data | cut -f1) $KEPT; do
+    if has_waits; then waiting=$(open_waits | cut -d' ' -f1); fi
+    if expects_data; then waiting+=" $(waits_for_data | cut -f1)"; fi
+    for name in $waiting $KEPT; do
         if ! is_held "$name" && [ "$(job_field "$name" 3)" != once ]; then HELD+=${HELD:+ }$name; fi
     done
     leave_out_held
@@ -7646,13 +7920,18 @@ leave_out_held() {
         if is_of_held "${line:66}"; then new+=("$line"); fi
     done < <(list_lines | grep -v '^folder ')
     PUT=(${put[@]+"${put[@]}"}) DROP=(${drop[@]+"${drop[@]}"}) NEW=("${new[@]}") # never empty
+    find_planned_units
 }
 
-here() { # the names of the units of this folder that are installed
+# The names of the units of this folder that are installed.
+PLANNED_UNITS=''
+
+find_planned_units() {
     local target of_processes=''
+    PLANNED_UNITS=''
     if [ -n "$PROCESSES" ]; then of_processes=$(process_targets); fi
     for target in "${NEW[@]##*  }"; do # never empty
-        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then echo "${target##*/}"; fi
+        if [[ ${target%/*} == "$UNITS" ]] && ! has_line "$of_processes" "$target"; then PLANNED_UNITS+=" ${target##*/}"; fi
     done
 }
 
@@ -7664,12 +7943,11 @@ reloads_units() { [ -z "$HOLDER" ] || [ -n "$INTERRUPTED" ] || [[ "${PUT[*]-} ${
 
 # An empty value would become an empty password.
 secrets_are_there() {
-    local row name stacks missing=()
-    stacks=$(needed_stacks)
+    local row name missing=()
     for row in ${SECRETS[@]+"${SECRETS[@]}"}; do
         name=${row#* }
         # Host processes belong to no stack.
-        if [ "${row%% *}" != - ] && ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if [ "${row%% *}" != - ] && ! has_line "$NEEDED_STACKS" "${row%% *}"; then continue; fi
         if [ -z "${SECRET_VALUES[$name]-}" ]; then missing+=("$name") && report_text missing-secrets "$name"; fi
     done
     if [ -z "${missing[*]-}" ]; then return; fi
@@ -7697,7 +7975,7 @@ fill_process_files() {
 
 alert_urls_are_valid() {
     local name
-    for name in $(alert_secrets); do
+    for name in $ALERT_SECRETS; do
         [[ $(value_of_secret "$name") =~ ^https?://[[:graph:]]+$ ]] ||
             die "the secret $name of \`alerts\` is not a URL, and nothing was changed. It has to start with https:// or http://, and have no spaces"
     done
@@ -7716,7 +7994,7 @@ start_alerts() {
 # A unit that runs a file which was not rendered would only fail later.
 units_are_whole() {
     local unit line path pattern="($ETC/[^ ]*)(.*)"
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         case $unit in rancher-gen-run@* | rancher-gen-job@*) continue ;; esac
         while IFS= read -r line; do
             [[ $line == Exec* ]] || continue
@@ -7768,7 +8046,7 @@ needed() {
     files_are_there
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
-    if lacks_kernel_modules || [ -n "$(missing_packages)" ] || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
+    if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
     install_kernel_modules
     mount_disk
     install_engine
@@ -7784,10 +8062,10 @@ needed() {
     if [ "$ACTION" = inspect ] && ! changed && [ -z "${RESULT[pull]-}" ] && was_healthy; then return; fi
     if [ -n "$HOLDER" ] && [ -e "$HERE.checked" ]; then return; fi
     # The remaining checks need the packages.
-    if [ -n "$DRY" ] && { [ -n "$(missing_packages)" ] || lacks_kernel_modules; }; then return; fi
+    if [ -n "$DRY" ] && { lacks_packages || lacks_kernel_modules; }; then return; fi
     processes_can_start
     sysctls_exist
-    if grep -qs 'openssl s_client' "$HERE/health.sh" && ! command -v openssl >/dev/null; then
+    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/health.sh"; then
         die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
     fi
     # Without Docker, this is a dry run.
@@ -7802,33 +8080,36 @@ needed() {
     if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
 }
 
-# Files that units or containers need and that only a person can put there.
-absent_files() {
-    local stack path name
-    for stack in $(needed_stacks); do
-        for path in $(setting AssertPathExists "rancher-gen-$stack.service"); do
+# Sets ABSENT_FILES to those that units or containers need and that only a person can put there.
+find_absent_files() {
+    local stack path name absent=()
+    for stack in $NEEDED_STACKS; do
+        find_setting AssertPathExists "rancher-gen-$stack.service"
+        for path in $SETTING; do
             if [ "$path" = "$SECRETS_FILE" ] && [ -s "$NEW_SECRETS" ]; then continue; fi
-            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then echo "$path"; fi
+            if [ ! -e "$ROOT$path" ] && ! is_planned "$path"; then absent+=("$path"); fi
         done
-        # Docker would make a folder of that name, and the container would fail.
-        if [ ! -e "$HERE/mounted" ]; then continue; fi
+    done
+    # Docker would make a folder of that name, and the container would fail.
+    if [ -e "$HERE/mounted" ]; then
         while IFS=$TAB read -r path name; do
-            if ! containers_of "$stack" | grep -qxF -- "$name"; then continue; fi
+            is_wanted "$name" || continue
             if [ ! -e "$ROOT$path" ]; then
-                echo "$path"
+                absent+=("$path")
             elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
-                echo "$path (now an empty folder, which Docker made: rmdir it first)"
+                absent+=("$path (now an empty folder, which Docker made: rmdir it first)")
             fi
         done <"$HERE/mounted"
-    done | sort -u
+    fi
+    find_distinct ${absent[@]+"${absent[@]}"}
+    ABSENT_FILES=$DISTINCT
 }
 
 files_are_there() {
-    local absent
-    absent=$(absent_files)
-    if [ -z "$absent" ]; then return; fi
+    find_absent_files
+    if [ -z "$ABSENT_FILES" ]; then return; fi
     echo "install.sh: $KIND of this node need files that are not here:" >&2
-    printf '%s\n' "$absent" | sed 's/^/  /' >&2
+    sort <<<"$ABSENT_FILES" | prefixed '  ' >&2
     die "nothing was changed. Put them there, then run this again"
 }
 
@@ -7984,23 +8265,23 @@ will_be_created() { # PATH
     return 1
 }
 
-missing_mounts() {
-    local row name kind source stack
+# Sets `missing` of the caller to a sentence for each.
+find_missing_mounts() {
+    local row name kind source
+    missing=''
     for row in ${MOUNTS[@]+"${MOUNTS[@]}"}; do
         IFS=: read -r name _ kind source <<<"$row"
-        if [[ $kind != read-only || $source != /* || -e $source ]] || will_be_created "$source"; then continue; fi
-        for stack in $(needed_stacks); do
-            if has_line "$(containers_of "$stack")" "$name"; then echo "$name mounts $source read-only, but it does not exist"; fi
-        done
+        if [[ $kind != read-only || $source != /* || -e $source ]] || ! is_wanted "$name" || will_be_created "$source"; then continue; fi
+        missing+=${missing:+$'\n'}"$name mounts $source read-only, but it does not exist"
     done
 }
 
 # Fails if it is too early to tell, because a package or the data disk can still bring a folder.
 check_mounts() { # [finally]
     local missing line
-    missing=$(missing_mounts)
+    find_missing_mounts
     if [ -z "$missing" ]; then return; fi
-    if [ -z "${1-}" ] && { [ -n "${PROCESSES:+$(missing_packages)}" ] || disk_is_new; }; then return 1; fi
+    if [ -z "${1-}" ] && { { [ -n "$PROCESSES" ] && lacks_packages; } || disk_is_new; }; then return 1; fi
     if refuses missing-mount; then
         die "no service was changed, because files are missing on $NODE:
   ${missing//$'\n'/$'\n'  }
@@ -8015,24 +8296,27 @@ Put them there, or list them under \`files\` of the service. To start with an em
 POLICY=/usr/sbin/policy-rc.d
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
 
-missing_packages() {
-    local name names installed=''
-    names=$(for name in $PROCESSES; do process_setting "$HERE" "$name" package; done)
-    if [ -n "$names" ]; then
+# Sets MISSING_PACKAGES, and fails if there are none.
+lacks_packages() {
+    local name names='' installed='' missing=()
+    for name in $PROCESSES; do names+=$'\n'$(process_setting "$HERE" "$name" package); done
+    if [ -n "${names//$'\n'/}" ]; then
         if command -v dpkg-query >/dev/null 2>&1; then
             installed=-$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides} \n' | grep '^installed ' | tr , ' ')
         fi
-        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || echo "$name"; done
+        for name in $(echo "$names" | sort -u); do has_package "$name" "$installed" || missing+=("$name"); done
     fi
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
-    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || echo tar; fi
-    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$(alert_secrets)" ]; then command -v curl >/dev/null 2>&1 || echo curl ca-certificates; fi
-    if lacks_nvme_tool; then echo nvme-cli; fi
+    if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || missing+=(tar); fi
+    if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$ALERT_SECRETS" ]; then command -v curl >/dev/null 2>&1 || missing+=(curl ca-certificates); fi
+    if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
-        command -v iptables >/dev/null 2>&1 || echo iptables
-        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || echo ipset
+        command -v iptables >/dev/null 2>&1 || missing+=(iptables)
+        [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
+    MISSING_PACKAGES=${missing[*]-}
+    [ -n "$MISSING_PACKAGES" ]
 }
 
 # Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.
@@ -8091,8 +8375,8 @@ restic_is_usable() {
 install_packages() {
     local names target told failed='' absent=()
     finish_packages
-    names=$(missing_packages | paste -sd' ')
-    if [ -z "$names" ]; then return; fi
+    lacks_packages || return 0
+    names=$MISSING_PACKAGES
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||
@@ -8133,18 +8417,18 @@ is_running_here() { # CONTAINER or PROCESS
     return 1
 }
 
-# Prints the lines of ports.list whose ports their services do not have yet.
-new_port_claims() {
-    local line name containers
-    containers=$(started_containers)
+# Sets `claims` of the caller to the lines of ports.list whose ports their services do not have yet.
+find_new_port_claims() {
+    local line name
+    claims=''
     while IFS= read -r line; do
         name=${line%% *}
-        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$containers" "$name"; then continue; fi
+        if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$STARTED_CONTAINERS" "$name"; then continue; fi
         # Earlier releases have no list. A helper of a running service can hold its port.
         if is_kept_port "$line" || { ! has_kept_ports && [[ $line == *' unknown' ]]; }; then
             if is_running_here "$name"; then continue; fi
         fi
-        echo "$line"
+        claims+=${claims:+$'\n'}$line
     done <"$HERE/ports.list"
 }
 
@@ -8209,7 +8493,7 @@ port_conflicts() { # CLAIMS
 check_ports() {
     local claims conflicts line
     if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
-    claims=$(new_port_claims)
+    find_new_port_claims
     if [ -z "$claims" ]; then return; fi
     if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
     conflicts=$(port_conflicts "$claims")
@@ -8228,10 +8512,10 @@ If both programs can have the port, for example on different addresses, add --ac
 # systemd skips an unknown name at boot without an error.
 sysctls_exist() {
     local name
-    while read -r name _; do
+    for name in ${SYSCTLS[@]+"${SYSCTLS[@]%% *}"}; do
         [ -e "/proc/sys/${name//.//}" ] ||
             die "this kernel has no parameter $name, and no service was changed. Correct \`sysctls\`, or load its module, also in /etc/modules-load.d"
-    done < <(sysctls)
+    done
 }
 
 has_sysctl() { # NAME VALUE
@@ -8240,8 +8524,9 @@ has_sysctl() { # NAME VALUE
 
 # systemd's own program reads all files in their order, so the node gets the value that it has after the next boot.
 set_sysctls() {
-    local name value
-    while read -r name value; do
+    local row name value
+    for row in ${SYSCTLS[@]+"${SYSCTLS[@]}"}; do
+        read -r name value <<<"$row"
         if has_sysctl "$name" "$value"; then continue; fi
         run /lib/systemd/systemd-sysctl "--prefix=/${name//.//}"
         if [ -n "$DRY" ] || has_sysctl "$name" "$value"; then
@@ -8249,7 +8534,7 @@ set_sysctls() {
         else
             say "  note: $name is $(cat "/proc/sys/${name//.//}"), and not $value. A later file can set it: grep -rF $name /etc/sysctl.conf /etc/sysctl.d"
         fi
-    done < <(sysctls)
+    done
 }
 
 # --- units -----------------------------------------------------------------------------------------------------------
@@ -8289,7 +8574,7 @@ read_links() {
 
 enable_units() {
     local unit action state
-    for unit in $(here); do
+    for unit in $PLANNED_UNITS; do
         if ! can_be_enabled "$unit"; then continue; fi
         case $unit in
         "rancher-gen-$MODE.target") action=enable ;;
@@ -8304,14 +8589,20 @@ enable_units() {
         set_enabled "$action" "$unit"
     done
     read_links
+    read_installed
 }
 
 control() { # ACTION UNIT: ends when systemd has done it
-    # A target that is active starts those of its units that are not. Without new files, a reload mostly changes nothing.
-    case $1 in
-    start) if [ "$ACTION" != inspect ] && ! unit_is_active "$2"; then say "  systemctl $1 $2"; fi ;;
-    *) if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi ;;
-    esac
+    if [ "$1" != start ]; then
+        # Without new files, a reload mostly changes nothing.
+        if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi
+    elif [ "$ACTION" != inspect ] && ! unit_is_active "$2"; then
+        say "  systemctl $1 $2"
+    # A target that is active starts those of its units that are not.
+    elif [[ $2 != *.target ]]; then
+        return 0
+    fi
+    if [ -n "$DRY" ]; then return 0; fi
     waiting_for "\`systemctl $1 $2\`, in which services stop and start" '' change systemctl "$1" "$2" && return
     # Somebody restarts the unit at the same time: then that is what to wait for.
     if unit_has_state "$2" 'activating|deactivating|reloading'; then
@@ -8335,13 +8626,12 @@ cannot_pull() { # IMAGE
 
 # An image that cannot be had is found out while the old containers still run.
 images_are_there() {
-    local row image stacks images=() absent=()
+    local row image images=() absent=()
     # A stopped engine starts with the containers, and pulls their images then.
     if ! engine_answers; then return; fi
-    stacks=$(needed_stacks)
     for row in ${CONTAINERS[@]+"${CONTAINERS[@]}"}; do
         if find_image "${row##* }"; then continue; fi
-        if has_line "$stacks" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
+        if has_line "$NEEDED_STACKS" "${row%% *}" && [[ " ${images[*]-} " != *" ${row##* } "* ]]; then images+=("${row##* }"); fi
     done
     if [ -n "${images[*]-}" ] && ! docker_has image "${images[@]}"; then # never empty
         for image in "${images[@]}"; do # never empty
@@ -8375,7 +8665,8 @@ pull_like() { # IMAGE REFERENCE
 
 keep_build() { # IMAGE ID
     local tag IMAGE_ID
-    tag=$(repository_of "$1"):rancher-gen-${BUILD_OF[$2]}
+    find_repository "$1"
+    tag=$REPOSITORY_NAME:rancher-gen-${BUILD_OF[$2]}
     add_kept_tag "$tag"
     if ! find_image "$tag" || [ "$IMAGE_ID" != "$2" ]; then add_tag "$2" "$tag"; fi
 }
@@ -8384,11 +8675,11 @@ keep_build() { # IMAGE ID
 keep_running_builds() {
     local name
     if [ -n "$DRY" ] || ! { knows_running_builds || look_at_builds; }; then return 0; fi
-    for name in $(installed_jobs); do
+    for name in $INSTALLED_JOBS; do
         name=$(image_of_job "$name")
         if find_image "$name"; then keep_build "$name" "$IMAGE_ID"; fi
     done
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then keep_build "${FACT[image]}" "$IMAGE_ID"; fi
     done
 }
@@ -8397,12 +8688,15 @@ keep_running_builds() {
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
     if ! has_kept_tags || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done
     while read -r tag; do
         find_image "$tag" || continue
-        if [[ $staying == *" ${tag##*-} "* ]] || ! change_quietly docker rmi "$tag"; then
+        if [[ $staying == *" ${tag##*-} "* ]]; then
+            kept+=("$tag")
+        elif ! change_quietly docker rmi "$tag"; then
+            stop_if_unreached "$told"
             kept+=("$tag")
         elif [[ $told == *Deleted:* ]]; then
             name=${tag##*-}
@@ -8430,7 +8724,7 @@ prepare_images() { run_with_secrets bash "$HERE/prepare.$1.sh" --pull "${2-}" "$
 
 pull_private_images() {
     local stack
-    for stack in $(needed_stacks); do
+    for stack in $NEEDED_STACKS; do
         if [ ! -e "$HERE/prepare.$stack.sh" ]; then continue; fi
         waiting_for 'images from private registries' '' change prepare_images "$stack" || fail_transfer "an image cannot be pulled, and no service was changed"
     done
@@ -8438,12 +8732,11 @@ pull_private_images() {
 
 # A registry can have anything under the name of such an image, so the name is never pulled.
 built_images_are_there() {
-    local row image stacks IMAGE_ID
+    local row image IMAGE_ID
     if [ -z "$BUILT" ] || ! engine_answers; then return 0; fi
-    stacks=$(needed_stacks)
     for row in "${CONTAINERS[@]}"; do # never empty
         image=${row##* }
-        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$stacks" "${row%% *}"; then continue; fi
+        if [[ " $BUILT " != *" $image "* ]] || ! has_line "$NEEDED_STACKS" "${row%% *}"; then continue; fi
         if find_image "$image" || docker_has image "$image"; then continue; fi
         [ "$ACTION" = inspect ] ||
             die "$NODE lacks the image $image, which is built from source, and no service was changed. Run \`rancher-gen deploy\`, or bring the image here with \`docker save\` and \`docker load\`"
@@ -8455,7 +8748,7 @@ built_images_are_there() {
 # It needs the builds that `keep_running_builds` has read.
 record_running_builds() {
     local name lines=''
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then lines+=${lines:+$'\n'}"$name $IMAGE_ID ${BUILD_OF[$IMAGE_ID]}"; fi
     done
     write_running_builds "$lines"
@@ -8485,18 +8778,20 @@ pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
 
 # Gets the builds while the old containers still run. It creates missing tags, so that nothing pulls them, and moves none.
 provide_pinned_builds() {
-    local image build source id
+    local row image build source id
     if ! has_pins || [ -z "$COMPOSE" ] || [ -n "$DRY" ]; then return; fi
     engine_answers || start_engine
     keep_running_builds
-    while read -r image build source; do
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r _ _ image build source <<<"$row"
         find_pinned "$image" "$build" || pull_build "$image" "$build" "$source" </dev/null
         id=$IMAGE_ID
         keep_build "$image" "$id"
         if find_image "$image"; then continue; fi
         add_pulled_images "$image"
         add_tag "$id" "$image"
-    done < <(pinned_containers | cut -d' ' -f3- | sort -u)
+    done
 }
 
 point_tag() { # IMAGE BUILD
@@ -8513,14 +8808,16 @@ point_tag() { # IMAGE BUILD
 }
 
 use_pinned_builds() {
-    local stack name image build
+    local row stack name image build
     if [ -n "$DRY" ]; then return; fi
-    while read -r stack name image build _; do
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r stack name image build _ <<<"$row"
         if is_held "$name"; then continue; fi
         point_tag "$image" "$build"
         if [[ $stack == job@* ]]; then forget_borrowed_tag "${stack#job@}"; fi
         if [[ $stack != job@* ]] && runs_other_build "$name" "$build"; then REBUILT+=" $name" && mark_changed; fi
-    done < <(pinned_containers)
+    done
 }
 
 has_rebuilt_container() { # STACK
@@ -8533,11 +8830,13 @@ has_rebuilt_container() { # STACK
 
 # Somebody can move a tag during the installation.
 check_pinned_builds() {
-    local stack name image build
-    while read -r stack name image build _; do
+    local row stack name image build
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r stack name image build _ <<<"$row"
         if [[ $stack == job@* ]] || is_held "$name" || ! runs_other_build "$name" "$build"; then continue; fi
         die "$name does not run the build ${build:0:12} of $image. If the tag was moved meanwhile, run this again"
-    done < <(pinned_containers)
+    done
 }
 
 borrow_tag() { # JOB
@@ -8625,7 +8924,7 @@ before_files_change() {
     local line
     if [ -n "$DRY" ]; then return; fi
     # shellcheck disable=SC2046,SC2086
-    if [ -n "$HELD" ]; then write_hold $HELD $(on_hold); fi
+    if [ -n "$HELD" ]; then write_hold $HELD $ON_HOLD && read_installed; fi
     # systemd applies a new schedule from the last run on, and would start the job at once. A stopped timer forgets that run.
     for line in ${PUT[@]+"${PUT[@]}"}; do
         if live && [[ $line == *"$TAB$UNITS"/rancher-gen-job@*.timer && -e ${line#*"$TAB"} ]]; then attempt systemctl stop "${line##*/}"; fi
@@ -8639,18 +8938,19 @@ after_files_changed() {
         return
     fi
     if live; then resume_jobs; fi
-    for name in $(on_hold); do
+    for name in $ON_HOLD; do
         if is_held "$name"; then continue; fi
         mark_changed
         # A newer file restarts supervised containers.
-        for stack in $(started_stacks); do
+        for stack in $STARTED_STACKS; do
             if live && containers_of "$stack" | grep -qxF -- "$name"; then change touch -c "$(compose_file_of "rancher-gen-$stack.service")"; fi
         done
     done
     # shellcheck disable=SC2086
     if [ -n "$HELD" ]; then write_hold $HELD; else forget_hold; fi
+    read_installed
     if ! live; then return; fi
-    for name in $(job_list | cut -f1); do is_held "$name" || install_job_secrets "$name"; done
+    for name in $FOLDER_JOBS; do is_held "$name" || install_job_secrets "$name"; done
     forget_secrets_of_removed_jobs
 }
 
@@ -8705,7 +9005,7 @@ start_job() { # JOB
     if [ -z "$failed" ]; then
         output=$(job_log "$1" 100 --since "$since" "SYSLOG_IDENTIFIER=$1")
         if [ "$ACTION" != run ]; then output=$(last_lines_of_job "$1" <<<"$output"); fi
-        if [ -n "$WITH_RESULT" ]; then report output "$(json "$output")"; elif [ -n "$output" ]; then echo "$output"; fi
+        if [ -n "$WITH_RESULT" ]; then report_string output "$output"; elif [ -n "$output" ]; then echo "$output"; fi
         report changed true
         say "$NODE: the job $1 has succeeded"
         return
@@ -8723,7 +9023,7 @@ start_job() { # JOB
 
 jobs_to_do() {
     local name job node
-    if ! live && [ -n "$(job_list && wait_list)" ]; then
+    if ! live && [ -n "$FOLDER_JOBS$(wait_list)" ]; then
         say "  still to do: run install.sh on the started node, for its jobs and the services that wait for them"
     elif [ -z "$BEFORE_JOBS$HOLDER" ]; then
         while read -r name job node; do say "  still to do: $(awaits "$name" "$job" "$node")"; done < <(open_waits)
@@ -8791,7 +9091,7 @@ await_servers() { # JOB
 #
 #   firewall   set if the rules of the firewall change
 #   names      the containers that this folder starts
-#   before     their snapshot from before the change
+#   before     their ids and start times from before the change
 
 refuse_wrong_data() {
     refuse_old_data
@@ -8860,10 +9160,11 @@ note_state_before_change() {
     keep_record
     # Its repair can have been among the files.
     if [ -n "$COMPOSE" ] && ! engine_answers; then start_engine; fi
-    names=$(started_containers)
+    names=$STARTED_CONTAINERS
     # A deployment has read them with the builds. Only a change of units or a take-over has touched them since.
     if [ -z "${FACTS[*]-}" ] || reloads_units || takes_over_now; then look_at $names; fi
-    before=$(snapshot $names)
+    find_starts $names
+    before=$STARTS
     expect_replacements
 }
 
@@ -8912,15 +9213,17 @@ settle_healthy_version() {
     record_running_builds
     forget_cut_transfer
     # shellcheck disable=SC2086
-    after=$(snapshot $names)
+    find_starts $names
+    after=$STARTS
     if [[ -z $STILL && -n $COMPOSE ]] && ! keeps_networks; then remove_network ${NETWORKS[@]+"${NETWORKS[@]%% *}"}; fi
+    find_outdated
     # Do not mark this version as healthy while containers still use the old files.
-    if [ -z "$(waiting_for_restart)$AWAITING$HELD" ]; then keep_folder healthy; fi
+    if [ -z "$OUTDATED$AWAITING$HELD" ]; then keep_folder healthy; fi
     announce_end "$before" "$after"
     record_restarts
 }
 
-announce_end() { # SNAPSHOTS from before and after the change
+announce_end() { # STARTS from before and after the change
     local line started=''
     while read -r line; do has_line "$1" "$line" || started+=${started:+ }${line%% *}; done <<<"$2"
     if [ -n "$started" ]; then
@@ -8990,7 +9293,10 @@ still_to_do() {
     if live; then
         print_firewall_notice
     else
-        absent_files | while IFS= read -r path; do say "  still to do: put $path there before this node starts"; done
+        find_absent_files
+        sort <<<"$ABSENT_FILES" | while IFS= read -r path; do
+            if [ -n "$path" ]; then say "  still to do: put $path there before this node starts"; fi
+        done
     fi
 }
 
@@ -9052,7 +9358,7 @@ processes_can_start() {
 # Stops the installed processes that this folder does not have. Their packages and their data stay.
 retire_processes() { # [all]
     local name unit units=() member=''
-    for name in $(installed_processes); do
+    for name in $INSTALLED_PROCESSES; do
         unit=$(process_setting "$ROOT$ETC" "$name" unit)
         if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
@@ -9072,7 +9378,8 @@ retire_processes() { # [all]
 enable_processes() {
     local name unit
     # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
+    find_servers $PROCESSES
+    for name in $SERVERS; do
         unit=$(process_setting "$HERE" "$name" unit)
         if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
     done
@@ -9126,7 +9433,8 @@ change_process() { # PROCESS
 change_processes() { # early|late: before or after the containers
     local name
     # shellcheck disable=SC2086
-    for name in $(servers_among $PROCESSES); do
+    find_servers $PROCESSES
+    for name in $SERVERS; do
         if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
     done
 }
@@ -9146,7 +9454,7 @@ awaits_quorum() { # NAME, with its WHY
 # Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
 lego_is_usable() {
     local remedy="Put lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or give the listener a \`certificate-secret\`"
-    if [ -z "$(new_acme)" ]; then return; fi
+    if [ -z "$NEW_ACME" ]; then return; fi
     if command -v lego >/dev/null 2>&1; then
         [[ $(lego --help 2>&1) == *--http.webroot* ]] || die "$(command -v lego) is not lego 4, which the certificates need. $remedy"
     elif ! command -v apt-get >/dev/null 2>&1; then
@@ -9156,7 +9464,7 @@ lego_is_usable() {
 
 # A reload of HAProxy needs the placeholders of new domains.
 prepare_acme() {
-    if [ -z "$(new_acme)" ]; then remove_account_key && return; fi
+    if [ -z "$NEW_ACME" ]; then remove_account_key && return; fi
     change bash "$ACME" prepare || die "the placeholders of the certificates cannot be written"
 }
 
@@ -9168,7 +9476,7 @@ remove_account_key() {
 acme_action() { # export-key|import-key|order
     local key
     case $1 in
-    export-key) key=$(change bash "$ACME" "$1") && report acme-key "$(json "$key")" ;;
+    export-key) key=$(change bash "$ACME" "$1") && report_string acme-key "$key" ;;
     import-key) change bash "$ACME" "$1" ;;
     order) { change bash "$ACME" "$1" || [ "$?" = 3 ]; } && report_acme ;;
     *) usage ;;
@@ -9177,7 +9485,7 @@ acme_action() { # export-key|import-key|order
 
 # A deployment orders the certificates itself.
 acme_to_do() {
-    if live && [[ -z $HOLDER && -n $(new_acme) ]] && ! bash "$ACME" status >/dev/null; then
+    if live && [[ -z $HOLDER && -n $NEW_ACME ]] && ! bash "$ACME" status >/dev/null; then
         say "  still to do: not all domains have a valid certificate. A timer orders them. To do that now, and see any problem: $ACME order"
     fi
 }
@@ -9442,7 +9750,7 @@ data_of_old_containers() {
 
 # Each step can be repeated. A failure does not keep the other containers from starting.
 hand_back() {
-    local fields=() failed='' removed
+    local fields=() failed='' is_partly_removed='' removed
     if ! live; then die "--hand-back is for the running host, without --root"; fi
     is_recorded container || is_recorded network || die "nothing was taken over on this host, so there is nothing to hand back"
     engine_answers || die "Docker does not answer, and nothing was changed"
@@ -9454,7 +9762,9 @@ hand_back() {
     refuse_moved_data < <(data_of_old_containers)
     if has_list; then
         installed_here
-        (uninstall_all) || [ -z "$(installed_mode)" ] || die "the services of $NODE could not be removed, so the old containers stay stopped"
+        (uninstall_all) || is_partly_removed=yes
+        read_installed
+        [[ -z $is_partly_removed || -z $INSTALLED_MODE ]] || die "the services of $NODE could not be removed, so the old containers stay stopped"
     fi
     say "$NODE: hand-back"
     read_containers
@@ -9630,10 +9940,11 @@ restart_all() {
     right_host
     choose_mode
     plan
-    HELD=$(on_hold)
+    HELD=$ON_HOLD
     leave_out_held
     if changed; then die "this folder is not installed yet. Run $HERE/install.sh first"; fi
-    names=$(waiting_for_restart)
+    find_outdated
+    names=$OUTDATED
     if [ -z "$names" ]; then say "$NODE: nothing to do"; fi
     for name in $names; do
         remember_addresses
@@ -9645,7 +9956,7 @@ restart_all() {
     done
     if [ -n "$DRY" ]; then return; fi
     # shellcheck disable=SC2046,SC2086
-    wait_until_healthy $PROCESSES $(started_containers)
+    wait_until_healthy $PROCESSES $STARTED_CONTAINERS
     forget_addresses
     end_stand_ins
     if [ -z "$HELD" ]; then keep_folder healthy; fi
@@ -9673,8 +9984,10 @@ run_due_jobs() {
         if ! servers_are_well "$job"; then
             (trap 'rm -rf "$FILLED_FILES"' EXIT && BEFORE_JOBS=yes install_all) || exit 1
             if waits_for_confirmation; then exit 0; fi
+            read_installed
         fi
         (trap 'rm -rf "$FILLED_FILES"' EXIT && job_all "$job") || exit 1
+        read_installed
     done
 }
 
@@ -9728,7 +10041,7 @@ job_all() { # JOB
 run_now() { # JOB
     if ! live; then die "--run is for the running host, without --root"; fi
     right_environment
-    installed_jobs | grep -qxF -- "$1" || die "the job $1 is not installed on $NODE"
+    { [ -n "$1" ] && has_line "$INSTALLED_JOBS" "$1"; } || die "the job $1 is not installed on $NODE"
     if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
     if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
     # A long run must not hold up an installation.
@@ -9773,13 +10086,14 @@ poll_job_end() { while job_is_running "$1"; do sleep 1; done; } # JOB
 
 wait_for_running_jobs() {
     local name
-    for name in $(installed_jobs); do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
+    for name in $INSTALLED_JOBS; do waiting_for "the job $name to end" "$(job_remedy "$name")" poll_job_end "$name"; done
 }
 
 wait_for_installed() {
     waiting_for 'the end of the boot' '' poll_boot
-    # shellcheck disable=SC2046
-    wait_until_healthy $(installed_servers_among $(installed_processes) $(present_containers))
+    find_installed_servers
+    # shellcheck disable=SC2086
+    wait_until_healthy $SERVERS
 }
 
 # Containers that a unit supervises stop and start together.
@@ -9789,7 +10103,7 @@ restart_in_turn() { # NAMES of containers and processes
         if is_process "$name"; then
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
-            has_line "$(present_containers)" "$name" || die "$name is not installed here"
+            has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
             facts_of "$name" || die "the container $name does not exist. \`rancher-gen deploy\` creates it"
             unit=$(supervisor_of "$name")
             remember_addresses
@@ -9801,7 +10115,7 @@ restart_in_turn() { # NAMES of containers and processes
             fi
         fi
         wait_until_healthy "$name"
-        if has_line "$(stand_ins)" "$name"; then end_stand_in "$name"; fi
+        if has_stand_in "$name"; then end_stand_in "$name"; fi
     done
     forget_addresses
 }
@@ -9964,7 +10278,7 @@ remove_abandoned_one_offs() {
 find_definition() { # CONTAINER|JOB
     unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
     if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
-    unit=$(installed_containers | awk -v name="$1" '$2 == name { print $1; exit }')
+    unit=${UNIT_OF[$1]-}
     [ -n "$unit" ] && file=$(compose_file_of "$unit")
 }
 
@@ -10059,7 +10373,7 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
     compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
     write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
     id=${id#sha256:}
-    report one-off-image "$(json "$image (${id:0:12})")"
+    report_string one-off-image "$image (${id:0:12})"
 }
 
 # Writes a script that runs one command. The caller starts it, because the input of this run is taken by its files.
@@ -10080,7 +10394,7 @@ prepare_one_off() { # CONTAINER|JOB
     UNFINISHED_ONE_OFF=$folder
     fill_one_off "$1" "$folder" "$unit" "$file"
     UNFINISHED_ONE_OFF=''
-    report one-off-script "$(json "$folder/run.sh")"
+    report_string one-off-script "$folder/run.sh"
     say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
 }
 
@@ -10122,8 +10436,8 @@ write_records() {
 
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
+    # shellcheck disable=SC2086
+    docker_is_stopped || look_at $INSTALLED_CONTAINERS
     report_cluster_record
     report_machine
     report_data
@@ -10149,10 +10463,11 @@ report_services() {
 # Reports the images that run, and when the certificates expire.
 report_details() {
     local name started path
-    for name in $(present_containers); do
+    for name in $PRESENT_CONTAINERS; do
         if ! has_looked_at "$name" && { docker_is_stopped || ! can_ask_docker; }; then break; fi
         facts_of "$name" || continue
-        report_row containers "$name" "${FACT[image]}" "$(date -ud "${FACT[started]}" '+%F %T')"
+        to_utc "${FACT[started]}"
+        report_row containers "$name" "${FACT[image]}" "$UTC_TIME"
     done
     if [ "$ACTION" = status ]; then report_crashes; fi
     report_kubernetes_details
@@ -10176,17 +10491,18 @@ inspect_all() {
     report_empty_data
     report_tunnel
     report_versions
-    if is_installed; then check_promises; fi
+    run_checks
     install_all
     report_new_secrets
     report_kubernetes
     # Nothing but the firewall changes before the confirmation.
     if [ -n "$INTERRUPTED" ] && ! waits_for_confirmation; then report interrupted true; fi
-    # shellcheck disable=SC2046,SC2086
-    report wanted "$(json_list $(servers_among $PROCESSES) $(started_containers))"
+    # shellcheck disable=SC2086
+    find_servers $PROCESSES && to_json_list $SERVERS $STARTED_CONTAINERS && report wanted "$JSON"
     if [ -z "$STILL" ]; then report_details; fi
     if [ -d "$ETC/files" ] && ! docker_is_stopped && engine_answers; then
-        for name in $(waiting_for_restart); do report_text outdated "$name"; done
+        find_outdated
+        for name in $OUTDATED; do report_text outdated "$name"; done
     fi
 }
 
@@ -10195,8 +10511,8 @@ list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
     ACTION=status
-    # shellcheck disable=SC2046
-    docker_is_stopped || look_at $(installed_containers names)
+    # shellcheck disable=SC2086
+    docker_is_stopped || look_at $INSTALLED_CONTAINERS
     report_services
     report_details
     report_acme
@@ -10228,7 +10544,7 @@ test_alert() {
     # A message changes nothing on the node, so it waits for no deployment.
     DRY=$DRY_RUN change_quietly bash "$ETC/alerts/watch.sh" test || die "$told"
     say "$told"
-    report output "$(json "$told")"
+    report_string output "$told"
 }
 
 # --- uninstalling ---------------------------------------------------------------------------------------------------
@@ -10280,6 +10596,7 @@ uninstall_all() {
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
+    read_installed
     remove_fences
     if live; then
         run systemctl daemon-reload

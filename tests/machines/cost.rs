@@ -1,0 +1,23 @@
+//! The cost of the most frequent deployment. docs/performance.md has the present counts.
+
+use crate::pair::{PAIR, Pair};
+use crate::support::cli::assert_says;
+use crate::support::cost::Cost;
+
+#[test]
+fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
+    let cluster = Pair::new(3).cluster;
+    let head = PAIR.split_once("services:").unwrap().0.replace("count: 2", "count: 3");
+    let service = "{placement: n, image: 'lab/web:TAG', stop-signal: SIGKILL, health: {probe: {command: [sh, -c, exit]}}}";
+    let file = |tag: &str| format!("{head}services:\n  web: {}\n", service.replace("TAG", tag));
+    for node in cluster.machines.keys() {
+        cluster.run(node, "docker tag lab/idle:1 lab/web:1 && docker tag lab/idle:1 lab/web:2");
+    }
+    cluster.deploy(&file("1"), "");
+
+    let cost = Cost::of(&cluster, || assert_says(&cluster.deploy(&file("2"), ""), "replaces web"));
+    // A slow machine adds renewals of the lock, and so the limits leave some room. The lower ones show that the counting works.
+    assert!((300..1000).contains(&cost.processes), "{cost:?}");
+    assert!((20..70).contains(&cost.docker_calls), "{cost:?}");
+    assert!((100..650).contains(&cost.sent_kilobytes), "{cost:?}");
+}
