@@ -132,10 +132,10 @@ fn an_edit_follows_its_function_or_is_refused_with_the_reason() {
         assert!(original.contains(old), "{path}: {old}");
         match (with_copy(path, &original.replace(old, new)), expected) {
             (Ok(templates), Ok((program, text))) => {
-                assert!(programs(&templates)[program].contains(text), "{path}: {new}")
+                assert!(programs(&templates)[program].contains(text), "{path}: {new}");
             }
             (Err(message), Err(text)) => {
-                assert!(message.contains(path) && message.contains(text), "{message}")
+                assert!(message.contains(path) && message.contains(text), "{message}");
             }
             (result, _) => panic!("{path}: {new}: {:?}", result.map(|_| "is accepted")),
         }

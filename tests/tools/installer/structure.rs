@@ -171,8 +171,8 @@ fn every_change_passes_through_one_function() {
         {
             let commands = started(function, false);
             let change = commands.iter().find(|words| is_change(words) || changing.contains_key(&*words[0]));
-            if let Some(words) = change {
-                changing.entry(&function.name).or_insert(&words[0]);
+            if let Some([program, ..]) = change {
+                changing.entry(&function.name).or_insert(program);
             } else if function.writes_file {
                 changing.insert(&function.name, ">");
             }

@@ -27,7 +27,7 @@ fn is_key(word: &str) -> bool {
 fn the_installer_reports_exactly_the_keys_of_the_replies() {
     let code = installer_without_comments();
     let words: Vec<&str> = code.split_whitespace().collect();
-    let functions = ["report", "report_item", "report_text", "report_row", "report_file"];
+    let functions = ["report", "report_string", "report_item", "report_text", "report_row", "report_file"];
     let calls = words.windows(2).filter(|pair| functions.contains(&pair[0]) && is_key(pair[1]));
     let mut reported: BTreeSet<String> = calls.map(|pair| pair[1].to_owned()).collect();
     // A process that starts, restarts or reloads is reported under the name of that action.
