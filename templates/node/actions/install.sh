@@ -84,6 +84,7 @@ restart_all() {
     forget_addresses
     end_stand_ins
     if [ -z "$HELD" ]; then keep_folder healthy; fi
+    find_outdated
     record_restarts
 }
 

@@ -31,7 +31,7 @@ job_all() { # JOB
 run_now() { # JOB
     if ! live; then die "--run is for the running host, without --root"; fi
     right_environment
-    { [ -n "$1" ] && has_line "$INSTALLED_JOBS" "$1"; } || die "the job $1 is not installed on $NODE"
+    has_line "$INSTALLED_JOBS" "$1" || die "the job $1 is not installed on $NODE"
     if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
     if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
     # A long run must not hold up an installation.

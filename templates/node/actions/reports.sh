@@ -1,10 +1,15 @@
 # --- install.sh --status, --inspect and --problems -------------------------------------------------------------------
 # Owns the order of their reports.
 
+# The dry run of an inspection needs the other containers of the host too.
+# shellcheck disable=SC2086
+read_state_of_containers() {
+    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers $INSTALLED_CONTAINERS; else look_at $INSTALLED_CONTAINERS; fi
+}
+
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
-    # shellcheck disable=SC2086
-    docker_is_stopped || look_at $INSTALLED_CONTAINERS
+    docker_is_stopped || read_state_of_containers
     report_cluster_record
     report_machine
     report_data

@@ -32,18 +32,6 @@ run() { # COMMAND...: it is printed, and has to succeed
     try_to_run "$@" || die "$told"
 }
 
-attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
-    local told
-    try_to_run "$@" || stop_if_unreached "$told"
-}
-
-# A command that has not reached Docker says nothing about its object.
-stop_if_unreached() { # ERROR
-    if [[ ${1,,} =~ (cannot|failed\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; then
-        cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works: $1"
-    fi
-}
-
 cannot_write() { # PATH
     local folder=${1%/*} unchanged=" The $KIND were not changed."
     if [ "$ACTION" = moved ]; then unchanged=''; fi

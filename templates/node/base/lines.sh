@@ -1,13 +1,13 @@
 # --- texts -----------------------------------------------------------------------------------------------------------
 # Owns the search for a line, digests, and the comparison of times and versions.
 
-has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+has_line() { [[ -n $2 && $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
 
 # For a short file, this is much faster than the start of grep.
 file_has_line() { # FILE LINE
-    local text=''
-    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
-    has_line "$text" "$2"
+    local FILE_TEXT
+    read_file "$1"
+    has_line "$FILE_TEXT" "$2"
 }
 
 find_digest() { # FILE: sets DIGEST

@@ -19,6 +19,6 @@ write_hold() { write_file "$ROOT$HOLD" "$(printf '%s\n' "$@" | sort -u)"; } # NA
 
 has_hold() { [ -e "$ROOT$HOLD" ]; }
 
-is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
+is_on_hold() { [[ " $ON_HOLD " == *" $1 "* ]]; } # NAME
 
 forget_hold() { remove_file "$ROOT$HOLD"; }

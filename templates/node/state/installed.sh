@@ -27,7 +27,9 @@ read_list() { # sets LIST_LINES, and LISTED to the targets of earlier runs
 }
 
 listed() { # all targets of earlier runs
-    if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
+    local LIST_LINES LISTED
+    read_list
+    if [ -n "${LISTED[*]-}" ]; then printf '%s\n' "${LISTED[@]}" | sort -u; fi # never empty
 }
 
 write_list() { # LINES

@@ -9,23 +9,30 @@ declare -A FACTS=()
 CRASH_MEMORY=300
 
 # `index` makes Docker use the engine's own JSON, where a key can be missing. Docker before 1.12 has no `Health`.
+FACTS_FORMAT='{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
+'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
+'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
+'{{.State.OOMKilled}}|{{.State.Error}}'
+
 # It fails if Docker cannot tell, and then forgets these containers.
 look_at() { # NAMES of containers and processes
-    local name line containers=()
+    local name containers=()
     for name; do
         if ! is_process "$name"; then FACTS[$name]='' containers+=("$name"); fi
     done
     if [ -z "${containers[*]-}" ]; then return; fi
-    try_docker inspect --type=container -f '{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
-'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
-'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
-'{{.State.OOMKilled}}|{{.State.Error}}' "${containers[@]}" # never empty
+    try_docker inspect --type=container -f "$FACTS_FORMAT" "${containers[@]}" # never empty
     if [ "$?" = 2 ]; then
         for name in "${containers[@]}"; do unset "FACTS[$name]"; done # never empty
         return 1
     fi
+    keep_facts "$@"
+}
+
+keep_facts() { # CONTAINERS, with an ANSWER that has lines in FACTS_FORMAT
+    local name line
     while IFS='|' read -r name line; do
-        if [[ $name == /?* ]]; then FACTS[${name#/}]=$line; fi
+        if [[ $name == /?* && " $* " == *" ${name#/} "* ]]; then FACTS[${name#/}]=$line; fi
     done <<<"$ANSWER"
 }
 

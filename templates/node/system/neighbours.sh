@@ -7,14 +7,16 @@ OWN=() OTHERS=()
 # ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
 THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
 
+HAS_READ_CONTAINERS=''
+
 # Fails if Docker is missing or down.
-read_containers() {
+read_containers() { # [CONTAINERS] whose facts the same call renews
     local ids format kind id a b c d e
     NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
     try_docker ps -aq
     if [ "$?" = 2 ] && ! docker_is_down; then docker_cannot_tell; fi
     [ "$DOCKER_STATE" = answers ] || return 1
-    ids=$ANSWER
+    ids=$ANSWER HAS_READ_CONTAINERS=yes
     if [ -z "$ids" ]; then return; fi
     # shellcheck disable=SC2016 # Docker expands it
     format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}/{{.State.ExitCode}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
@@ -23,9 +25,12 @@ read_containers() {
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
     # shellcheck disable=SC2086
-    ask_docker inspect -f "${format//|/$US}" $ids
+    ask_docker inspect -f "${format//|/$US}$FACTS_FORMAT" $ids
+    keep_facts "$@"
     { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
+        # The facts have another separator, and their last field can have several lines.
+        if [ -z "$id" ]; then continue; fi
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
         port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;

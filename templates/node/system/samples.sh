@@ -22,7 +22,7 @@ sample_file() { # PATH
     } 3>&1 | tar -xOf - 2>/dev/null
 }
 
-is_about_missing_file() { [[ $1 =~ no\ such|not\ find|not\ a\ directory && $1 != *connect* ]]; } # ERRORS
+is_about_missing_file() { [[ $1 =~ no\ such|not\ find|not\ a\ directory ]] && ! is_unreached "$1"; } # ERRORS
 
 # Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
 ids_in_image() { # IMAGE USER[:GROUP]

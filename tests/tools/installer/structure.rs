@@ -118,7 +118,7 @@ fn only_the_layer_system_asks_docker_systemd_and_netfilter() {
 #[test]
 fn only_its_owner_uses_the_variable_with_the_path_of_a_record() {
     let mut strangers = BTreeSet::new();
-    for owner in INSTALLER.iter().filter(|part| part.path.starts_with("node/state/")) {
+    for owner in INSTALLER.iter().filter(|part| part.path.contains("/state/")) {
         let is_path = |name: &&String| {
             ["$STATE/", "/run/"].iter().any(|start| owner.text.contains(&format!("\n{name}={start}")))
         };

@@ -118,8 +118,7 @@ correct_listed_states() { # CONTAINERS
     done
 }
 
-record_restarts() {
-    find_outdated
+record_restarts() { # with the result of `find_outdated`
     # shellcheck disable=SC2086
     write_restarts $OUTDATED
     if has_restarts; then

@@ -149,7 +149,12 @@ check_networks() {
 # Fails if Docker cannot be asked yet. It changes nothing.
 check_neighbours() {
     if ! live || [ -z "$COMPOSE" ]; then return 0; fi
-    if docker_is_stopped || ! read_containers; then return 1; fi
+    if docker_is_stopped; then return 1; fi
+    # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
+    if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
+        # shellcheck disable=SC2086
+        read_containers ${HOLDER:+$PRESENT_CONTAINERS} || return 1
+    fi
     PROBLEMS=()
     find_conflicts
     find_one_off_conflicts

@@ -12,7 +12,7 @@ REPLACING=''
 expect_replacements() {
     local stack unit name
     for stack in $STARTED_STACKS; do
-        unit=rancher-gen-waiting@$stack.service
+        unit=$(waiting_unit_of "rancher-gen-$stack.service")
         if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
         REPLACING+=" $unit"
         for name in $(waiting_containers "$stack"); do

@@ -71,9 +71,9 @@ install_job() { # JOB
         if [[ $target != "$ETC"/* ]] && ! listed | grep -qxF -- "$target"; then is_original "$target" 2>/dev/null || keep_original "$target"; fi
         mapfile -t old < <(list_lines)
         write_list "${old[@]}" ${FOLDERS[@]+"${FOLDERS[@]}"} "$(digest "${line%%"$TAB"*}")  $target" # never empty
-        stage_all "$line"
-        put_staged "$line"
     done
+    stage_all ${own[@]+"${own[@]}"}
+    put_staged ${own[@]+"${own[@]}"}
     # The services of the record still run.
     if [ -n "$has_record" ]; then renew_record; fi
     install_job_secrets "$1"

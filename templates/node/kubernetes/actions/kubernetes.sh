@@ -60,13 +60,13 @@ kubernetes_forget_password() { tell_api -n kube-system delete secret "$1.node-pa
 # A server that is deleted would start again and join. It must not stop before that, because etcd can need its vote.
 kubernetes_leave() {
     put_setting "/run/systemd/system/$(kubernetes_unit).d/zz-$STAY_DOWN" $'[Service]\nRestart=no'
-    put_setting "$K8S_STATE/leaving" yes
+    set_kubernetes_mark leaving
     run systemctl daemon-reload
 }
 
 # Before a restore. The unit is disabled, so that a reboot does not bring the earlier cluster back.
 kubernetes_stop() {
-    put_setting "$K8S_STATE/stopped" yes
+    set_kubernetes_mark stopped
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
     run systemctl disable "$(kubernetes_unit)"
     run systemctl stop "$(kubernetes_unit)"
@@ -115,14 +115,14 @@ kubernetes_rotate_token() {
     local old new told copy
     load_secrets
     if ! token_changes; then return; fi
-    old=$(present_token) new=${SECRET_VALUES[KUBERNETES_TOKEN]-} copy=$K8S_STATE/token-until-$(date -u +%Y%m%d-%H%M%S)
+    old=$(present_token) new=${SECRET_VALUES[KUBERNETES_TOKEN]-} copy=$(file_for_former_token)
     [ -n "$new" ] || die "KUBERNETES_TOKEN has no value"
     check_token_form KUBERNETES_TOKEN
     write_private "$copy" "$old"
     say "  $K8S_PROGRAM token rotate"
     told=$(export "${K8S_PROGRAM^^}_TOKEN=$old" && change "$K8S_BINARY" token rotate --new-token "$new" 2>&1) ||
         die "the token cannot be rotated: $(printf %s "$told" | without_secrets)"
-    write_private "$K8S_STATE/new-token" "$new"
+    record_new_token "$new"
     say "  note: earlier snapshots need the earlier token, which is in $copy"
 }
 

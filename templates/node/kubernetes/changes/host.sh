@@ -46,7 +46,7 @@ host_suits_kubernetes() {
     if [ "$K8S_CNI" = calico ] && lacks_policy calico; then
         die "SELinux is enforcing, and Calico needs a policy of its own. Nothing was changed. Install calico-selinux, as docs.rke2.io/security/selinux describes"
     elif unit_has_state fapolicyd active && [[ $(fapolicyd-cli --list) != *'dir='/var/lib/rancher* ]]; then
-        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $K8S_STATE/. Then restart fapolicyd"
+        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $(folder_of_releases)/. Then restart fapolicyd"
     fi
 }
 
@@ -70,7 +70,8 @@ install_policy() {
 
 # A reload leaves the connections as they are.
 reload_network_manager() {
-    local record=$K8S_STATE/network-manager
+    local record
+    record=$(network_manager_record)
     if [ ! -e "$UNMANAGED" ] || [ "$(cat "$record" 2>/dev/null)" = "$(digest "$UNMANAGED")" ]; then return; fi
     if unit_has_state NetworkManager active; then run systemctl reload NetworkManager; fi
     write_file "$record" "$(digest "$UNMANAGED")"

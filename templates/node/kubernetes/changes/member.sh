@@ -36,14 +36,14 @@ member_can_change() {
         die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
     elif agent_token_changes; then
         die "KUBERNETES_AGENT_TOKEN cannot change in a running cluster, because the servers would fail at a later restart. Nothing was changed. Pass the earlier value"
-    elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
+    elif token_changes && has_new_token; then
         die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
     fi
     # A deployment orders these steps itself.
     if [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
     if token_changes && refuses other-token; then
         die "KUBERNETES_TOKEN differs from the cluster's token, so this server would not start. Nothing was changed. \`rancher-gen deploy\` rotates the token"
-    elif [ -e "$K8S_STATE/stopped" ] && refuses stopped-server; then
+    elif has_kubernetes_mark stopped && refuses stopped-server; then
         die "this server was stopped for a restore, and its data can be older than the cluster's. If another server is restored, add --rejoin; otherwise add --accept stopped-server"
     fi
 }
@@ -133,7 +133,8 @@ unzip_snapshot() ( # ARCHIVE FILE
 )
 
 restore_snapshot() {
-    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0 before
+    local words=("--cluster-reset-restore-path=$SNAPSHOT") log code=0 before
+    log=$(restore_log)
     local file=$K8S_SNAPSHOTS/$SNAPSHOT unzipped=$K8S_DATA/server/db/unzipped-snapshot
     before=$(etcd_inode)
     # Some releases cannot restore a compressed snapshot. Source: k3s-io/k3s, issue 14526.
@@ -151,25 +152,25 @@ restore_snapshot() {
     if [[ ${#words[@]} == 1 && -f $file && $file == *.zip && $(etcd_inode) == "$before" ]]; then restore_snapshot && return; fi
     set_join
     # A reset that fails late has replaced the data. This server must then not start beside the others, as a cluster of its own.
-    if [ "$(etcd_inode)" = "$before" ]; then write_file "$K8S_STATE/stopped"; fi
+    if [ "$(etcd_inode)" = "$before" ]; then set_kubernetes_mark stopped; fi
     tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
     die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
 }
 
 # Prepares the start of the unit. Its files are installed by now.
 set_up_kubernetes() {
-    if [ -n "$START" ] || [ -e "$K8S_STATE/stopped" ] || [ -e "$K8S_STATE/leaving" ] || is_founding; then mark_changed; fi
+    if [ -n "$START" ] || has_kubernetes_mark stopped || has_kubernetes_mark leaving || is_founding; then mark_changed; fi
     if [ -n "$DRY" ]; then return; fi
-    change mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"
+    create_kubernetes_records
     activate_release
     reload_network_manager
-    if [ -e "$K8S_STATE/leaving" ]; then stay_in_cluster; fi
+    if has_kubernetes_mark leaving; then stay_in_cluster; fi
     if selinuxenabled 2>/dev/null && rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
         put_setting "$K8S_ETC/config.yaml.d/40-selinux.yaml" 'selinux: true'
     fi
     case $START in rejoin | restore) run systemctl stop "$(kubernetes_unit)" && stop_pods ;; esac
     if [ "$START" = rejoin ]; then set_members_data_aside; fi
-    change rm -f "$K8S_STATE/stopped"
+    forget_kubernetes_mark stopped
     if [ "$START" = restore ]; then
         restore_snapshot
     elif has_joined; then
@@ -187,13 +188,14 @@ set_up_kubernetes() {
 finish_kubernetes() {
     if ! wants_kubernetes || ! has_joined; then return; fi
     set_join
-    change rm -f "$K8S_STATE/new-token"
+    forget_new_token
 }
 
 STAY_DOWN=rancher-gen-leaving.conf
 
 stay_in_cluster() {
-    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN" "$K8S_STATE/leaving"
+    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN"
+    forget_kubernetes_mark leaving
     run systemctl daemon-reload
 }
 
@@ -201,9 +203,9 @@ stay_in_cluster() {
 retire_kubernetes() {
     stop_pods
     if [ -n "$DRY" ]; then return; fi
-    if [ -e "$K8S_STATE/leaving" ]; then set_members_data_aside && stay_in_cluster; fi
+    if has_kubernetes_mark leaving; then set_members_data_aside && stay_in_cluster; fi
     change rm -f "$K8S_JOIN_FILE" "$K8S_ETC/config.yaml.d/40-selinux.yaml" "$K8S_BINARY"
-    change rm -rf "$K8S_STATE"/v[0-9]*
+    forget_releases
     say "  note: the data of Kubernetes stays in $K8S_DATA. Its interfaces and packet rules stay until the next boot"
 }
 

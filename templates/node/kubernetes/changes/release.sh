@@ -17,7 +17,7 @@ image_archives() {
     if [ -n "$K8S_AIR_GAP" ]; then compgen -G "$K8S_AIR_GAP/$K8S_VERSION/$K8S_PROGRAM*-images*-$(processor).tar*"; fi
 }
 
-lacks_release() { wants_kubernetes && [ ! -e "$K8S_STATE/$K8S_VERSION/program" ] && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
+lacks_release() { wants_kubernetes && ! has_checked_release && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
 
 release_url() { # FILE
     local project=rancher/rke2
@@ -31,7 +31,7 @@ release_file() { # FILE: sets RELEASE_FILE to its path on this node
         [ -f "$RELEASE_FILE" ] || die "$RELEASE_FILE is missing, and no service was changed. Copy it there from $(release_url "$1")"
         return
     fi
-    RELEASE_FILE=$K8S_STATE/$K8S_VERSION/$1
+    RELEASE_FILE=$(release_folder)/$1
     if [ -e "$RELEASE_FILE" ]; then return; fi
     (
         export_proxy
@@ -55,7 +55,7 @@ check_release_file() { # PATH
 }
 
 fetch_release() {
-    local file program
+    local file program folder
     if ! wants_kubernetes; then return; fi
     for file in $(chart_archives "$HERE"/charts/*.yaml); do
         [ -f "$K8S_AIR_GAP/$K8S_VERSION/$file" ] || die "$K8S_AIR_GAP/$K8S_VERSION/$file is missing, and no service was changed. \`helm pull\` downloads a chart"
@@ -64,7 +64,8 @@ fetch_release() {
     report pull true
     say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
     if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
-    { change rm -rf "$K8S_STATE"/v[0-9]* && change mkdir -p "$K8S_STATE/$K8S_VERSION"; } || cannot_write "$K8S_STATE/$K8S_VERSION"
+    folder=$(release_folder)
+    { forget_releases && change mkdir -p "$folder"; } || cannot_write "$folder"
     release_file "$(program_file)"
     program=$RELEASE_FILE
     if [ -n "$K8S_AIR_GAP" ] && [ -z "$K8S_REGISTRY$(image_archives)" ]; then
@@ -73,25 +74,25 @@ fetch_release() {
     while IFS= read -r file; do check_release_file "$file"; done < <(echo "$program" && image_archives)
     if [ -n "$DRY" ]; then return; fi
     if [ "$K8S_PROGRAM" = rke2 ]; then
-        run tar -xzf "$program" --no-same-owner -C "$K8S_STATE/$K8S_VERSION"
-        program=$K8S_STATE/$K8S_VERSION/bin/rke2
+        run tar -xzf "$program" --no-same-owner -C "$folder"
+        program=$folder/bin/rke2
     fi
-    change install -m 755 "$program" "$K8S_STATE/$K8S_VERSION/new" || cannot_write "$K8S_STATE/$K8S_VERSION/new"
-    [ "$(version_of "$K8S_STATE/$K8S_VERSION/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
-    { change sync "$K8S_STATE/$K8S_VERSION/new" && change mv "$K8S_STATE/$K8S_VERSION/new" "$K8S_STATE/$K8S_VERSION/program"; } || cannot_write "$K8S_STATE/$K8S_VERSION/program"
+    change install -m 755 "$program" "$folder/new" || cannot_write "$folder/new"
+    [ "$(version_of "$folder/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
+    keep_checked_program "$folder/new"
 }
 
 # The program comes last, so an interrupted run copies the images again.
 activate_release() {
     local file images=$K8S_DATA/agent/images
-    if [ ! -e "$K8S_STATE/$K8S_VERSION/program" ]; then return; fi
+    if ! has_checked_release; then return; fi
     while IFS= read -r file; do
         say "  put $images/${file##*/}"
         change install -D -m 644 "$file" "$images/${file##*/}" || cannot_write "$images/${file##*/}"
     done < <(image_archives)
     say "  put $K8S_BINARY"
-    copy_whole "$K8S_STATE/$K8S_VERSION/program" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
+    copy_whole "$(checked_program)" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
     if selinuxenabled 2>/dev/null; then attempt restorecon "$K8S_BINARY"; fi
-    change rm -rf "$K8S_STATE/$K8S_VERSION"
+    forget_releases
     mark_changed
 }

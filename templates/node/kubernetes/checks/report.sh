@@ -7,7 +7,7 @@ report_kubernetes() {
     facts="\"version\":$(json "$(version_of "$K8S_BINARY")")"
     if has_joined; then facts+=',"has-joined":true'; fi
     if is_founding; then facts+=',"is-founding":true'; fi
-    if [ -e "$K8S_STATE/stopped" ]; then facts+=',"is-stopped":true'; fi
+    if has_kubernetes_mark stopped; then facts+=',"is-stopped":true'; fi
     if has_joined && [ -s "$K8S_IDENTITY" ]; then facts+=",\"cluster\":\"$(digest "$K8S_IDENTITY" | cut -c-12)\""; fi
     if [ "$ACTION/$K8S_ROLE" = inspect/server ]; then
         if token_changes; then facts+=',"token-changes":true'; fi

@@ -3,7 +3,7 @@
 
 # The token that encrypts the cluster's keys, as far as this server knows it.
 present_token() {
-    cat "$K8S_STATE/new-token" "$K8S_DATA/server/token" 2>/dev/null | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
+    { new_token && print_file "$K8S_DATA/server/token"; } | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
 }
 
 token_changes() {
