@@ -8,24 +8,28 @@ LONGEST_TEXT=1400
 MESSAGE='' NEXT='' OBJECTS='' LEFT_OUT=0
 
 # Generated from node/problems.txt.
-PROMISES='firewall gap memory docker data mount version timer'
+PROMISES='machine firewall gap memory docker data mount version timer'
 
 # The text of such a problem has its consequence, and ends with the command that repairs it.
 is_promise() { [[ " $PROMISES " == *" $1 "* ]]; } # KIND
 
-next_command() { # NODE KIND NAME
+# Sets COMMAND and EFFECT. Without advice from the node, the command only looks.
+find_advice() { # NODE KIND NAME
     local service=${SERVICE_OF[-$3]-} file="FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"
-    if is_promise "$2"; then
-        NEXT=${TEXT["$1 $2 $3"]##*: }
-        if [[ $NEXT != 'rancher-gen '* ]]; then NEXT="on $1: $NEXT"; fi
-        return
-    fi
+    COMMAND=${COMMAND_FOR["$1 $2 $3"]-} EFFECT=${EFFECT_FOR["$1 $2 $3"]-looks}
+    if [ -n "$COMMAND" ]; then return; fi
     case $2/$service in
-    service/?* | job/?*) NEXT="rancher-gen logs $file $service --node $1" ;;
-    backup/*) NEXT="rancher-gen run $file backup-$3" ;;
-    restore/*) NEXT="rancher-gen restore $file $3" ;;
-    *) NEXT="rancher-gen status $file" ;;
+    service/?* | job/?*) COMMAND="rancher-gen logs $file $service --node $1" ;;
+    *) COMMAND="rancher-gen status $file" ;;
     esac
+}
+
+# People paste this line without reading the others, so it never discards anything.
+next_command() { # NODE KIND NAME
+    find_advice "$@"
+    if [ "$EFFECT" = discards ]; then find_advice - - -; fi
+    NEXT=$COMMAND
+    if [[ $NEXT != 'rancher-gen '* ]]; then NEXT="on $1: $NEXT"; fi
 }
 
 # The meanings are rendered for one failure at a time.
@@ -78,7 +82,12 @@ add_lines() { # problem|resolved KEYS
         else
             LEFT_OUT=$((LEFT_OUT + 1))
         fi
-        OBJECTS+=",{\"state\":\"$1\",\"node\":\"$node\",\"kind\":\"$kind\",\"name\":\"$name\",\"text\":\"$LINE\"}"
+        OBJECTS+=",{\"state\":\"$1\",\"node\":\"$node\",\"kind\":\"$kind\",\"name\":\"$name\",\"text\":\"$LINE\""
+        if [ "$1" = problem ]; then
+            find_advice "$node" "$kind" "$name"
+            OBJECTS+=",\"command\":\"$COMMAND\",\"effect\":\"$EFFECT\""
+        fi
+        OBJECTS+='}'
     done < <(grep ' node -$' <<<"$2" | sort -V && grep -v -e ' node -$' -e '^$' <<<"$2" | sort -V)
 }
 

@@ -16,6 +16,8 @@ OWN_LINES='' OWN_CONDITION=checked
 declare -A CONDITION=()
 # By key: the text of each present problem, and a mark if the node cannot tell now.
 declare -A SEEN=() UNDECIDED=()
+# By key: the command that the node advises, and whether that `looks`, `repairs` or `discards`.
+declare -A COMMAND_FOR=() EFFECT_FOR=()
 # The `told` lines of the other reporters with their names, and the ids of their `ended` lines.
 CLAIMS='' ENDED_ELSEWHERE=''
 LOCKED=''
@@ -69,7 +71,8 @@ find_skipped_nodes() {
             case ${RESULT_OF[$name]} in failed | unfinished) UNDECIDED["$name version -"]=yes ;; esac
             continue
         fi
-        SEEN["$name version -"]="$name has missed deployment $last. It can serve an earlier version than the other nodes. To bring it up to date: rancher-gen deploy FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"
+        COMMAND_FOR["$name version -"]="rancher-gen deploy FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}" EFFECT_FOR["$name version -"]=repairs
+        SEEN["$name version -"]="$name has missed deployment $last. It can serve an earlier version than the other nodes. To bring it up to date: ${COMMAND_FOR["$name version -"]}"
     done
 }
 
@@ -97,7 +100,7 @@ read_note() { # NODE, with its answer on standard input
 }
 
 read_line() { # NODE LINE
-    local word kind name text number result
+    local word kind name text number result effect command
     case $2 in
     locked) LOCKED=yes ;;
     deployment*)
@@ -107,6 +110,10 @@ read_line() { # NODE LINE
     problem* | undecided*)
         IFS=$TAB read -r word kind name text _ <<<"$2"
         if [ "$word" = undecided ]; then UNDECIDED["$1 $kind $name"]=yes; else : "${SEEN["$1 $kind $name"]:=$1: ${text:0:600}}"; fi
+        ;;
+    advice*)
+        IFS=$TAB read -r _ kind name effect command _ <<<"$2"
+        : "${COMMAND_FOR["$1 $kind $name"]:=${command:0:600}}" "${EFFECT_FOR["$1 $kind $name"]:=$effect}"
         ;;
     told"$TAB"*) if is_other_reporter "$1"; then CLAIMS+=$1${2#told}$'\n'; fi ;;
     ended"$TAB"*) if is_other_reporter "$1"; then ENDED_ELSEWHERE+=" ${2#*"$TAB"}"; fi ;;

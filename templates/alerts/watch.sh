@@ -54,12 +54,35 @@ report_round() {
     done
 }
 
+# Its note then has the problem `machine`.
+can_be_a_copy() { [[ $'\n'$OWN_LINES == *$'\n'"problem${TAB}machine$TAB"* ]]; }
+
+# A copy would report that it cannot reach its original's cluster, and end that cluster's alerts. So it only says once what it is.
+announce_copy() {
+    local key="$NODE machine -"
+    if [[ -z $WEBHOOK || $OWN_CONDITION == starting || -e $MEMORY/announced-copy ]]; then return; fi
+    read_secrets "$SECRETS_FILE"
+    read_note "$NODE" < <(seconds_up && echo "$UPTIME" && own_note)
+    track "$key" "${SEEN[$key]}"
+    add_lines problem "$key"
+    frame_message
+    if send_message; then put "$MEMORY/announced-copy" yes; fi
+}
+
 # The note and the heartbeat come last, so a round that breaks gives neither.
 round() {
     { mkdir -p "$MEMORY" && exec 9>"$MEMORY/lock" && flock 9; } || exit 1
     export TMPDIR=$MEMORY
     check_this_node 9>&-
-    if [ -n "$WEBHOOK" ]; then report_round; else drop_records; fi
+    if can_be_a_copy; then
+        announce_copy
+        # It would hide a failure of the original.
+        HEARTBEAT=''
+    elif [ -n "$WEBHOOK" ]; then
+        report_round
+    else
+        drop_records
+    fi
     put "$MEMORY/note" "$(own_note)"$'\n' || exit 1
     if [[ -n $HEARTBEAT && -z $FAILURE ]] && may_beat && ! request "$HEARTBEAT"; then finding alerts heartbeat "the heartbeat $FAILURE"; fi
     put "$MEMORY/findings" "$FINDINGS"
@@ -76,6 +99,8 @@ tell_acceptance() {
 
 send_test() {
     local name code=0
+    OWN_LINES=$(own_problems)
+    if can_be_a_copy; then echo "this machine can be a copy of $NODE, so it sends nothing until a deployment names it" && return 1; fi
     read_secrets "$SECRETS_FILE"
     compose_test
     if send_message; then tell_acceptance; else code=1 && echo "the webhook $FAILURE"; fi

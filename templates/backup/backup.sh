@@ -28,6 +28,7 @@ die() {
 }
 
 . node/base/doubt.sh
+. node/base/lines.sh
 
 . node/system/systemd.sh
 
@@ -36,6 +37,7 @@ die() {
 . node/system/volumes.sh
 
 . node/system/twin.sh
+. node/state/machine.sh
 
 . backup/repository.sh
 

@@ -38,11 +38,38 @@ next_maker() { # LIST: prints the value of the tag made-by
     echo "$cluster:$term:$number:$(node_name):$(machine)"
 }
 
-# A node that was off while the cluster restored its data elsewhere knows nothing of that.
-refuse_after_takeover() { # LIST
-    local cluster term node
+# It is on the disk before the backup counts. So only a disk that has gone back in time can have an earlier one than the storage.
+# The members of a replicated service get their later data again from the others.
+record_maker() { # MAKER
+    if [ "$METHOD" = in-place ]; then return; fi
+    echo "$1" >"$WORK/maker.new" && sync "$WORK/maker.new" && mv -f "$WORK/maker.new" "$WORK/maker" && sync "$WORK"
+}
+
+# Prints the node of a backup that is later than the present data: one of a later term, or one of this machine that it does not remember.
+# Only a deployment begins a term, so a node without one cannot wait for that.
+maker_of_later_backup() { # LIST
+    local cluster term
     read -r cluster term < <(present_term)
-    node=$(awk -v cluster="$cluster" -v term="$term" '$7 "" == cluster "" && $8 > term + 0 { print $10; exit }' <<<"$1")
-    [ -z "$node" ] ||
-        die "$node has taken $SERVICE over, so this node's data is out of date, and is not saved. If this node has left the cluster, run here: /var/lib/rancher-gen/folder/install.sh --uninstall"
+    awk -v cluster="$cluster" -v term="$term" -v maker="$(cat "$WORK/maker" 2>/dev/null)" 'BEGIN { split(maker, last, ":") }
+        $7 "" != cluster "" || cluster == "-" { next }
+        { is_forgotten = $7 ":" $10 ":" $11 == last[1] ":" last[4] ":" last[5] && ($8 > last[2] + 0 || $9 > last[3] + 0) }
+        $8 > term + 0 || $8 == term + 0 && is_forgotten { print $10; exit }' <<<"$1"
+}
+
+# It has a file for each service, with `current` or `behind`. A reset to a snapshot ends with a boot, which removes it.
+COMPARISONS=/run/rancher-gen-backups
+
+record_comparison() { { mkdir -p "$COMPARISONS" && echo "$1" >"$COMPARISONS/$SERVICE"; } 2>/dev/null || true; } # RESULT
+
+# A node that was off while the cluster restored its data elsewhere knows nothing of that. Nor does one that was reset to a snapshot.
+refuse_after_takeover() { # LIST
+    local node remedy='If your file names this server, keep the later backups, and go on with the present data: rancher-gen deploy FILE'
+    node=$(maker_of_later_backup "$1")
+    if [ -z "$node" ]; then record_comparison current && return; fi
+    record_comparison behind
+    if [ "$node" = "$(node_name)" ]; then
+        die "$SERVICE has backups that are later than its data, as after a reset to a snapshot, so the data is not saved. $remedy"
+    fi
+    die "$node has taken $SERVICE over, so this node's data is out of date, and is not saved. $remedy
+If this node has left the cluster, remove its services. Run here: /var/lib/rancher-gen/folder/install.sh --uninstall"
 }

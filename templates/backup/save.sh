@@ -184,6 +184,7 @@ needs_check() {
 save() {
     local folder path paths=() kib total=0 all time data bytes maker facts mark=$RANDOM$RANDOM
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
+    if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
     if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     begin_between_migrations
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
@@ -216,6 +217,7 @@ save() {
     facts=$data:$bytes:$total:$(kind_of_backup)
     store_or_make_room "$time new ${facts//:/ } ${maker//:/ }" "$mark" "${paths[@]}" # never empty
     stop_in_doubt
+    record_maker "$maker" || die "$WORK cannot be written"
     when_unlocked with_restic --quiet tag --tag "unfinished=$(writer)-$mark" --set "backup=$time:$facts,made-by=$maker"
     rm -rf "$WORK/new"
 

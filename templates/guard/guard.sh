@@ -2,7 +2,7 @@
 # Guards the firewall and the data of this node between deployments. Rendered by rancher-gen, the same on every node.
 # The rendered units call this script:
 #
-#   guard.sh round             bring a lost firewall back, and start the services whose data has arrived
+#   guard.sh round             bring a lost firewall back, notice the first files of a folder, and start the services whose data has arrived
 #   guard.sh before-docker     keep Docker from starting the containers whose data is missing
 #   guard.sh waiting NAMES     print the containers among these that have to wait for their data
 #   guard.sh may-start NAME    fail if the data of a host process, a job or a container is missing
@@ -24,6 +24,7 @@ TAB=$'\t'
 DOCKER_ROOT=''
 
 . node/base/doubt.sh
+. node/base/lines.sh
 
 . node/system/systemd.sh
 
@@ -43,6 +44,20 @@ find_data() { # FOLDER|VOLUME
     if [[ -n $DOCKER_ROOT && $1 != /* ]]; then echo "$DOCKER_ROOT/volumes/$1/_data"; else locate_data "$1"; fi
 }
 
+# An installer that runs records the folders itself. Before systemd 231, a process runs this as its own user.
+follow_data() { # FOLDER|VOLUME PATH
+    if is_empty "$2" || [ "$EUID" != 0 ]; then return; fi
+    { flock -n 8 && accept_files "$1" "$2"; } 8>>"$INSTALLER_LOCK"
+}
+
+# From its first file on, a folder has something to lose.
+notice_first_files() {
+    local folder path
+    while IFS= read -r folder; do
+        if path=$(find_data "$folder") && [ "$(state_of_data "$folder" "$path")" != unmounted ]; then follow_data "$folder" "$path"; fi
+    done < <(folders_without_files)
+}
+
 # Prints the reason, and succeeds if there is one.
 why_waiting() { # NAME
     local name folder need path
@@ -55,6 +70,8 @@ why_waiting() { # NAME
         2) echo "$1 does not start yet, because Docker cannot tell where $folder is" && return ;;
         esac
         case $(state_of_data "$folder" "$path")/$need in
+        # The service can rewrite all files that show this.
+        copied/*) follow_data "$folder" "$path" ;;
         unmounted/*) echo "$1 does not start, because $(missing_mount_of "$path") is not mounted" && return ;;
         empty/own | empty/member) echo "$1 does not start, because its data in $folder is gone" && return ;;
         esac
@@ -128,6 +145,7 @@ start_waiting() {
 
 may_save() { # SERVICE
     local name service folder need path
+    notice_first_files
     while IFS=$TAB read -r name service folder need _; do
         if [ "$service" != "$1" ]; then continue; fi
         path=$(find_data "$folder")
@@ -165,6 +183,7 @@ main() { # ACTION OPERANDS
     case ${1-} in
     round)
         if [ -e "$FIREWALL" ]; then bash "$FIREWALL" repair || code=1; fi
+        notice_first_files
         start_waiting
         return "$code"
         ;;

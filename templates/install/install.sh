@@ -79,8 +79,8 @@
 #   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
-#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, aside, receive, freeze, begin or end SERVICE;
-#                                stage, replace or load SERVICE CHOICE; stop or resume NAMES
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
+#                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is

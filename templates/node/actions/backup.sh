@@ -10,6 +10,7 @@ backup_action() { # ACTION OPERANDS
     [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
     case $1/$# in
     list/2) load_secrets && list_backups "$2" ;;
+    search/2) load_secrets && search_backups "$2" ;;
     stage/3) stage_backup "$2" "$3" ;;
     aside/2) report_aside "$2" ;;
     receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;

@@ -74,7 +74,7 @@ leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
 # What a command wrote to such data would be lost.
 refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
     local source
-    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. Run \`rancher-gen restore\` again"; fi
+    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. \`rancher-gen status\` shows the command that finishes it"; fi
     while IFS= read -r source; do
         if [ -n "$(state_of_copy "$source")" ] && ! is_claimed "$source"; then
             die "$1 gets no container, because $NODE does not have the newest data in $(place_of "$source"). \`rancher-gen status\` shows where $1 runs"

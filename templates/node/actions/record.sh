@@ -17,6 +17,7 @@ write_records() {
         backup-terms) record_terms "${value%% *}" "${value#* }" ;;
         installed)
             keep_record
+            record_machine
             record_identities
             forget_restores
             keep_running_builds

@@ -78,7 +78,7 @@ inspect_all() {
     fi
 }
 
-# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem` and `undecided`.
+# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
@@ -91,7 +91,7 @@ list_problems() {
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
     if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
-    printf %s "$PROBLEM_LINES"
+    printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 
 status_all() {

@@ -1,7 +1,7 @@
 # --- problems --------------------------------------------------------------------------------------------------------
 # Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
 
-PROBLEM_LINES=''
+PROBLEM_LINES='' ADVICE_LINES=''
 
 # KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
 problem() { # KIND NAME TEXT
@@ -21,8 +21,19 @@ service_problem() { # NAME REASON
 # An event is an alert for so many seconds, so that three rounds of the watcher see it. `status` shows it for a day.
 ALERT_SECONDS=600 WARNING_SECONDS=86400
 
-# The text ends with the command, which the watcher repeats as the next step.
-broken_promise() { problem "$1" "$2" "$3. $4: $5"; } # KIND NAME "PROBLEM. CONSEQUENCE" ADVICE COMMAND
+# Names the command for a problem. It `looks`, `repairs` or `discards` something, and then PURPOSE has to say what.
+# The operator runs a command that begins with `rancher-gen`. Any other one is for root on this node.
+advise_on() { # KIND NAME PURPOSE COMMAND EFFECT
+    report_row advice "$@"
+    ADVICE_LINES+="advice$TAB$1$TAB$2$TAB$5$TAB$4"$'\n'
+}
+
+# The text ends with the command, so that it can be copied.
+broken_promise() { # KIND NAME "PROBLEM. CONSEQUENCE" PURPOSE COMMAND EFFECT
+    problem "$1" "$2" "$3. $4: $5"
+    # A check from a user's copy of an earlier release names no effect.
+    if [ -n "${6-}" ]; then advise_on "$1" "$2" "${@:4}"; fi
+}
 
 past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
     if [ "$1" -lt "$ALERT_SECONDS" ]; then

@@ -49,6 +49,8 @@ stops_for_confirmation() {
 update_files() {
     before_files_change
     if live; then record_data; fi
+    # A deployment records the machine at its end, when a copy has its own secrets and backups.
+    if live && [ -z "$HOLDER$DRY" ]; then record_machine; fi
     if changed || takes_over_now || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
         install_the_rest
     else

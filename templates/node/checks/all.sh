@@ -3,6 +3,7 @@
 
 # Generated from problems.txt: the function, and `deploy` if an inspection runs it too. Each function calls `problem`.
 CHECKS=(
+    'check_machine status'
     'check_firewall status'
     'check_memory status'
     'check_docker_rules deploy'

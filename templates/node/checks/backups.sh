@@ -1,6 +1,11 @@
 # --- the age of backups ----------------------------------------------------------------------------------------------
 # Owns the check of the times that backup.sh has recorded.
 
+lacks_backup() { # SERVICE TEXT
+    problem backup "$1" "$2"
+    advise_on backup "$1" 'To make a backup now' "$(operator_command run "backup-$1")" repairs
+}
+
 check_backups() {
     local path service repository overdue proven AGE
     for path in "$ETC"/backups/*/backup.conf; do
@@ -10,12 +15,16 @@ check_backups() {
         backup_age "$service" proven "$repository"
         proven=${AGE/#-*/null}
         if ! backup_age "$service" last "$repository"; then
-            if is_older "@$(stat -c %Y "$path")" "$overdue"; then problem backup "$service" "$service has never had a backup"; fi
+            if is_older "@$(stat -c %Y "$path")" "$overdue"; then lacks_backup "$service" "$service has never had a backup"; fi
         elif [ "$AGE" -lt 0 ]; then
-            problem backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
+            lacks_backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
             AGE=0
         elif [ "$AGE" -gt "$overdue" ]; then
-            problem backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+            lacks_backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+        fi
+        if has_later_backups "$service"; then
+            broken_promise data "backup-$service" "$service has backups that are later than its data, as after a reset to a snapshot. It gets no further ones" \
+                'If your file names this server, keep those backups, and go on with the present data' "$(operator_command deploy)" repairs
         fi
         report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
     done

@@ -16,6 +16,6 @@ check_builds() {
         # After a deployment that failed or skipped a node, a rollback would take all nodes back.
         if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
         broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
-            'To bring the nodes to one known version' "$command"
+            'To bring the nodes to one known version' "$command" repairs
     done < <(running_builds)
 }

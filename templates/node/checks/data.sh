@@ -6,7 +6,7 @@ check_data() {
     if ! has_used_data || ! has_identities; then return; fi
     if has_engine && mount=$(missing_mount_of_docker); then
         broken_promise data docker "$mount is not mounted, so Docker lacks its containers and volumes. It does not start without them" \
-            'Attach the disk, and run there' "mount $mount"
+            'Attach the disk, and run there' "$(command_to_mount "$mount")" repairs
         return
     fi
     # shellcheck disable=SC2086
@@ -39,10 +39,10 @@ check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
         place=$(place_of "$2")
         if [ "$3" = recorded ]; then
             broken_promise mount "$name" "$name does not see the data in $place, because it started before that folder was there. It gets no backup, and a restart hides its writes so far" \
-                "Copy any that you need from $view, and then run there" "docker restart $name"
+                "Copy any that you need from $view, and then run there" "docker restart $name" discards
         elif [ "$3" != unmounted ] && ! is_empty "$view"; then
             broken_promise mount "$name" "$name still has its data, but that is no longer the folder in $place. It gets no backup, and a restart would take that data away" \
-                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data"
+                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data" repairs
         else
             continue
         fi
@@ -52,42 +52,55 @@ check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
 }
 
 check_folder() { # SERVICE FOLDER STATE PATH
-    local mount place next_step
-    if [ "$3" = recorded ]; then return; fi
+    local mount place name=$1
+    if [[ $3 == recorded || $3 == copied ]]; then return; fi
     place=$(place_of "$2")
-    if [ -e "$ETC/backups/$1" ]; then
-        next_step=('If no disk has it, restore it' "$(operator_command restore "$1")")
-    else
-        next_step=('Put the data back there. Or give up this one folder, and start with it empty' "$(operator_command deploy "--leave $1")")
-    fi
+    # Problems with one name would be one alert.
+    if [[ $PROBLEM_LINES == *"problem${TAB}data$TAB$1$TAB"* ]]; then name=$1:${2// /_}; fi
     case $3/$(need_for "$1" "$2") in
     unmounted/*)
         mount=$(missing_mount_of "$4")
-        broken_promise data "$1" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
-            'Attach the disk, and run there' "mount $mount"
+        broken_promise data "$name" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
+            'Attach the disk, and run there' "$(command_to_mount "$mount")" repairs
         ;;
-    empty/own) broken_promise data "$1" "the data of $1 in $place is gone. It does not start without it, and gets no backup" "${next_step[@]}" ;; # never empty
-    empty/) broken_promise data "$1" "the data of $1 in $place is gone. Nothing keeps it from starting empty" "${next_step[@]}" ;; # never empty
+    empty/own) report_gone "$1" "$name" "the data of $1 in $place is gone. It does not start without it, and gets no backup" ;;
+    empty/) report_gone "$1" "$name" "the data of $1 in $place is gone. Nothing keeps it from starting empty" ;;
     empty/member)
-        broken_promise data "$1" "the data of $1 in $place is gone. This member does not start without it" \
-            'To start it with a copy from the other members' "$(operator_command deploy)"
+        broken_promise data "$name" "the data of $1 in $place is gone. This member does not start without it" \
+            'To start it with a copy from the other members' "$(operator_command deploy)" repairs
         ;;
     replaced/own)
         # The installation records the new folder.
         if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
-        if [ -e "$ETC/backups/$1" ]; then
-            next_step[0]='If that folder is right, deploy again. Otherwise restore the data'
-        else
-            next_step=('Put the right data there, or keep this folder' "$(operator_command deploy)")
-        fi
-        broken_promise data "$1" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" "${next_step[@]}" # never empty
+        broken_promise data "$name" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" \
+            'Check the data. To keep this folder, and all earlier backups' "$(operator_command deploy)" repairs
         ;;
     esac
+}
+
+report_gone() { # SERVICE NAME TEXT
+    if [ ! -e "$ETC/backups/$1" ]; then
+        broken_promise data "$2" "$3" 'Put the data back there. Or give up this one folder, and start with it empty' \
+            "$(operator_command deploy "--leave $1")" discards
+    elif has_remaining_files "$1"; then
+        broken_promise data "$2" "$3" 'Put the data back there. Or restore it, which also discards the writes to its other folders since the backup' \
+            "$(operator_command restore "$1")" discards
+    else
+        broken_promise data "$2" "$3" 'If no disk has it, restore it' "$(operator_command restore "$1")" repairs
+    fi
+}
+
+has_remaining_files() { # SERVICE
+    local service folder
+    while IFS=$TAB read -r service folder; do
+        if [ "$service" = "$1" ] && ! has_no_data "$folder"; then return 0; fi
+    done < <(used_data)
+    return 1
 }
 
 # Each call of Docker would wait for that disk too.
 refuse_missing_disk_of_docker() {
     local mount
     if ! live || ! has_engine || ! has_identities || ! mount=$(missing_mount_of_docker); then return 0; fi
-    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: mount $mount"
+    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: $(command_to_mount "$mount")"
 }

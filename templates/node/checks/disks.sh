@@ -13,6 +13,7 @@ check_disks() {
     while read -r space inodes place; do
         if [[ $space == *[0-9]% && ${space%\%} -ge $FULL_PERCENT ]]; then
             problem disk "$place" "the disk at $place is $space full"
+            advise_on disk "$place" 'To find the large folders, run there' "du -xh -d 4 -t 100M $(printf %q "$place")" looks
         elif [[ $inodes == *[0-9]% && ${inodes%\%} -ge $FULL_PERCENT ]]; then
             problem disk "$place" "the disk at $place has used $inodes of its inodes"
         fi

@@ -9,7 +9,7 @@ check_memory() {
     percent=$(awk '$1 == "MemTotal:" { total = $2 } $1 == "MemAvailable:" { print int(100 * $2 / total) }' "$MEMORY_INFO")
     if [ "${percent:-100}" -lt "$LOW_MEMORY_PERCENT" ]; then
         broken_promise memory - "only $percent% of its memory is available. The kernel will kill services when it runs out" \
-            'To find the largest ones, run there' 'systemd-cgtop -m -n 1'
+            'To find the largest ones, run there' 'systemd-cgtop -m -n 1' looks
     fi
     check_memory_kills
 }
@@ -38,6 +38,6 @@ check_memory_kills() {
         fi
         past_event "$((now - time))" memory "$name" \
             "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost" \
-            "$advice" "$(operator_command deploy)"
+            "$advice" "$(operator_command deploy)" repairs
     done
 }

@@ -23,6 +23,10 @@ check_job() { # JOB
         reason="its last run ended with exit code $code"
     fi
     problem job "$1" "job $1: $reason"
+    # Unlike a job of the user, a backup is safe to repeat.
+    if [[ $1 == backup-* && -d $ETC/backups/${1#backup-} ]] && ! is_paused "$1"; then
+        advise_on job "$1" 'To try it again, and see its output' "$(operator_command run "$1")" repairs
+    fi
 }
 
 report_jobs() {

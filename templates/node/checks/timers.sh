@@ -26,6 +26,6 @@ check_timers() {
         command="systemctl start $name.timer"
         # CentOS 7 cannot do both in one command.
         if ! unit_is_enabled "$name.timer"; then command="systemctl enable $name.timer; $command"; fi
-        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command"
+        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command" repairs
     done
 }

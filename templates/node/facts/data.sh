@@ -141,7 +141,7 @@ report_lost_data() {
     while IFS= read -r folder; do
         is_lost "$folder" || continue
         report_text lost-data "$folder"
-        if mount=$(missing_mount_of "$(path_if_known "$folder")"); then report_row missing-mounts "$folder" "$mount"; fi
+        if mount=$(missing_mount_of "$(path_if_known "$folder")"); then report_row missing-mounts "$folder" "$mount" "$(command_to_mount "$mount")"; fi
     done < <(identified_folders)
 }
 

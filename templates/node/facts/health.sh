@@ -102,6 +102,11 @@ wait_until_settled() { # NAME
     done
 }
 
+# After a few failed starts, as with a full disk, systemd gives Docker up.
+docker_can_be_started() {
+    [ "$DOCKER_STATE" != answers ] && command -v docker >/dev/null && ! is_rebooting && unit_has_state docker.service 'inactive|failed'
+}
+
 # Checks the installed services. Programs read the lines `healthy: CONTAINER` and `not healthy: CONTAINER: REASON`.
 # Before a program decides on an update, a service that has just started gets a few seconds.
 report_health() {
@@ -133,6 +138,10 @@ report_health() {
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
         service_problem "$name" "$WHY"
+        if [ "$ACTION" = status ] && ! is_process "$name" && docker_can_be_started; then
+            advise_on service "$name" 'To start Docker and the containers, run there' \
+                "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
+        fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
@@ -177,8 +186,8 @@ process_is_well() { # PROCESS
 
 why_held_back() { # SERVICE
     local remedy='Restore the data and deploy'
-    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
-    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
+    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`$(operator_command restore "$1")\`"; fi
+    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: $(operator_command deploy "--leave $1")"
 }
 
 # Fails if a service is held back.

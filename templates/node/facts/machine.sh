@@ -1,8 +1,7 @@
 # --- the machine -----------------------------------------------------------------------------------------------------
 # Owns the facts that tell this machine from others, whatever its name and address are.
 
-# Clones can share the first file, and some machines lack the second. machine-id(5) asks programs not to publish the id itself.
-MACHINE_ID=/etc/machine-id
+# Clones can share MACHINE_ID, and some machines lack this file. machine-id(5) asks programs not to publish the id itself.
 PRODUCT_ID=/sys/class/dmi/id/product_uuid
 
 report_machine() {

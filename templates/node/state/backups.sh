@@ -99,7 +99,21 @@ forget_last_dump() { # SERVICE
     change rm -rf "$path/used"
 }
 
-record_terms() { put_setting "$BACKUPS/$1/terms" "$2"; } # SERVICE TERMS
+# backup.sh compares the storage with the present term, and writes `current` or `behind` into a file for the service.
+COMPARISONS=/run/rancher-gen-backups
+
+has_later_backups() { file_has_line "$COMPARISONS/$1" behind; } # SERVICE
+
+is_known_to_be_current() { file_has_line "$COMPARISONS/$1" current; } # SERVICE
+
+# Sets FILE_TEXT to the tag `made-by` of the last backup that this machine remembers.
+read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
+
+record_terms() { # SERVICE TERMS
+    if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
+    write_file "$BACKUPS/$1/terms" "$2"
+    remove_file "$COMPARISONS/$1"
+}
 
 record_migration() { write_file "$BACKUPS/$1/migrated" "$HOLDER"; } # SERVICE
 

@@ -2,6 +2,7 @@
 # Owns the questions about mounts, and about the contents of a folder.
 
 FSTAB=/etc/fstab
+MOUNT_UNITS=/etc/systemd/system
 
 # Folders do not count, because Docker creates them for the mounts inside a mount.
 is_empty() { # PATH
@@ -10,17 +11,42 @@ is_empty() { # PATH
     found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
 }
 
-# Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
-missing_mount_of() { # PATH
-    local path source target options
-    if [ -z "$1" ] || [ ! -e "$FSTAB" ]; then return 1; fi
-    path=$(readlink -m "$1")
+# Succeeds if a folder has a file that was written after some time, and was copied here later with its times.
+# A service that starts anew writes its files after their birth, and the files of an image have whole seconds.
+has_copied_files() { # PATH SECONDS since 1970
+    find -H "$1" -type f -newermt "@$2" -print0 2>/dev/null | TZ=UTC xargs -0r stat -c '%y|%w' 2>/dev/null |
+        awk -F'|' '$1 !~ /\.000000000/ && $2 ~ /^[0-9]/ && $1 < $2 { found = 1 } found || NR == 1000 { exit } END { exit !found }'
+}
+
+# The mount points that a boot should fill, a line each.
+mount_points_of_fstab() {
+    local source target options
+    if [ ! -e "$FSTAB" ]; then return; fi
     while read -r source target _ options _ || [ -n "$source" ]; do
-        target=${target//\\040/ } target=${target%/}
-        if [[ $source == '#'* || $target != /* || ,$options, == *,noauto,* || $path/ != "$target"/* ]]; then continue; fi
-        if ! mountpoint -q "$target"; then echo "$target" && return; fi
+        target=${target//\\040/ }
+        if [[ $source != '#'* && ,$options, != *,noauto,* ]]; then echo "${target%/}"; fi
     done <"$FSTAB"
+}
+
+# Only an enabled unit has a link in such a folder.
+mount_points_of_units() {
+    sed -n 's|/*[[:space:]]*$||; s|^[[:space:]]*Where[[:space:]]*=[[:space:]]*||p' "$MOUNT_UNITS"/*.{wants,requires}/*.{mount,automount} 2>/dev/null
+}
+
+# Prints such a mount point that contains a path, and fails unless nothing is mounted there. If that is unknown, the data waits too.
+missing_mount_of() { # PATH
+    local path target
+    if [ -z "$1" ]; then return 1; fi
+    path=$(readlink -m "$1")
+    while IFS= read -r target; do
+        if [[ $target == /* && $path/ == "$target"/* ]] && ! mountpoint -q "$target"; then echo "$target" && return; fi
+    done < <(mount_points_of_fstab; mount_points_of_units)
     return 1
+}
+
+# `mount` reads only fstab, and systemctl finds the unit of a path.
+command_to_mount() { # MOUNT-POINT
+    if has_line "$(mount_points_of_fstab)" "$1"; then printf 'mount %q' "$1"; else printf 'systemctl start %q' "$1"; fi
 }
 
 # It needs no answer from Docker.

@@ -97,7 +97,8 @@ fn text_in_any_script_stays_whole() {
 #[test]
 fn a_broken_promise_ends_with_its_command() {
     let (watchers, hook) = cluster(2);
-    let timer = "fails 2 job@a timer 'it is stopped. No backups. Run there: systemctl start job@a.timer'";
+    let timer = r"fails 2 job@a timer 'it is stopped. No backups. Run there: systemctl start job@a.timer'
+        printf 'advice\ttimer\tjob@a\trepairs\tsystemctl start job@a.timer\n' >>world/lines-2";
     let skipped = r"printf 'deployment\t%s\n' 4 >world/lines-1; printf 'deployment\t%s\n' 3 >world/lines-2";
     assert_eq!(watchers.run(&format!("{timer}; pass 4; {skipped}; pass 4")), "");
     let texts = hook.texts();
@@ -131,4 +132,14 @@ fn a_test_names_each_part_that_fails() {
             "the webhook answers with status 404. Check the secret HOOK {beat} it cannot reach n-2 on port 9909 1"
         )
     );
+}
+
+#[test]
+fn the_next_command_discards_nothing() {
+    let (watchers, hook) = cluster(2);
+    let gone = r"fails 2 db data 'it is gone. Start empty: rancher-gen deploy FILE --leave db'
+        printf 'advice\tdata\tdb\tdiscards\trancher-gen deploy FILE --leave db\n' >>world/lines-2";
+    assert_eq!(watchers.run(&format!("{gone}; pass 4")), "");
+    assert_says(&hook.texts()[0], "--leave db Next: rancher-gen status FILE");
+    assert_eq!(hook.messages()[0]["alerts"][0]["effect"], "discards");
 }

@@ -63,6 +63,17 @@ fn the_own_backups_come_first_in_the_order_of_their_making() {
             ("with 'a:5:- a:4:-'; next_maker \"$(list_backups)\"", "a:5:1:…"),
             ("with 'a:1:-'; refuse_after_takeover \"$(list_backups)\"", "backup.sh: n-2 has taken db over…"),
             ("with 'a:4:-'; refuse_after_takeover \"$(list_backups)\"", ""),
+            (
+                r#"record_maker a:4:1:n-2:m; refuse_after_takeover "$(list_backups)"; cat comparisons/db"#,
+                "current",
+            ),
+            // The disk has gone back to the time before the last backup.
+            (
+                r#"node_name() { echo n-2; }; record_maker a:1:9:n-2:m; (refuse_after_takeover "$(list_backups)"); cat comparisons/db"#,
+                "backup.sh: db has backups that are later than its data…rancher-gen deploy FILE\nbehind",
+            ),
+            (r#"with 'a:5:- a:4:0'; refuse_after_takeover "$(list_backups)""#, ""),
+            (r#"with 'a:4:-'; record_maker a:1:9:n-2:clone; refuse_after_takeover "$(list_backups)""#, ""),
             ("with 'a:4:-'; report_jump 1 \"$(list_backups)\"", "warning: the clock has jumped…"),
             ("with 'a:4:-'; report_jump 2 \"$(list_backups)\"", ""),
         ],
@@ -102,7 +113,7 @@ fn restic_gets_its_options_and_its_messages_are_plain() {
 #[track_caller]
 fn check(setup: &str, table: &[(&str, &str)]) {
     let start = format!(
-        "cd {}; . backup/backup.sh; cd ~; HERE=~ SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
+        "cd {}; . backup/backup.sh; cd ~; HERE=~ COMPARISONS=~/comparisons SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
         mkdir -p work a/data b/data",
         top().join("templates").display()
     );
@@ -269,6 +280,20 @@ fn the_notes_of_a_restore_keep_their_lines_and_an_old_restic_is_refused() {
                 "install.sh: backups need restic 0.14 or later, and this is 0.12.1…",
             ),
             ("mkdir -p $ETC/backups; ACTION=inspect number=0.12.1 restic_is_usable", "note: backups need…"),
+        ],
+    );
+}
+
+#[test]
+fn only_a_repository_that_does_not_exist_counts_as_empty() {
+    Node::new().check(
+        r#"judge() { lacks_repository "Fatal: unable to open config file: $1" && echo empty; }"#,
+        &[
+            ("judge 'Lstat: file does not exist'", "empty"),
+            ("judge 'stat /srv/db/config: no such file or directory'", "empty"),
+            ("judge 'Stat: The specified key does not exist.'", "empty"),
+            ("judge 'Stat: The Access Key Id you provided does not exist in our records.'", ""),
+            ("judge 'Stat: Access Denied.'", ""),
         ],
     );
 }

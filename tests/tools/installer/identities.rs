@@ -123,7 +123,7 @@ fn expected_data_holds_its_services_back() {
             ("pass; data_missing_for migrate", "db web / cache new\ndb"),
             (
                 "report_health || echo fails",
-                "not healthy: db: …rancher-gen deploy --leave db\nnot healthy: web: …fails",
+                "not healthy: db: …rancher-gen deploy FILE --leave db\nnot healthy: web: …fails",
             ),
             ("mkdir db; touch db/rows; waits_for_data; rm db/rows", ""),
             ("LEFT=' db'; pass; report_health", "/ db cache new"),

@@ -23,6 +23,10 @@ fn a_folder_is_the_recorded_one_or_a_problem() {
             ("judge member", ""),
             ("printf '#a ~/disk\nb ~/disk ext4 noauto\nc ~/dis ext4 nofail\n' >$FSTAB; judge mount", ""),
             ("printf 'a ~/disk/ ext4 nofail' >$FSTAB; judge mount", "…is not mounted…run there: mount ~/disk"),
+            (
+                "mkdir -p $UNITS/a.target.wants; echo Where=~/disk >$UNITS/a.target.wants/a.mount; FSTAB=none judge mount",
+                "…is not mounted…run there: systemctl start ~/disk",
+            ),
             // The files below a missing disk never become the data.
             ("record_identities; is_lost ~/disk/db && echo lost", "lost"),
             ("rm -r disk; mv real disk; judge own", ""),
@@ -32,6 +36,48 @@ fn a_folder_is_the_recorded_one_or_a_problem() {
                 r#"real=$(identity_of disk); stat() { command stat "${@/.9W/W}"; }; [ "$(identity_of disk)" = "$real" ] || echo differs"#,
                 "",
             ),
+        ],
+    );
+}
+
+#[test]
+fn a_copy_is_the_data_and_a_folder_without_files_has_nothing_to_lose() {
+    let node = Node::new();
+    node.write("data", "web\t~/disk/uploads\nweb\t~/disk/exports\n");
+    node.write("etc/rancher-gen/guard.sh", "");
+    node.write("etc/rancher-gen/backups/web/backup.conf", "");
+    // The kernel's clock for files advances in steps.
+    let setup = r#"ENGINE=none
+        states() { echo $(for name in uploads exports; do state_of_data ~/disk/$name ~/disk/$name; done); }
+        copy() { rm -rf disk; sleep 0.05; cp "$1" real disk; }
+        advice() { check_data; cut -f3,4 <<<"$ADVICE_LINES" | xargs; }"#;
+    node.check(
+        setup,
+        &[
+            ("mkdir -p disk/{uploads,exports}; sleep 0.05; touch disk/uploads/1; record_data; record_identities; states", "recorded recorded"),
+            ("mv disk real; states; advice", "empty copied\nweb repairs"),
+            ("copy -a; states; advice", "copied copied"),
+            ("copy -r; states", "replaced copied"),
+            // Docker has filled a new volume from an image.
+            ("sleep 2; copy -r; touch -d @$(($(date +%s) - 1)) disk/uploads/1; states", "replaced copied"),
+            ("copy -a; touch disk/exports/1; accept_files ~/disk/exports ~/disk/exports; states", "copied recorded"),
+            ("rm -r disk/exports; states; advice", "copied empty\nweb discards"),
+            ("rm -r disk; advice", "web repairs web:~/disk/exports repairs"),
+        ],
+    );
+}
+
+#[test]
+fn a_machine_with_another_address_or_id_can_be_a_copy() {
+    Node::new().check(
+        &format!("{SHOW}\nip() {{ echo \"$HAS\"; }}; judge() {{ check_machine; show; }}; HAS=yes"),
+        &[
+            ("HAS='' judge", ""),
+            ("echo 1 >$MACHINE_ID; record_machine; judge", ""),
+            ("HAS='' judge", "problem|machine|-|this machine lacks the address 10.0.0.1…"),
+            ("ip() { false; }; judge", ""),
+            ("echo 2 >$MACHINE_ID; judge", "problem|machine|-|this machine has another machine-id…"),
+            ("HAS=''; record_machine; judge", ""),
         ],
     );
 }

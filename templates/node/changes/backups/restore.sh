@@ -22,15 +22,53 @@ notes_in() {
     done
 }
 
-list_backups() { # SERVICE
-    local told time id data bytes cluster term number node machine fields
+# Fails if restic is missing in a dry run. The user has not confirmed the plan yet, so no other package is installed.
+provide_restic() {
     if ! command -v restic >/dev/null; then
-        if [ -n "$DRY" ]; then report pull true && return; fi
-        install_packages
+        if [ -n "$DRY" ]; then report pull true && return 1; fi
+        install_packages restic
     fi
     restic_is_usable
+    return 0
+}
+
+list_backups() { # SERVICE
+    local told
+    provide_restic || return 0
     told=$(run_with_secrets env "OTHER_STORAGE=$(other_storage)" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) ||
         die "$(why_not_listed "$1" "$(printf %s "$told" | without_secrets)")"
+    report_backups "$1" "$told"
+}
+
+# restic tries a silent server for up to a quarter of an hour, and a deployment waits meanwhile.
+SEARCH_SECONDS=60
+
+# Like `list_backups`, for a deployment. A repository that does not exist yet has no backups, and any other failure is only reported.
+search_backups() { # SERVICE
+    local told repository
+    provide_restic || return 0
+    told=$(run_with_secrets timeout "$SEARCH_SECONDS" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null)
+    case $? in
+    0) report_backups "$1" "$told" && return ;;
+    124) told="it has not answered within $SEARCH_SECONDS s" ;;
+    esac
+    repository=$(backup_setting "$HERE" "$1" REPOSITORY)
+    if [[ $repository == /* ]] && missing_mount_of "$repository" >/dev/null; then
+        told="$(missing_mount_of "$repository") is not mounted"
+    elif lacks_repository "$told"; then
+        return
+    fi
+    report_string unreadable "$(printf %s "$told" | without_secrets | grep -v '^Is there a repository' | head -n 3)"
+}
+
+# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
+lacks_repository() { # MESSAGES of restic
+    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
+    [[ $1 =~ $pattern ]]
+}
+
+report_backups() { # SERVICE LIST
+    local time id data bytes cluster term number node machine fields
     while read -r time id data bytes _ _ cluster term number node machine _; do
         fields="\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes"
         if is_ahead "$time"; then fields+=',"is-ahead":true'; fi
@@ -38,7 +76,10 @@ list_backups() { # SERVICE
             fields+=",\"cluster\":$(json "$cluster"),\"term\":$term,\"number\":$number,\"node\":$(json "$node"),\"machine\":$(json "$machine")"
         fi
         report_item snapshots "{$fields}"
-    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
+    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$2")
+    # It is read after the list, so that a backup that has just ended does not look forgotten.
+    read_last_maker "$1"
+    if [ -n "$FILE_TEXT" ]; then report_string last-maker "$FILE_TEXT"; fi
 }
 
 why_not_listed() { # SERVICE MESSAGES

@@ -37,7 +37,7 @@ refuse_old_data() { # [SERVICE]: only this one
         problems+=$'\n'"  the data of $service in $(place_of "$folder") $state. To start on it anyway, add: --leave $service"
     done < <(starting_data)
     [ -z "$problems" ] || die "no service was changed, because $NODE does not have the newest data:$problems
-To bring the newest data here, use \`rancher-gen deploy --move\`"
+To bring the newest data here, use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
 # Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
@@ -51,7 +51,7 @@ refuse_moved_data() { # the folders and volumes of the old containers, on standa
         problems+=$'\n'"  the data in $(place_of "$folder") has moved to another node. To start on the old data anyway, add: --leave $service"
     done < <(sort -u)
     [ -z "$problems" ] || die "nothing was changed, because the old containers would not have the newest data:$problems
-To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy --move\`"
+To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
 # An update can stop between the old node of a service and its new one. The next update finds the data in this record.

@@ -3,13 +3,19 @@
 
 # An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
 record_identities() {
-    local folder path identity lines=''
-    if ! has_used_data && ! has_left_data; then write_identities '' && return; fi
+    local folder path identity lines='' without_files=''
+    if ! has_used_data && ! has_left_data; then write_folders_without_files '' && write_identities '' && return; fi
     while IFS= read -r folder; do
         identity=$(recorded_identity "$folder")
-        if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
+        if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then
+            identity=$(identity_of "$path")
+            if [ -n "$identity" ] && is_empty "$path"; then without_files+=${without_files:+$'\n'}$folder; fi
+        fi
         if [ -n "$identity" ]; then lines+=${lines:+$'\n'}$identity$TAB$folder; fi
     done < <(claimed_folders)
+    # Only the guard would notice the first file.
+    if [ ! -e "$ETC/guard.sh" ]; then without_files=''; fi
+    write_folders_without_files "$without_files"
     write_identities "$lines"
 }
 

@@ -80,11 +80,11 @@ restic_is_usable() {
 }
 
 # Packages that are there stay as they are, whatever their version.
-install_packages() {
+install_packages() { # [PACKAGE]: only this one
     local names target told failed='' absent=()
     finish_packages
     lacks_packages || return 0
-    names=$MISSING_PACKAGES
+    names=${1-$MISSING_PACKAGES}
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||
