@@ -56,7 +56,7 @@ fn layout<const N: usize>(
             }
             continue;
         };
-        for (position, part) in wrapped(last, room).split('\n').enumerate() {
+        for (position, part) in wrapped_before_command(last, room).split('\n').enumerate() {
             if position > 0 {
                 line = " ".repeat(indent);
             }
@@ -76,6 +76,29 @@ pub fn note(text: &str) -> String {
 
 /// Wraps `text` to 80 columns after `lead`, with a hanging indent and a final newline.
 pub fn paragraph(lead: &str, text: &str) -> String {
-    let lines = wrapped(text, WIDTH - lead.len());
+    let lines = wrapped_before_command(text, WIDTH - lead.len());
     format!("{lead}{}\n", lines.replace('\n', &format!("\n{}", " ".repeat(lead.len()))))
+}
+
+/// A command at the end of a text stays in one line, so that it can be pasted.
+fn wrapped_before_command(text: &str, width: usize) -> String {
+    let lines = wrapped(text, width);
+    let Some((purpose, command)) = text.rsplit_once(": ") else { return lines };
+    let is_command = command.starts_with("rancher-gen ") || purpose.ends_with("run there");
+    if !is_command || lines.ends_with(command) || command.contains(". ") {
+        return lines;
+    }
+    format!("{}\n{command}", wrapped(&format!("{purpose}:"), width))
+}
+
+#[test]
+fn a_command_is_never_wrapped() {
+    for (text, expected) in [
+        ("Try: rancher-gen status FILE", "Try:\nrancher-gen status FILE"),
+        ("Then run there: mount /srv/data", "Then run there:\nmount /srv/data"),
+        ("run there: ls", "run there: ls"),
+        ("the cause: a disk is nearly full", "the cause: a disk is\nnearly full"),
+    ] {
+        assert_eq!(wrapped_before_command(text, 22), expected);
+    }
 }

@@ -1,8 +1,8 @@
 //! `rancher-gen status`.
 
 use rancher_gen::deploy::{
-    Absence, BackupAges, Certificate, Cluster, InstanceStatus, JobResult, Status, UnreportedInstance,
-    build_name, split_image,
+    Absence, Advice, AdviceEffect, AdvisedAction, BackupAges, Certificate, Cluster, InstanceStatus,
+    JobResult, Status, UnreportedInstance, build_name, split_image,
 };
 use rancher_gen::exit::Exit;
 use rancher_gen::output::map::{Health, Live};
@@ -127,7 +127,25 @@ fn human(status: &Status) -> String {
         text += problem;
         text += "\n";
     }
-    text + &summary(status)
+    text + &next_steps(status) + &summary(status)
+}
+
+/// Returns the next command, and the decisions that no problem has named.
+fn next_steps(status: &Status) -> String {
+    let Some((next, further)) = status.advice.split_first() else { return String::new() };
+    let mut lines = vec![match &next.action {
+        AdvisedAction::Run(command) => format!("next: {command}\n"),
+        AdvisedAction::RunOnNode { node, command, .. } => format!("next, on {node}: {command}\n"),
+        _ => format!("next: {next}\n"),
+    }];
+    for decision in
+        further.iter().filter(|advice| advice.effect == AdviceEffect::Discards).map(Advice::to_string)
+    {
+        if !status.problems.iter().any(|problem| problem.ends_with(&decision)) {
+            lines.push(format!("your decision: {decision}\n"));
+        }
+    }
+    lines.concat()
 }
 
 fn instances_table(status: &Status) -> String {

@@ -57,7 +57,7 @@ pub use crate::remote::Access;
 pub use crate::remote::protocol::{acme::CertificateState, backups::BackupAges};
 pub use cluster::{Cluster, JobOutput};
 pub use history::{Deployment, DeploymentResult, Version};
-pub use refusal::{Consent, Obstacle, Refusal};
+pub use refusal::{Advice, AdviceEffect, AdvisedAction, Consent, Obstacle, Refusal};
 pub use report::{Backup, Certificate, End, Event, Interruption, Plan, Report, State, Task};
 pub use request::{Maintenance, Operation, Options, Reboot, Source};
 pub use rollback::Earlier;

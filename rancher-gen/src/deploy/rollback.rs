@@ -65,6 +65,14 @@ impl Earlier {
         sources: Option<&dyn Sources>,
         templates: &Arc<Templates>,
     ) -> Result<Self, Error> {
+        // The recorded versions name the addresses of the original.
+        if let Some(moved) = machines.iter().find(|machine| machine.former_address().is_some()) {
+            let problem = format!(
+                "{} was installed with another address, so a rollback would change the machine there",
+                moved.host.name
+            );
+            return Err(Error::said(Exit::No, problem).and("to use this machine: rancher-gen deploy FILE"));
+        }
         let installed = machines.iter().filter(|machine| machine.state.installed);
         let record = match number {
             Some(number) => history.version_of(number),
@@ -84,6 +92,9 @@ impl Earlier {
         let refuse = |reason: &str| Err(Error::said(Exit::No, reason));
         if outcome.was_taken_over {
             return refuse("another deployment has taken the lock over");
+        }
+        if survey.left_cluster.is_some() {
+            return refuse("the earlier version is that of the original machines");
         }
         if schedule.is_final {
             return refuse("a rollback undoes neither new data nor such a change of Kubernetes");

@@ -94,7 +94,7 @@ pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
         }
         Ok(starts)
     })?;
-    run.finish_with(&report, |report: &Report, file, seconds| match (report.result, &work) {
+    run.finish_with(&report, |report: &Report, seconds| match (report.result, &work) {
         (End::Refused, _) if !report.errors.is_empty() => {
             error(&format!("{name} cannot start, and nothing was changed"), &report.errors, "")
         }
@@ -108,6 +108,6 @@ pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
         }
         (End::Unchanged, Maintenance::Uninstall) => "nothing to do: nothing is installed\n".to_owned(),
         (End::Unchanged, _) => "nothing to do\n".to_owned(),
-        _ => summary(Kind::Deployment, report, file, seconds),
+        _ => summary(Kind::Deployment, report, seconds),
     })
 }

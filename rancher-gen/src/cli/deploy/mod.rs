@@ -51,6 +51,7 @@ pub(super) fn operate_with(
         leave,
         pull,
         rollback_on_failure,
+        retire: Vec::new(),
         at_once: 1,
         mode,
         open_firewalls,
@@ -178,7 +179,11 @@ fn name_restore(run: &mut Run<'_>, options: &Options, environment: Option<&str>)
     if options.restore.is_empty() {
         return;
     }
-    run.kind = if options.source == deploy::Source::LastDump { Kind::Upgrade } else { Kind::Restore };
+    run.kind = match options.source {
+        deploy::Source::LastDump => Kind::Upgrade,
+        deploy::Source::SetAside => Kind::Undo,
+        _ => Kind::Restore,
+    };
     if let (deploy::Source::Environment(from), Some(to)) = (&options.source, environment) {
         run.question =
             format!("Replace the data of {} in {to} with the data from {from}?", listed(&options.restore));

@@ -1,5 +1,6 @@
 //! The options of `deploy` and `rollback`.
 
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -49,9 +50,12 @@ pub(in crate::cli) struct Args {
     /// with the new one, and keep the old files. It needs `backup`
     #[arg(long, value_name = "SERVICE", value_delimiter = ',', conflicts_with = "rollback_on_failure")]
     pub(super) upgrade: Vec<String>,
-    /// Start the service although its data is gone, or is not copied or converted
+    /// Start the service although its data is gone, is not copied or converted, or is only in its backups
     #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
     pub(super) leave: Vec<String>,
+    /// Uninstall the machine with this address, because a copy of it takes its place. Its data stays there
+    #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with = "rollback_on_failure")]
+    pub(super) retire: Vec<Ipv4Addr>,
     /// Fetch the tag of the service's image again, and deploy that build if the tag has moved. With `build`, fetch the
     /// base images, and build although the source is unchanged
     #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
@@ -66,7 +70,7 @@ pub(in crate::cli) struct Args {
     #[arg(long, value_parser = ["managed", "static"])]
     pub(super) mode: Option<String>,
     /// Only let the firewalls of the running nodes also allow the traffic of the file, before a `terraform apply`
-    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "pull", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"])]
+    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "retire", "pull", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"])]
     pub(super) open_firewalls: bool,
     #[command(flatten)]
     pub(super) common: CommonArgs,
@@ -138,6 +142,7 @@ impl Args {
         if !self.upgrade.is_empty() {
             (options.restore, options.source) = (self.upgrade.clone(), Source::LastDump);
         }
+        options.retire.clone_from(&self.retire);
         options.rollback_on_failure = self.rollback_on_failure;
         options.repository =
             self.common.input.file().and_then(Path::parent).map(|folder| Path::new(".").join(folder));

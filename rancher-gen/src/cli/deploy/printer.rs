@@ -10,6 +10,7 @@ use rancher_topology::Topology;
 
 use super::options::CommonArgs;
 use super::terminal;
+use crate::cli::advice::same_command;
 use crate::cli::remote::locked;
 use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
@@ -34,6 +35,7 @@ pub(in crate::cli) enum Kind {
     Deployment,
     Rollback,
     Restore,
+    Undo,
     Upgrade,
 }
 
@@ -42,7 +44,7 @@ impl Kind {
         match self {
             Self::Deployment => "the deployment",
             Self::Rollback => "the rollback",
-            Self::Restore => "the restore",
+            Self::Restore | Self::Undo => "the restore",
             Self::Upgrade => "the upgrade",
         }
     }
@@ -84,28 +86,23 @@ impl<'a> Run<'a> {
         let starts = self.args.yes || !plan.changes_nodes() || terminal::confirm(&self.question)?;
         locked(&self.printer).start += asked.elapsed();
         if starts {
-            terminal::on_interruption(interrupted(
-                self.kind,
-                &self.args.input.words(),
-                self.cluster.lease(),
-                moves_data,
-            ));
+            terminal::on_interruption(interrupted(self.kind, self.cluster.lease(), moves_data));
         }
         Ok(starts)
     }
 
     pub(in crate::cli) fn finish(&self, report: &Report) -> Result<Exit, Failure> {
-        self.finish_with(report, |report, file, seconds| summary(self.kind, report, file, seconds))
+        self.finish_with(report, |report, seconds| summary(self.kind, report, seconds))
     }
 
-    /// `summary` gets the report, the words for the file, and the seconds.
+    /// `summary` gets the report and the seconds.
     pub(super) fn finish_with(
         &self,
         report: &Report,
-        summary: impl Fn(&Report, &str, u64) -> String,
+        summary: impl Fn(&Report, u64) -> String,
     ) -> Result<Exit, Failure> {
         let printer = locked(&self.printer);
-        let summary = summary(report, &self.args.input.words(), printer.start.elapsed().as_secs());
+        let summary = summary(report, printer.start.elapsed().as_secs());
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
             printer.line(&format!("{gap}{}", Certificate::tables(&report.certificates)));
@@ -173,9 +170,9 @@ impl Printer {
 }
 
 /// Returns the advice after Ctrl-C. `lease` is the lifetime of the locks in seconds.
-fn interrupted(kind: Kind, file: &str, lease: u64, moves: bool) -> String {
+fn interrupted(kind: Kind, lease: u64, moves: bool) -> String {
     let stopped = match kind {
-        Kind::Restore | Kind::Upgrade => {
+        Kind::Restore | Kind::Undo | Kind::Upgrade => {
             "\n  The clients, the jobs and the backups can be stopped now, and stay so until it is finished."
         }
         _ if moves => {
@@ -185,15 +182,17 @@ fn interrupted(kind: Kind, file: &str, lease: u64, moves: bool) -> String {
     };
     format!(
         "{} is unfinished, and a node can still be working on its step{stopped}
-  Run the same command again: it finishes the rest. On another machine, wait up to {lease} s for the locks.
-  To see what runs now: rancher-gen status {file}",
-        kind.name()
+  To see what runs now: rancher-gen status FILE
+  On another machine, wait up to {lease} s for the locks.
+  Run the same command again to finish the rest: {}",
+        kind.name(),
+        same_command()
     )
 }
 
 const DRY_RUN: &str = "this is a dry run, so nothing was changed\n";
 
-pub(super) fn summary(kind: Kind, report: &Report, file: &str, seconds: u64) -> String {
+pub(super) fn summary(kind: Kind, report: &Report, seconds: u64) -> String {
     let removed = match &report.removed_images[..] {
         [] => String::new(),
         images => format!("removed old images: {}\n", listed(images)),
@@ -227,7 +226,7 @@ pub(super) fn summary(kind: Kind, report: &Report, file: &str, seconds: u64) -> 
             error(
                 "the deployment has failed, and was only partly rolled back",
                 &[silent, lasting(report)],
-                &format!("When all nodes answer again, run: rancher-gen rollback {file}"),
+                "When all nodes answer again, run: rancher-gen rollback FILE",
             )
         }
         (_, Some(rollback)) if rollback.is_success() => {
@@ -236,47 +235,50 @@ pub(super) fn summary(kind: Kind, report: &Report, file: &str, seconds: u64) -> 
         }
         (_, Some(rollback)) => {
             let advice = format!(
-                "{}To see what runs now: rancher-gen status {file}\nTo try the rollback again: rancher-gen rollback {file}",
+                "{}To see what runs now: rancher-gen status FILE\nTo try the rollback again: rancher-gen rollback FILE",
                 lasting(report)
             );
             error("the deployment has failed, and so has its rollback", &rollback.errors, &advice)
         }
-        (_, None) if matches!(kind, Kind::Restore | Kind::Upgrade) => {
+        (_, None) if matches!(kind, Kind::Restore | Kind::Undo | Kind::Upgrade) => {
             let advice = format!(
-                "Correct the cause, and run the same command again.\n{}",
-                retreat(kind, report, file)
+                "Correct the cause, and run the same command again: {}\n{}",
+                same_command(),
+                retreat(kind, report)
             );
             error(&format!("{} has stopped", kind.name()), &report.errors, &advice)
         }
         (_, None) => {
             let again = "Correct the cause, and run the same command again: it finishes the rest.";
-            let back = format!(
-                "\nTo go back to the last version that was healthy everywhere: rancher-gen rollback {file}"
-            );
+            let back =
+                "\nTo go back to the last version that was healthy everywhere: rancher-gen rollback FILE";
             error(
                 &format!("{} has stopped", kind.name()),
                 &report.errors,
-                &format!("{again}{}", if report.can_roll_back { &back } else { "" }),
+                &format!("{again}{}", if report.can_roll_back { back } else { "" }),
             )
         }
     }
 }
 
 /// Returns the way to give a restore or an upgrade up. `deploy` would install the new database, or a release that was rolled back.
-fn retreat(kind: Kind, report: &Report, file: &str) -> String {
+fn retreat(kind: Kind, report: &Report) -> String {
     match (kind, report.plan.last_rollback) {
         // In a new cluster nothing was stopped, and `deploy` would start an empty database.
         _ if report.plan.last_deployment.is_none() => String::new(),
-        (Kind::Upgrade, _) => format!(
-            "While the data is unchanged, this starts the old version again: rancher-gen rollback {file}"
-        ),
+        // The files can be of either version.
+        (Kind::Undo, _) => "To see what runs now: rancher-gen status FILE".to_owned(),
+        (Kind::Upgrade, _) => {
+            "While the data is unchanged, this starts the old version again: rancher-gen rollback FILE"
+                .to_owned()
+        }
         (_, Some(number)) => {
             format!(
-                "To start any stopped services on the data that they have now: rancher-gen rollback {file} --to {number}"
+                "To start any stopped services on the data that they have now: rancher-gen rollback FILE --to {number}"
             )
         }
         (_, None) => {
-            format!("To start any stopped services on the data that they have now: rancher-gen deploy {file}")
+            "To start any stopped services on the data that they have now: rancher-gen deploy FILE".to_owned()
         }
     }
 }

@@ -132,7 +132,7 @@ impl Session<'_> {
         let uses_sources =
             kind != NodesKind::Simulated && request.installs_version() && !request.is_rollback();
         let will_be_refused = survey.members().any(|(_, machine)| machine.problem.is_some())
-            || !identity::obstacles(&survey.machines, options).is_empty();
+            || !identity::obstacles(survey, options).is_empty();
         if !uses_sources || will_be_refused {
             return Vec::new();
         }

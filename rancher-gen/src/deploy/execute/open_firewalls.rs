@@ -28,7 +28,7 @@ pub(in crate::deploy) fn open(
     let nodes = Announced::new(&installer, notice);
     let machines = claim_machines(&nodes, version, options);
     let mut problems: Vec<String> =
-        identity::obstacles(&machines, options).iter().map(ToString::to_string).collect();
+        identity::other_clusters(&machines, options).iter().map(ToString::to_string).collect();
     problems.extend(failed_claims(connection, &machines));
 
     let mut held = Vec::new();

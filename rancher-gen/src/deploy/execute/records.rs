@@ -9,7 +9,7 @@ use rancher_topology::topology::NodeId;
 use crate::deploy::builds;
 use crate::deploy::history::{Build, DeploymentResult, History, Place, Record, Version, origin, short};
 use crate::deploy::plan::Schedule;
-use crate::deploy::request::{Options, Request};
+use crate::deploy::request::{Options, Request, Source};
 use crate::deploy::step::Stage;
 use crate::deploy::survey::{Machine, Survey, folders};
 use crate::environment::load_earlier;
@@ -51,6 +51,11 @@ impl<'a> Records<'a> {
     ) -> Self {
         let mut history = survey.history.clone();
         history.cluster.get_or_insert_with(random_id);
+        // The new serial also brings these terms to the nodes of a deployment without steps.
+        for service in survey.backups.keys().filter(|service| !survey.later_backups(service).is_empty()) {
+            history.backup_terms.insert(service.clone(), survey.backup_terms(service));
+            history.serial = survey.unused_term();
+        }
         if !history.is_unfinished
             && let Some(newest) = history.versions.first_mut()
             && newest.builds.is_empty()
@@ -98,6 +103,11 @@ impl<'a> Records<'a> {
         let rollback_to = if self.request.is_rollback() { Some(&self.version.record) } else { None };
         self.history = self.history.started(rollback_to);
         self.add_deployment(builds);
+        self.history.last_options = self.options.words_to_repeat();
+        self.history.last_dump = match &self.options.source {
+            Source::File(path) => Some(path.display().to_string()),
+            _ => None,
+        };
         self.history.unfilled = self.unfilled_places();
         self.start_backup_terms(schedule);
 

@@ -53,6 +53,12 @@ pub(super) struct History {
     /// The owners of the backups, by the name of the service.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) backup_terms: BTreeMap<String, Terms>,
+    /// The options that finish the last deployment, so that a colleague gets the whole command.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) last_options: Vec<String>,
+    /// The file of the last deployment, if that was `restore --from-file`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) last_dump: Option<String>,
 }
 
 /// A deployment or a rollback whose steps have started. `Display` prints one line about it.
@@ -159,6 +165,18 @@ impl History {
             self.deployments.insert(0, Deployment { number, result, version: Some(number), ..deployment });
         }
         self
+    }
+
+    /// Returns the history for copies that leave this cluster. Its versions name the original machines, so no rollback may reach them.
+    pub(super) fn for_copies(self) -> Self {
+        let mut history = Self { cluster: None, versions: Vec::new(), others: Vec::new(), ..self };
+        for deployment in &mut history.deployments {
+            deployment.version = None;
+        }
+        for terms in history.backup_terms.values_mut() {
+            terms.forget_those_without_cluster();
+        }
+        history
     }
 
     pub(super) fn deployment(&self, number: u64) -> Option<&Deployment> {

@@ -22,6 +22,9 @@ struct Term {
     number: u64,
     /// The number of its last backup, if that is known. A removed node can make further ones.
     last_backup: Option<u64>,
+    /// True if it began with data that was older than some backups.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    follows_reset: bool,
 }
 
 /// The way in which a service gets its data in a deployment.
@@ -46,6 +49,10 @@ pub(in crate::deploy) enum Handover {
 }
 
 impl Term {
+    const fn open(cluster: Option<String>, number: u64) -> Self {
+        Self { cluster, number, last_backup: None, follows_reset: false }
+    }
+
     fn is_of(&self, snapshot: &Snapshot) -> bool {
         self.cluster.as_deref() == snapshot.maker() && self.number == snapshot.term
     }
@@ -53,7 +60,7 @@ impl Term {
 
 impl Terms {
     pub(in crate::deploy) fn without_cluster() -> Self {
-        Self(vec![Term { cluster: None, number: 0, last_backup: None }])
+        Self(vec![Term::open(None, 0)])
     }
 
     /// Returns the position of a backup's term, if the backup belongs to the present data.
@@ -79,6 +86,46 @@ impl Terms {
         self.0.len() == 1
     }
 
+    /// True if the present cluster has made a backup in a term that the nodes know nothing of.
+    pub(in crate::deploy) fn are_behind(&self, snapshot: &Snapshot) -> bool {
+        self.0.first().is_some_and(|present| {
+            present.cluster.as_deref() == snapshot.maker() && snapshot.term > present.number
+        })
+    }
+
+    /// Begins a term for data that has gone back in time. The `later` backups are no longer its own, so they never expire.
+    pub(in crate::deploy) fn after_reset(mut self, later: &[&Snapshot], number: u64) -> Self {
+        let Some(cluster) = self.0.first().map(|present| present.cluster.clone()) else { return self };
+        for term in &mut self.0 {
+            let numbers =
+                later.iter().filter(|snapshot| term.is_of(snapshot)).map(|snapshot| snapshot.number);
+            if let Some(first) = numbers.min() {
+                term.last_backup = Some(first.saturating_sub(1));
+            }
+        }
+        self.0.insert(0, Term { follows_reset: true, ..Term::open(cluster, number) });
+        self
+    }
+
+    /// Returns the last backup from before a reset, until the first one after that reset has expired.
+    pub(in crate::deploy) fn last_before_reset<'s>(&self, snapshots: &'s [Snapshot]) -> Option<&'s Snapshot> {
+        let present = self.0.first().filter(|present| present.follows_reset)?;
+        let numbers =
+            snapshots.iter().filter(|snapshot| present.is_of(snapshot)).map(|snapshot| snapshot.number);
+        if numbers.min().is_some_and(|oldest| oldest > 1) {
+            return None;
+        }
+        let of_cluster = snapshots.iter().filter(|snapshot| snapshot.maker() == present.cluster.as_deref());
+        of_cluster
+            .filter(|snapshot| !self.owns(snapshot))
+            .max_by_key(|snapshot| (snapshot.term, snapshot.number))
+    }
+
+    /// Such backups expire on any node that owns them, which a copy must not cause.
+    pub(super) fn forget_those_without_cluster(&mut self) {
+        self.0.retain(|term| term.cluster.is_some());
+    }
+
     /// Returns the terms from the start of a deployment on. `number` is new in the cluster, and its highest.
     pub(in crate::deploy) fn started(
         mut self,
@@ -101,7 +148,7 @@ impl Terms {
             Some(Handover::Emptied) => self.0.clear(),
             Some(Handover::Restored { listed: Some(listed), .. }) => self.close(listed),
         }
-        self.0.insert(0, Term { cluster, number, last_backup: None });
+        self.0.insert(0, Term::open(cluster, number));
         self
     }
 
@@ -132,7 +179,7 @@ impl Terms {
         // The present term has no end, so it stays.
         self.0.retain(|term| !term.is_of(chosen));
         let cluster = chosen.maker().map(str::to_owned);
-        self.0.insert(1, Term { cluster, number: chosen.term, last_backup: Some(chosen.number) });
+        self.0.insert(1, Term { last_backup: Some(chosen.number), ..Term::open(cluster, chosen.term) });
     }
 }
 
@@ -140,7 +187,7 @@ impl Terms {
 impl fmt::Display for Terms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut words = Vec::new();
-        for Term { cluster, number, last_backup } in &self.0 {
+        for Term { cluster, number, last_backup, .. } in &self.0 {
             let last_backup = last_backup.map_or_else(|| "-".to_owned(), |last| last.to_string());
             words.push(format!("{}:{number}:{last_backup}", cluster.as_deref().unwrap_or("-")));
         }

@@ -39,5 +39,8 @@ pub(super) fn make(input: PlanInput<'_>) -> Schedule {
         Request::Restart { service } => commands::restart::plan(input, service, &mut schedule),
         Request::Uninstall => commands::uninstall::plan(input, &mut schedule),
     }
+    for obstacle in &mut schedule.plan.obstacles {
+        obstacle.leave_to_deploy(|consent| !input.request.takes(consent));
+    }
     schedule
 }

@@ -1,6 +1,9 @@
 //! The options that accept an obstacle.
 
 use std::fmt;
+use std::net::Ipv4Addr;
+
+use super::AdviceEffect;
 
 /// An option that accepts an obstacle. `Display` prints it as the command takes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +25,22 @@ pub enum Consent {
     Upgrade(String),
     /// [`Options::take_lock`](crate::deploy::Options::take_lock).
     TakeLock,
+    /// Entries for [`Options::retire`](crate::deploy::Options::retire).
+    Retire(Vec<Ipv4Addr>),
+}
+
+impl Consent {
+    pub(in crate::deploy) const fn effect(&self) -> AdviceEffect {
+        match self {
+            Self::Move(_) | Self::Skip(_) | Self::Upgrade(_) => AdviceEffect::Repairs,
+            Self::Leave(_)
+            | Self::Interrupt(_)
+            | Self::Adopt(_)
+            | Self::Accept(_)
+            | Self::TakeLock
+            | Self::Retire(_) => AdviceEffect::Discards,
+        }
+    }
 }
 
 impl fmt::Display for Consent {
@@ -35,6 +54,10 @@ impl fmt::Display for Consent {
             Self::Accept(ids) => write!(f, "--accept {}", ids.join(",")),
             Self::Upgrade(name) => write!(f, "--upgrade {name}"),
             Self::TakeLock => f.write_str("--take-lock"),
+            Self::Retire(addresses) => {
+                let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+                write!(f, "--retire {}", addresses.join(","))
+            }
         }
     }
 }

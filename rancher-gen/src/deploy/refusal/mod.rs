@@ -1,5 +1,6 @@
 //! The reasons why a deployment must not start.
 
+mod advice;
 mod consent;
 #[cfg(test)]
 mod generated;
@@ -10,6 +11,8 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+pub use crate::remote::protocol::state::AdviceEffect;
+pub use advice::{Advice, AdvisedAction};
 pub use consent::Consent;
 pub use table::Refusal;
 
@@ -30,9 +33,8 @@ pub struct Obstacle {
     /// The option that accepts it, such as `--leave db`, if there is one.
     #[schemars(with = "Option<String>")]
     pub option: Option<Consent>,
-    /// A line for each option that accepts it.
-    #[serde(skip)]
-    advice: Vec<String>,
+    /// The commands and options that help, the safest one first.
+    pub advice: Vec<Advice>,
 }
 
 impl Obstacle {
@@ -40,11 +42,41 @@ impl Obstacle {
         Self { id: refusal.id().to_owned(), refusal, reason: reason.into(), option: None, advice: Vec::new() }
     }
 
-    /// Advises an option. The safest one comes first.
-    pub(super) fn unless(mut self, purpose: &str, consent: Consent) -> Self {
-        self.advice.push(format!("{purpose}, add: {consent}"));
-        self.option.get_or_insert(consent);
+    /// The safest advice comes first. Programs print `reason` and then `option`, so the commands before the first option
+    /// are a part of the reason too.
+    pub(super) fn advising(mut self, advice: Advice) -> Self {
+        if let AdvisedAction::Add(consent) = &advice.action {
+            self.option.get_or_insert_with(|| consent.clone());
+        } else if self.option.is_none() {
+            self.reason = format!("{}\n{advice}", self.reason);
+        }
+        self.advice.push(advice);
         self
+    }
+
+    /// For a command that can discard the data of a running service, which is never the first advice.
+    pub(super) fn advising_with_care(self, advice: Advice) -> Self {
+        if advice.effect == AdviceEffect::Discards && self.advice.is_empty() {
+            return self.advising(Advice::look_first()).advising(advice);
+        }
+        self.advising(advice)
+    }
+
+    /// Advises an option with its usual effect.
+    pub(super) fn unless(self, purpose: &str, consent: Consent) -> Self {
+        self.advising(Advice::add(purpose, consent.effect(), consent))
+    }
+
+    /// Advises a deployment in place of each option that the refused command lacks. A program can still pass `option`.
+    pub(super) fn leave_to_deploy(&mut self, is_lacking: impl Fn(&Consent) -> bool) {
+        for advice in &mut self.advice {
+            if let AdvisedAction::Add(consent) = &advice.action
+                && is_lacking(consent)
+            {
+                advice.action = AdvisedAction::Run(format!("rancher-gen deploy FILE {consent}"));
+                advice.purpose.push_str(", deploy the file");
+            }
+        }
     }
 
     /// Advises `--accept` with its own id.
@@ -57,8 +89,10 @@ impl Obstacle {
 impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.reason)?;
-        for line in &self.advice {
-            write!(f, "\n{line}")?;
+        for line in self.advice.iter().map(ToString::to_string) {
+            if !self.reason.contains(&line) {
+                write!(f, "\n{line}")?;
+            }
         }
         Ok(())
     }

@@ -109,7 +109,7 @@ refusals! {
     },
     BackupChoice {
         id: "backup-choice",
-        cause: "There is no such backup, several clusters have made them, or the newest one can be of an empty server.",
+        cause: "There is no such backup, several clusters have made them, or the newest one can be of an empty or a reset server.",
         acceptance: Acceptance::Option("`--backup ID`")
     },
     BuildFailed {
@@ -271,6 +271,21 @@ refusals! {
         id: "member-index",
         cause: "A member with data would get [another index](products.md#a-member-keeps-its-id).",
         acceptance: Acceptance::Planner("a member starts with another id than its data has")
+    },
+    OriginalRuns {
+        id: "original-runs",
+        cause: "A [clone](#machines) would take the place of its original, which still runs.",
+        acceptance: Acceptance::Option("`--retire ADDRESS`")
+    },
+    SharedHeartbeat {
+        id: "shared-heartbeat",
+        cause: "A [clone](#machines) would send the heartbeat of its original.",
+        acceptance: Acceptance::Nothing
+    },
+    HasBackups {
+        id: "has-backups",
+        cause: "A new service would [start empty beside its backups](#a-first-installation), or their storage cannot be read.",
+        acceptance: Acceptance::Option("`--leave SERVICE`")
     },
 }
 

@@ -8,7 +8,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::Backup;
 use serde::{Deserialize, Serialize};
 
-use super::refusal::Refusal;
+use super::refusal::{Consent, Refusal};
 pub use maintenance::{Maintenance, Reboot};
 pub use options::{Operation, Options};
 pub use source::Source;
@@ -74,6 +74,17 @@ impl Request {
             Maintenance::Reboot(reboot) => Self::Reboot(reboot.clone()),
             Maintenance::Restart(service) => Self::Restart { service: service.clone() },
             Maintenance::Uninstall => Self::Uninstall,
+        }
+    }
+
+    /// True if its command line has an option.
+    pub(super) fn takes(&self, consent: &Consent) -> bool {
+        let is_deploy = matches!(self, Self::Deploy) || self.restores_from(&Source::LastDump);
+        match consent {
+            Consent::Move(_) | Consent::Upgrade(_) | Consent::Retire(_) => is_deploy,
+            Consent::Leave(_) => is_deploy || matches!(self, Self::Restore(_)),
+            Consent::Adopt(_) => self.installs_version(),
+            Consent::Interrupt(_) | Consent::Skip(_) | Consent::Accept(_) | Consent::TakeLock => true,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The user's decisions about a deployment.
 
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
 use rancher_topology::Topology;
@@ -35,6 +36,8 @@ pub struct Options {
     pub skip: Vec<String>,
     /// The nodes whose machines may come from another cluster, or be copies of other machines.
     pub adopt: Vec<String>,
+    /// The addresses of the machines that are uninstalled, because copies of them take their place.
+    pub retire: Vec<Ipv4Addr>,
     /// The ids of further obstacles that are accepted, such as `edited-files`.
     pub accept: Vec<String>,
     /// The services whose tags are fetched again from their registries. With `build`, the base images are.
@@ -88,7 +91,26 @@ impl Options {
                 self.source = Source::LastDump;
             }
             Consent::TakeLock => self.take_lock = true,
+            Consent::Retire(addresses) => self.retire.extend(addresses),
         }
+    }
+
+    /// Returns the options that a second attempt needs too. It leaves out those that give something up: a refusal names
+    /// them again if the risk still exists.
+    pub(in crate::deploy) fn words_to_repeat(&self) -> Vec<String> {
+        let mut words = Vec::new();
+        for (option, names) in [("--move", &self.moves), ("--skip", &self.skip)] {
+            if !names.is_empty() {
+                words.extend([option.to_owned(), names.join(",")]);
+            }
+        }
+        if let Some(mode) = &self.mode {
+            words.extend(["--mode".to_owned(), mode.clone()]);
+        }
+        if self.at_once > 1 {
+            words.extend(["--at-once".to_owned(), self.at_once.to_string()]);
+        }
+        words
     }
 
     /// Checks that the options name services and nodes of a topology.

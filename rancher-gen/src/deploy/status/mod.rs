@@ -1,5 +1,6 @@
 //! The version and the health of each service on each node. It changes nothing, and takes no lock.
 
+mod advice;
 mod instance;
 mod reported;
 
@@ -12,6 +13,7 @@ use serde::Serialize;
 
 use super::history::{Deployment, History};
 use super::locks::holder;
+use super::refusal::Advice;
 use super::report::Certificate;
 use super::survey::{Machine, differences, identify, newest_history};
 use crate::remote::protocol::kubernetes::split_cluster;
@@ -19,7 +21,7 @@ use crate::remote::protocol::state::{NodeState, ProblemKind};
 use crate::remote::{Nodes, statuses};
 
 pub use instance::{Absence, InstanceStatus, JobResult, UnreportedInstance};
-use reported::{Command, NodeReport, expected_names};
+use reported::{NodeReport, expected_names};
 
 /// The state of a cluster, as its nodes report it.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -38,6 +40,8 @@ pub struct Status {
     /// Disks that fill, low memory, certificates that expire, past events such as a kill by the kernel,
     /// and nodes that a reporter of alerts cannot reach.
     pub warnings: Vec<String>,
+    /// The commands for a cluster that is not healthy, the next one first. That one never discards anything.
+    pub advice: Vec<Advice>,
     /// The holders of the locks of running deployments.
     pub deployments: BTreeSet<String>,
     /// The newest entry of the history.
@@ -129,6 +133,8 @@ impl Status {
                 | ProblemKind::Mount
                 | ProblemKind::Version
                 | ProblemKind::Timer
+                | ProblemKind::Backup
+                | ProblemKind::Machine
                 | ProblemKind::Other => self.problems.push(text),
             }
         }
@@ -140,8 +146,8 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
     let (machines, foreign_clusters) = identify(topology, statuses(nodes, topology));
     let history = newest_history(&machines);
     let commits = commits_by_build(&history);
-    let last_deployment = history.deployments.into_iter().next();
-    let command = command_to_finish(last_deployment.as_ref());
+    let last_deployment = history.deployments.first().cloned();
+    let was_restore = last_deployment.as_ref().is_some_and(|last| !last.restores.is_empty());
     let mut status = Status { problems: foreign_clusters, last_deployment, ..Status::default() };
     status.compare_nodes(topology, &machines);
     for (node, machine) in topology.node_ids().zip(&machines) {
@@ -154,7 +160,7 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
                 node,
                 state: &machine.state,
                 commits: &commits,
-                command,
+                was_restore,
             });
         } else {
             status.problems.push(format!("{}: nothing is installed", machine.host.name));
@@ -163,16 +169,8 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
     }
     status.find_skipped_nodes(topology, &machines);
     status.services.sort_by(|instance, next| instance.name.cmp(&next.name));
+    status.advice = advice::all(topology, &status, &machines, &history);
     status
-}
-
-/// Returns the command that finishes the last deployment. In place of a rollback, `deploy` would install the failed release again.
-const fn command_to_finish(last: Option<&Deployment>) -> Command {
-    match last {
-        Some(last) if last.is_rollback => Command::Rollback,
-        Some(last) if !last.restores.is_empty() => Command::Restore,
-        _ => Command::Deploy,
-    }
 }
 
 /// Returns the Git commit of each recorded build from source, by the id of the build. The newest record wins.

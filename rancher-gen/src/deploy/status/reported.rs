@@ -17,25 +17,8 @@ pub(super) struct NodeReport<'a> {
     pub(super) state: &'a NodeState,
     /// The Git commit of each build from source, by the id of the build.
     pub(super) commits: &'a BTreeMap<String, String>,
-    /// The command that has run last.
-    pub(super) command: Command,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Command {
-    Deploy,
-    Rollback,
-    Restore,
-}
-
-impl Command {
-    const fn advice(self) -> &'static str {
-        match self {
-            Self::Deploy => "run `rancher-gen deploy`",
-            Self::Rollback => "run `rancher-gen rollback`",
-            Self::Restore => "run the same command again",
-        }
-    }
+    /// True if the last command was a restore or an upgrade.
+    pub(super) was_restore: bool,
 }
 
 impl NodeReport<'_> {
@@ -123,17 +106,16 @@ impl NodeReport<'_> {
     }
 
     fn problem_of_held(&self) -> String {
-        let advice = self.command.advice();
-        if self.command == Command::Restore {
-            return format!("an unfinished restore or upgrade has stopped it: {advice}");
+        if self.was_restore {
+            return "an unfinished restore or upgrade has stopped it".to_owned();
         }
         let awaited =
             if self.topology.services.iter().any(Service::runs_once) { "a job" } else { "its turn" };
-        format!("it waits for {awaited}: {advice}")
+        format!("it waits for {awaited} in an unfinished deployment")
     }
 
     fn problem_with_stand_in(&self, container: &str) -> String {
-        let unfinished = format!("it has the stand-in of an unfinished update: {}", self.command.advice());
+        let unfinished = "it has the stand-in of an unfinished update".to_owned();
         match self.state.health.unhealthy().find(|(name, _)| *name == container) {
             Some((_, reason)) => format!("{reason}; {unfinished}"),
             None => unfinished,

@@ -303,6 +303,7 @@ fn retention(topology: &Topology, node: NodeId) -> Vec<Retention> {
             days: backups.keep.count(),
             has_backups: true,
             oldest: None,
+            can_be_behind: false,
         })
         .collect()
 }

@@ -9,7 +9,7 @@ use std::net::Ipv4Addr;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{NodeId, Service, Topology};
 
-use super::{Machine, Mismatch};
+use super::{Machine, Mismatch, Survey, copies};
 use crate::answers::failure::words::listed;
 use crate::deploy::history::{History, split_image};
 use crate::deploy::refusal::{Consent, Obstacle, Refusal};
@@ -89,16 +89,44 @@ pub(in crate::deploy) fn compare_ids(machines: &mut [Machine], known: Option<&St
 }
 
 /// Returns an obstacle for each mismatch that the options do not accept.
-pub(in crate::deploy) fn obstacles(machines: &[Machine], options: &Options) -> Vec<Obstacle> {
+pub(in crate::deploy) fn obstacles(survey: &Survey, options: &Options) -> Vec<Obstacle> {
+    let mut obstacles = other_clusters(&survey.machines, options);
+    for (mismatch, names) in unaccepted(&survey.machines, options) {
+        if let Mismatch::Copy(original) = mismatch {
+            obstacles.push(copies::unadopted(survey, reason(mismatch, &listed(&names)), *original, &names));
+        }
+    }
+    obstacles.extend(copies::running_originals(survey, options));
+    obstacles
+}
+
+/// Like `obstacles`, without the copies, which only a survey finds.
+pub(in crate::deploy) fn other_clusters(machines: &[Machine], options: &Options) -> Vec<Obstacle> {
+    let mut obstacles = Vec::new();
+    for (mismatch, names) in unaccepted(machines, options) {
+        if !matches!(mismatch, Mismatch::Copy(_)) {
+            let obstacle = Obstacle::new(Refusal::OtherCluster, reason(mismatch, &listed(&names)));
+            obstacles.push(
+                obstacle
+                    .unless("To replace all services there with those of this file", Consent::Adopt(names)),
+            );
+        }
+    }
+    obstacles
+}
+
+/// Returns the names of the nodes with each mismatch that the options do not accept.
+fn unaccepted<'m>(machines: &'m [Machine], options: &Options) -> BTreeMap<&'m Mismatch, Vec<String>> {
     let mut names_by_mismatch: BTreeMap<&Mismatch, Vec<String>> = BTreeMap::new();
     for machine in machines {
         let Some(mismatch) = &machine.mismatch else { continue };
         let name = &machine.host.name;
-        if !options.skips(name) && !options.adopt.contains(name) {
+        let is_successor = matches!(mismatch, Mismatch::Copy(original) if options.retire.contains(original));
+        if !options.skips(name) && !options.adopt.contains(name) && !is_successor {
             names_by_mismatch.entry(mismatch).or_default().push(name.clone());
         }
     }
-    names_by_mismatch.into_iter().map(|(mismatch, names)| obstacle(mismatch, names)).collect()
+    names_by_mismatch
 }
 
 /// Compares the topology that a node runs with the file. `addresses` are the present and former ones of the
@@ -267,17 +295,6 @@ fn recorded_addresses(state: &NodeState) -> impl Iterator<Item = &Ipv4Addr> {
     state.cluster.iter().flat_map(|record| record.nodes.values())
 }
 
-fn obstacle(mismatch: &Mismatch, names: Vec<String>) -> Obstacle {
-    let reason = reason(mismatch, &listed(&names));
-    let consent = Consent::Adopt(names);
-    if matches!(mismatch, Mismatch::Copy(_)) {
-        Obstacle::new(Refusal::CopiedMachine, reason).unless("To use it with the data that it has", consent)
-    } else {
-        Obstacle::new(Refusal::OtherCluster, reason)
-            .unless("To replace all services there with those of this file", consent)
-    }
-}
-
 fn reason(mismatch: &Mismatch, nodes: &str) -> String {
     let check = "Check the addresses in the file";
     match mismatch {
@@ -292,8 +309,7 @@ fn reason(mismatch: &Mismatch, nodes: &str) -> String {
         ),
         Mismatch::Copy(address) => format!(
             "The machine of {nodes} is a copy of the one that was installed at {address}, \
-             so its data can be out of date.\n\
-             To make it a new node, run there: /var/lib/rancher-gen/folder/install.sh --uninstall --any-host"
+             so its data can be out of date."
         ),
     }
 }

@@ -3,7 +3,9 @@
 //! `take.rs` asks the nodes, `healthy.rs` assumes their answers, and `saved.rs` reads them from a file. The
 //! questions in this file contact no node.
 
+mod backups;
 mod built;
+pub(super) mod copies;
 pub(super) mod differences;
 mod earlier;
 pub(super) mod healthy;
@@ -15,6 +17,7 @@ mod recreated;
 pub(super) mod risk;
 pub(super) mod saved;
 mod take;
+pub(super) mod unfinished;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +28,7 @@ use rancher_topology::rollout::{Folder, stored_data};
 use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
 
-use super::history::{Build, History, Terms};
+use super::history::{Build, History};
 use super::request::Options;
 use crate::remote::protocol::backups::{Choice, FolderSetAside, Snapshot};
 use crate::remote::protocol::reports::HealthReport;
@@ -61,8 +64,17 @@ pub(super) struct Survey {
     pub(super) built: Vec<BuiltImage>,
     /// The reason why an image could not be built or pushed.
     pub(super) failed_build: Option<String>,
-    /// The backups of the services that are restored, by the name of the service.
+    /// The backups of the services that are restored, are new or can have been reset, by the name of the service.
     pub(super) backups: BTreeMap<String, Vec<Snapshot>>,
+    /// For the same services, the last backup that their node remembers.
+    #[serde(default)]
+    last_makers: BTreeMap<String, String>,
+    /// The reason why the storage could not be searched for the backups of a service.
+    #[serde(default)]
+    pub(super) unreadable_backups: BTreeMap<String, String>,
+    /// Set if the nodes are copies that leave their cluster. It has the machines of that cluster that answer.
+    #[serde(default)]
+    pub(super) left_cluster: Option<Vec<Ipv4Addr>>,
     /// For an undo, the folders that the last restore has set aside, by the name of the service.
     #[serde(default)]
     pub(super) set_aside: BTreeMap<String, Vec<FolderSetAside>>,
@@ -111,15 +123,6 @@ impl Survey {
         let mut able = self.machines.iter().filter(|machine| can_be_asked(machine));
         let holder = able.find(|machine| machine.state.has_build(build))?;
         Some(&holder.host)
-    }
-
-    /// Returns the terms of a service's present data. Before the first record, its backups name no cluster.
-    pub(super) fn backup_terms(&self, service: &str) -> Terms {
-        if let Some(terms) = self.history.backup_terms.get(service) {
-            return terms.clone();
-        }
-        let is_installed = self.machines.iter().any(|machine| machine.state.retention_of(service).is_some());
-        if is_installed { Terms::without_cluster() } else { Terms::default() }
     }
 
     /// Returns the choice of a service's restore that has not finished. 0.1.3 did not record it.
@@ -257,6 +260,6 @@ pub(super) fn identify(topology: &Topology, answers: Vec<Answer>) -> (Vec<Machin
     }
     identity::compare_with_file(topology, None, &mut machines);
     identity::compare_ids(&mut machines, None);
-    let obstacles = identity::obstacles(&machines, &Options::default());
+    let obstacles = identity::other_clusters(&machines, &Options::default());
     (machines, obstacles.into_iter().map(|obstacle| obstacle.reason).collect())
 }

@@ -5,14 +5,14 @@ use std::net::Ipv4Addr;
 
 use rancher_topology::topology::{NodeId, Service};
 
-use super::{Machine, Survey, can_be_asked, identity, recorded};
+use super::{Machine, Survey, can_be_asked, copies, identity, recorded};
 use crate::deploy::history::{Build, History, Version, origin};
 use crate::deploy::locks::first_call;
 use crate::deploy::locks::holder::has_ended;
 use crate::deploy::other_storage;
 use crate::deploy::request::{Options, Request, Source};
 use crate::deploy::secrets::Secrets;
-use crate::remote::protocol::backups::ListBackups;
+use crate::remote::protocol::backups::{ListBackups, Listing};
 use crate::remote::protocol::changes::PendingChanges;
 use crate::remote::protocol::images::Fetch;
 use crate::remote::protocol::reports::{Inspect, Inspection, Status, TakeLock};
@@ -48,10 +48,18 @@ impl Survey {
         let known_id = request.rollback().and_then(|rollback| rollback.cluster.as_ref());
         let cluster_id = identity::compare_ids(&mut machines, known_id);
 
-        // Only the records of the nodes name the machines that have left the topology.
-        let former_machines = surveyor.ask_former_machines(&machines, cluster_id.as_deref());
-        let mut survey = Self::new(topology, machines, former_machines);
-        survey.history.cluster = cluster_id;
+        // Only the records of the nodes name the machines that have left the topology. A copy's records name its original.
+        let left_cluster = surveyor.cluster_that_copies_leave(&mut machines, cluster_id.as_deref());
+        let mut survey;
+        if left_cluster.is_some() {
+            survey = Self { left_cluster, ..Self::new(topology, machines, Vec::new()) };
+            survey.history = survey.history.for_copies();
+        } else {
+            let ask = |host: &Host| surveyor.ask(host.clone(), None);
+            let former_machines = surveyor.former_machines(&machines, cluster_id.as_deref(), ask);
+            survey = Self::new(topology, machines, former_machines);
+            survey.history.cluster = cluster_id;
+        }
         survey.find_earlier(topology, &version.record);
 
         // The planner starts no program and reads no file, so these answers have to be in the survey.
@@ -60,11 +68,12 @@ impl Survey {
         survey.is_behind = lacks_last_commit(&survey.history, options);
 
         // The next requests put images and restic on a machine, so they come after the checks of identity.
-        if identity::obstacles(&survey.machines, options).is_empty() {
+        if identity::obstacles(&survey, options).is_empty() {
             if !options.dry_run {
                 surveyor.fetch_pulled_images(&mut survey);
             }
-            surveyor.list_backups(&mut survey);
+            surveyor.list_restored_backups(&mut survey);
+            surveyor.search_backups(&mut survey);
         }
         survey
     }
@@ -83,10 +92,41 @@ impl Surveyor<'_> {
         on_all(&ids, |node| self.ask(Host::of(topology, *node), Some(*node)))
     }
 
+    /// Returns `Survey::left_cluster`, and marks the copies in that case. It takes no lock on a former node, which can be
+    /// the original in production.
+    fn cluster_that_copies_leave(
+        &self,
+        machines: &mut Vec<Machine>,
+        cluster_id: Option<&str>,
+    ) -> Option<Vec<Ipv4Addr>> {
+        if machines.iter().all(|machine| machine.former_address().is_none()) {
+            return None;
+        }
+        let look_at = |host: &Host| {
+            let answer = self.nodes.ask(host, &Status { bundle: Bundle::bare(host) });
+            Machine::new(host.clone(), None, answer.map(Inspection::from))
+        };
+        let mut with_former_nodes = machines.clone();
+        with_former_nodes.extend(self.former_machines(machines, cluster_id, look_at));
+        identity::follow_addresses(&mut with_former_nodes);
+        if !copies::leave_their_cluster(&with_former_nodes, self.options) {
+            return None;
+        }
+        let answering = copies::answering_former_nodes(&with_former_nodes);
+        with_former_nodes.truncate(machines.len());
+        *machines = with_former_nodes;
+        Some(answering)
+    }
+
     /// Asks the recorded machines that the topology lacks. `machines` are its nodes.
-    fn ask_former_machines(&self, machines: &[Machine], cluster_id: Option<&str>) -> Vec<Machine> {
+    fn former_machines(
+        &self,
+        machines: &[Machine],
+        cluster_id: Option<&str>,
+        ask: impl Fn(&Host) -> Machine + Sync,
+    ) -> Vec<Machine> {
         let hosts = recorded::former_hosts(&self.version.topology, machines);
-        let mut former_machines = on_all(&hosts, |host| self.ask(host.clone(), None));
+        let mut former_machines = on_all(&hosts, ask);
         let addresses = identity::present_and_former_addresses(machines);
         for machine in &mut former_machines {
             // Another cluster can have the address by now.
@@ -179,32 +219,64 @@ impl Surveyor<'_> {
         }
     }
 
-    /// Asks a node of each restored service. An empty machine gets restic for that, except in a dry run.
-    fn list_backups(&self, survey: &mut Survey) {
+    fn list_restored_backups(&self, survey: &mut Survey) {
         let topology = &self.version.topology;
-        let is_for_undo = self.request.restores_from(&Source::SetAside);
-        if !is_for_undo && !self.request.restore().is_some_and(|restore| restore.source.has_list()) {
+        let listing = match self.request.restore().map(|restore| &restore.source) {
+            Some(Source::SetAside) => Listing::SetAside,
+            Some(source) if source.has_list() => Listing::Backups,
+            _ => return,
+        };
+        for backup in self.request.restored_backups(topology) {
+            self.list_backups(&topology[backup.service], listing, survey);
+        }
+    }
+
+    /// Only the storage knows of a lost server's data, and of the backups that a reset server has forgotten.
+    fn search_backups(&self, survey: &mut Survey) {
+        let topology = &self.version.topology;
+        // A rollback is urgent, and must not wait for the storage.
+        let is_refused = survey.members().any(|(_, machine)| machine.problem.is_some());
+        if !self.request.installs_version() || self.request.is_rollback() || is_refused {
             return;
         }
-        for backup in self.request.restored_backups(topology) {
+        for backup in topology.all_backups() {
             let service = &topology[backup.service];
-            let Some(node) = node_for_backups(service, survey) else { continue };
-            let machine = &mut survey.machines[node.position()];
-            let mut list_backups =
-                ListBackups { service: service.name.to_string(), is_for_undo, dry_run_with: None };
-            if self.options.dry_run {
-                list_backups.dry_run_with = Some(self.bundle(node, &machine.host));
+            let name = service.name.to_string();
+            let is_decided =
+                self.options.leave.contains(&name) || self.request.restored_services().contains(&name);
+            let is_new = !is_decided && survey.starts_anew(topology, backup);
+            if survey.backups.contains_key(&name) || !(is_new || survey.can_be_behind_backups(&name)) {
+                continue;
             }
-            match self.nodes.ask(&machine.host, &list_backups) {
-                Ok(list) if list.lacks_restic => {}
-                Ok(list) if is_for_undo => {
-                    survey.set_aside.insert(list_backups.service, list.set_aside);
-                }
-                Ok(list) => {
-                    survey.backups.insert(list_backups.service, list.snapshots);
-                }
-                Err(problem) => machine.problem = Some(problem),
+            // Each search of a silent storage takes a minute. The next backup finds a reset too.
+            if is_new || survey.unreadable_backups.is_empty() {
+                self.list_backups(service, Listing::Search, survey);
             }
+        }
+    }
+
+    /// Asks one node of a service. An empty machine gets restic for that, except in a dry run.
+    fn list_backups(&self, service: &Service, listing: Listing, survey: &mut Survey) {
+        let Some(node) = node_for_backups(service, survey) else { return };
+        let machine = &mut survey.machines[node.position()];
+        let mut request = ListBackups { service: service.name.to_string(), listing, dry_run_with: None };
+        if self.options.dry_run {
+            request.dry_run_with = Some(self.bundle(node, &machine.host));
+        }
+        let list = match self.nodes.ask(&machine.host, &request) {
+            Ok(list) => list,
+            Err(problem) => {
+                machine.problem = Some(problem);
+                return;
+            }
+        };
+        if let Some(reason) = list.unreadable {
+            survey.unreadable_backups.insert(request.service, reason);
+        } else if listing == Listing::SetAside {
+            survey.set_aside.insert(request.service, list.set_aside);
+        } else if !list.lacks_restic {
+            survey.last_makers.extend(list.last_maker.map(|maker| (request.service.clone(), maker)));
+            survey.backups.insert(request.service, list.snapshots);
         }
     }
 }

@@ -98,7 +98,7 @@ fn a_machine_keeps_its_data_at_a_new_address_and_its_copy_does_not_count() {
         (|all| drop(all.nodes.remove(&address(21))), ""),
         (|all| all.nodes.get_mut(&address(22)).unwrap().addresses = vec![address(21)], ""),
         (|all| drop(all.nodes.remove(&address(22))), "data-elsewhere --move db"),
-        (|_| {}, "copied-machine --adopt d"),
+        (|_| {}, "copied-machine --adopt d; original-runs --retire 10.0.1.21"),
         (
             |all| {
                 all.nodes.remove(&address(21));

@@ -5,6 +5,7 @@
 mod agreement;
 mod balanced;
 mod builds;
+mod copies;
 mod history;
 mod identity;
 mod jobs;
@@ -18,6 +19,7 @@ mod replay;
 mod scenarios;
 mod shared_data;
 mod sites;
+mod storage;
 mod transcript;
 
 use std::collections::BTreeSet;

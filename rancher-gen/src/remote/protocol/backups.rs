@@ -35,6 +35,8 @@ pub(crate) struct Retention {
     pub(crate) has_backups: bool,
     /// The age of the oldest backup in seconds, if the node knows it.
     pub(crate) oldest: Option<u64>,
+    /// True unless the node has seen since its boot that the storage has no later backups than its data.
+    pub(crate) can_be_behind: bool,
 }
 
 /// A complete backup in a repository. Its maker has the default values if 0.1.3 has made it.
@@ -62,6 +64,16 @@ impl Snapshot {
     /// Returns the cluster that has made it, if that is recorded.
     pub(crate) fn maker(&self) -> Option<&str> {
         self.cluster.as_deref().filter(|cluster| *cluster != "-")
+    }
+
+    /// True if a machine has made it after the backup in its `BackupList::last_maker`.
+    pub(crate) fn follows(&self, last_maker: &str) -> bool {
+        let [cluster, term, number, node, machine] = last_maker.split(':').collect::<Vec<_>>()[..] else {
+            return false;
+        };
+        let (Ok(term), Ok(number)) = (term.parse::<u64>(), number.parse::<u64>()) else { return false };
+        [self.maker(), self.node.as_deref(), self.machine.as_deref()] == [cluster, node, machine].map(Some)
+            && (self.term, self.number) > (term, number)
     }
 }
 
@@ -128,15 +140,29 @@ pub(crate) struct FolderSetAside {
 #[derive(Debug)]
 pub(crate) struct ListBackups {
     pub(crate) service: String,
-    /// True to list the folders that the last restore has set aside instead.
-    pub(crate) is_for_undo: bool,
+    pub(crate) listing: Listing,
     /// The files for a dry run, which takes no lock and installs nothing.
     pub(crate) dry_run_with: Option<Bundle>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Listing {
+    /// The backups for a restore, which fails without them.
+    Backups,
+    /// The backups that a deployment may find. The repository need not exist.
+    Search,
+    /// The folders that the last restore has set aside.
+    SetAside,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct BackupList {
+    /// The last backup that the machine remembers, as CLUSTER:TERM:NUMBER:NODE:MACHINE.
+    #[serde(rename = "last-maker")]
+    pub(crate) last_maker: Option<String>,
+    /// The reason why a search could not read the storage.
+    pub(crate) unreadable: Option<String>,
     pub(crate) snapshots: Vec<Snapshot>,
     #[serde(rename = "set-aside")]
     pub(crate) set_aside: Vec<FolderSetAside>,
@@ -148,7 +174,12 @@ impl NodeRequest for ListBackups {
     type Reply = BackupList;
 
     fn invocation(&self) -> Invocation<'_> {
-        let action = format!("{} {}", if self.is_for_undo { "aside" } else { "list" }, self.service);
+        let word = match self.listing {
+            Listing::Backups => "list",
+            Listing::Search => "search",
+            Listing::SetAside => "aside",
+        };
+        let action = format!("{word} {}", self.service);
         let Some(bundle) = &self.dry_run_with else { return Invocation::locked(&["--backup", &action]) };
         let form = Form::Visit { bundle, has_time_limit: false };
         Invocation {

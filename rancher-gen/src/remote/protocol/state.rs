@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::acme::DomainState;
@@ -44,6 +45,7 @@ pub(crate) struct NodeState {
     pub(crate) health: Health,
     /// The alerts come from the same list.
     pub(crate) problems: Vec<NodeProblem>,
+    pub(crate) advice: Vec<NodeAdvice>,
     /// The services that were restarted after a crash during the last day.
     pub(crate) crashes: Vec<CrashCount>,
     pub(crate) containers: Vec<Container>,
@@ -191,6 +193,29 @@ pub(crate) struct NodeProblem {
     pub(crate) text: String,
 }
 
+/// The command that a node advises for one of its problems.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct NodeAdvice {
+    pub(crate) kind: ProblemKind,
+    pub(crate) name: String,
+    pub(crate) purpose: String,
+    pub(crate) command: String,
+    pub(crate) effect: AdviceEffect,
+}
+
+/// The effect of an advised command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum AdviceEffect {
+    /// It changes nothing.
+    Looks,
+    /// It keeps all data, and changes only the machines of the file. It can restart services.
+    Repairs,
+    /// It gives up data, a service, a machine or a protection. Only a person should decide that.
+    Discards,
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ProblemKind {
@@ -213,6 +238,10 @@ pub(crate) enum ProblemKind {
     /// A container runs another build than the recorded one.
     Version,
     Timer,
+    /// A backup is overdue.
+    Backup,
+    /// The machine can be a copy of the installed one.
+    Machine,
     Memory,
     /// An earlier release has installed the node.
     Record,
@@ -284,6 +313,9 @@ pub(crate) enum Usage {
 pub(crate) struct MissingMount {
     pub(crate) folder: String,
     pub(crate) mount_point: String,
+    /// The command that mounts it. A survey of 0.1.4 has none.
+    #[serde(default)]
+    pub(crate) command: Option<String>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -40,8 +40,21 @@ impl<'s> Repository<'s> {
             )));
         }
 
+        if let Some(later) =
+            self.terms.last_before_reset(self.snapshots).filter(|later| later.id != newest.id)
+        {
+            return Err(self.choice_between(
+                "has gone back in time, as with a reset to a snapshot",
+                later,
+                newest,
+            ));
+        }
+        if let Some(earlier) = self.last_before_empty_start(&own) {
+            return Err(self.choice_between("has started empty beside older backups", earlier, newest));
+        }
+
         let is_own = |snapshot: &Snapshot| self.terms.owns(snapshot);
-        let mut earlier = candidates.iter().copied().chain(self.before_empty_start(&own));
+        let mut earlier = candidates.iter().copied();
         let Some(larger) =
             earlier.find(|snapshot| is_suspiciously_larger(snapshot, newest, is_own(snapshot)))
         else {
@@ -116,14 +129,25 @@ impl<'s> Repository<'s> {
         Err(refusal(lines.join("\n")))
     }
 
-    /// Returns the backups that were there when the service started empty. They can have the data that the user wants.
-    fn before_empty_start(&self, own: &[&Snapshot]) -> Vec<&'s Snapshot> {
-        let Some(first) = own.last().filter(|first| first.number == 1 && self.terms.is_original()) else {
-            return Vec::new();
-        };
-        let mut earlier = self.by_maker();
-        earlier.retain(|snapshot| snapshot.time <= first.time);
-        earlier
+    /// Returns the last backup that was there when the service started empty. It can have the data that the user wants.
+    fn last_before_empty_start(&self, own: &[&Snapshot]) -> Option<&'s Snapshot> {
+        let first = own.last().filter(|first| first.number == 1 && self.terms.is_original())?;
+        let others = self.snapshots.iter().filter(|snapshot| !self.terms.owns(snapshot));
+        others.filter(|snapshot| snapshot.time <= first.time).max_by_key(|snapshot| snapshot.time)
+    }
+
+    /// Each of two backups has writes that the other one lacks.
+    fn choice_between(&self, event: &str, before: &Snapshot, newest: &Snapshot) -> Obstacle {
+        refusal(format!(
+            "{} {event}, so you have to choose a backup.\n\
+             For the last one before that, from {}, add: --backup {}\n\
+             For the newest one of the present data, from {}, add: --backup {}",
+            self.service,
+            time_in_words(before),
+            before.id,
+            time_in_words(newest),
+            newest.id
+        ))
     }
 }
 
@@ -179,6 +203,7 @@ mod tests {
         let new = lost.clone().started("a", 1, None);
         let upgraded = released.clone().started("a", 1, None);
         let moved = new.clone().started("a", 2, Some(&Handover::Continued));
+        let reset = new.clone().after_reset(&[], 5);
         let emptied = new.clone().started("a", 2, Some(&Handover::Emptied));
         for (terms, backups, named, expected) in [
             (&new, "", &[][..], "db has no backup yet"),
@@ -192,7 +217,12 @@ mod tests {
             (&new, "a:1:1:x:100:999 a:1:2:x:100:2", &[], "1"),
             (&moved, "a:1:7:x:100:1 a:2:1:y:90:2 a:1:8:x:100:3", &[], "1"),
             (&emptied, "a:1:7:x:100:1", &[], "0"),
-            (&emptied, "a:1:7:x:100:1 a:2:1:y:90:2", &[], "The newest backup of db can be of an emptied"),
+            (&emptied, "a:1:7:x:100:1 a:2:1:y:90:2", &[], "db has started empty beside older backups"),
+            (&new, "lost:1:7:x:100:1 a:1:1:y:900:2", &[], "db has started empty beside older backups"),
+            (&new, "lost:1:7:x:100:1 a:1:9:y:900:2", &[], "1"),
+            (&reset, "a:1:1:x:100:1 a:4:1:x:100:2", &[], "db has gone back in time"),
+            (&reset, "a:1:1:x:100:1 a:4:1:x:100:2 a:5:1:x:100:3", &[], "db has gone back in time"),
+            (&reset, "a:4:1:x:100:2 a:5:9:x:100:3", &[], "1"),
             (&released, "-:0:0:x:100:1 -:0:0:x:100:2 drill:1:1:y:100:3", &[], "1"),
             (&released, "-:0:0:x:100:999 -:0:0:x:100:2", &[], "The backup 0 of db has a date in the future"),
             (&upgraded, "-:0:0:x:100:999 a:1:1:x:100:2", &[], "1"),

@@ -10,9 +10,10 @@ use crate::answers::failure::words::listed;
 use crate::deploy::history::DeploymentResult;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Consent, Obstacle, Refusal};
-use crate::deploy::report::Plan;
+use crate::deploy::report::{Plan, time_in_words};
 use crate::deploy::request::Source;
 use crate::deploy::step::StepEffect;
+use crate::deploy::survey::unfinished;
 use crate::remote::protocol::backups::{Choice, Retention};
 
 const SECONDS_OF_A_DAY: u64 = 86_400;
@@ -32,11 +33,11 @@ pub(in crate::deploy::plan) fn unfinished(input: PlanInput<'_>) -> Vec<Obstacle>
         if is_restored && may_follow(input, survey.unfinished_choice(name)) {
             continue;
         }
-        let reason = format!(
-            "A restore of {name} was interrupted, so its data can be incomplete.\nTo finish it: {}",
-            command_to_finish(input, &names)
+        let mut obstacle = interrupted(
+            input,
+            &names,
+            format!("A restore of {name} was interrupted, so its data can be incomplete."),
         );
-        let mut obstacle = Obstacle::new(Refusal::RestoreUnfinished, reason);
         if !is_restored {
             obstacle = obstacle.unless("To start it on the data as it is", Consent::Leave((*name).clone()));
         }
@@ -58,23 +59,55 @@ fn may_follow(input: PlanInput<'_>, interrupted: Option<Choice>) -> bool {
     }
 }
 
-/// Returns the command that gives some services the same data as their interrupted restore.
-fn command_to_finish(input: PlanInput<'_>, services: &BTreeSet<&String>) -> String {
-    let names: Vec<&str> = services.iter().map(|name| name.as_str()).collect();
-    let mut options = BTreeSet::new();
-    for choice in names.iter().filter_map(|name| input.survey.unfinished_choice(name)) {
-        match choice {
-            Choice::Backup { id } => options.insert(format!(" --backup {id}")),
-            Choice::OfEnvironment { id, environment } => {
-                options.insert(format!(" --backup {id}"));
-                options.insert(format!(" --from-environment {environment} --from-secrets SECRETS"))
-            }
-            Choice::File => options.insert(" --from-file DUMP".to_owned()),
-            Choice::Undo => options.insert(" --undo".to_owned()),
-            Choice::Upgrade => return format!("rancher-gen deploy FILE --upgrade {}", names.join(",")),
-        };
+fn interrupted(
+    PlanInput { survey, .. }: PlanInput<'_>,
+    services: &BTreeSet<&String>,
+    reason: String,
+) -> Obstacle {
+    let obstacle = Obstacle::new(Refusal::RestoreUnfinished, reason);
+    match unfinished::restore(&survey.machines, &survey.history, services) {
+        Some(advice) => obstacle.advising_with_care(advice),
+        None => obstacle,
     }
-    format!("rancher-gen restore FILE {}{}", names.join(" "), String::from_iter(options))
+}
+
+/// After an interrupted undo of an upgrade, the files can be of either version. Advice that assumes the installed one is wrong then.
+pub(super) fn explain_interrupted_undo(input: PlanInput<'_>, plan: &mut Plan) {
+    let records = input.survey.members().flat_map(|(_, machine)| &machine.state.unfinished_choices);
+    let undone = records.filter(|record| Choice::from_record(&record.choice) == Choice::Undo);
+    let names: BTreeSet<&String> = undone.map(|record| &record.service).collect();
+    let has = |plan: &Plan, refusal| plan.obstacles.iter().any(|obstacle| obstacle.refusal == refusal);
+    if names.is_empty() || input.request.restores_from(&Source::SetAside) || !has(plan, Refusal::DataFormat) {
+        return;
+    }
+    plan.obstacles.retain(|obstacle| obstacle.refusal != Refusal::DataFormat);
+    if !has(plan, Refusal::RestoreUnfinished) {
+        let reason = "An undo was interrupted, so the data can be of either version.";
+        plan.refuse(interrupted(input, &names, reason.to_owned()));
+    }
+}
+
+/// Returns a warning for each service whose data is older than some of its backups, or whose storage cannot be read.
+pub(super) fn later_backups(PlanInput { topology, survey, .. }: PlanInput<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for backup in topology.all_backups() {
+        let name = topology[backup.service].name.as_str();
+        let later = survey.later_backups(name);
+        if let Some(last) = later.iter().max_by_key(|snapshot| (snapshot.term, snapshot.number)) {
+            warnings.push(format!(
+                "the data of {name} is older than its backup {} of {}, as after a reset to a snapshot. The later backups stay, \
+                 and never expire. After this command, {name} gets backups again",
+                last.id,
+                time_in_words(last)
+            ));
+        }
+        if let Some(reason) = survey.unreadable_backups.get(name)
+            && !survey.starts_anew(topology, backup)
+        {
+            warnings.push(format!("the backups of {name} cannot be read: {}", reason.replace('\n', " ")));
+        }
+    }
+    warnings
 }
 
 /// Refuses a shorter `keep` that deletes backups. A rollback has got the longer one already.
@@ -165,7 +198,7 @@ pub(super) fn first_backups(input: PlanInput<'_>) -> Vec<String> {
             Backups::PASSWORD
         ),
         format!(
-            "the storage is not tried before the first run of {}. To try it now: rancher-gen run FILE {first}",
+            "the storage gets nothing before the first run of {}. To try it now: rancher-gen run FILE {first}",
             listed(&new_jobs)
         ),
     ]

@@ -59,14 +59,15 @@ pub(super) fn choose_all<'a>(
     let mut chosen = Vec::new();
     for backup in request.restored_backups(topology) {
         let service = topology[backup.service].name.as_str();
-        let snapshot = survey.backups.get(service).and_then(|snapshots| {
-            let terms = if restore.source == Source::Backups {
-                survey.backup_terms(service)
-            } else {
-                Terms::default()
-            };
-            choose_and_list(input, restore, &Repository { service, snapshots, terms }, plan)
-        });
+        let snapshot =
+            survey.backups.get(service).filter(|_| restore.source.has_list()).and_then(|snapshots| {
+                let terms = if restore.source == Source::Backups {
+                    survey.backup_terms(service)
+                } else {
+                    Terms::default()
+                };
+                choose_and_list(input, restore, &Repository { service, snapshots, terms }, plan)
+            });
         chosen.push(ChosenBackup {
             service: backup.service,
             is_in_place: backup.is_in_place(),
@@ -76,7 +77,7 @@ pub(super) fn choose_all<'a>(
     }
 
     let unknown_id = restore.backups.iter().find(|id| plan.backups.iter().all(|backup| backup.id != **id));
-    if restore.source.has_list() && survey.backups.len() < chosen.len() {
+    if restore.source.has_list() && restore.services.iter().any(|name| !survey.backups.contains_key(name)) {
         plan.notes.push(
             "a node lacks restic, so a dry run cannot list its backups. A real run lists them before it asks"
                 .to_owned(),

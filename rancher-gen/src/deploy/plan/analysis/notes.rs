@@ -15,7 +15,7 @@ use crate::deploy::history::{Deployment, History, Record, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::report::Plan;
 use crate::deploy::request::Source;
-use crate::deploy::survey::{Machine, Survey, differences};
+use crate::deploy::survey::{Machine, Survey, copies, differences};
 use crate::output::compose;
 use crate::remote::service_of;
 
@@ -38,6 +38,8 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     plan.notes.extend(certificates::note(input));
     plan.notes.extend(backups::first_backups(input));
     plan.warnings.extend(backups::abandoned_backups(input));
+    plan.warnings.extend(backups::later_backups(input));
+    plan.warnings.extend(copies::warning(input.topology, input.survey));
     plan.notes.extend(dump_notes);
     plan.notes.extend(stand_in_notes);
     plan.notes.extend(alerts(input));
@@ -285,6 +287,13 @@ fn add_unused_options(input: PlanInput<'_>, plan: &mut Plan) {
         plan.notes.push(
             "a dry run fetches nothing, so the plan lacks the builds that --pull would find".to_owned(),
         );
+    }
+    for address in &options.retire {
+        if !survey.machines.iter().any(|machine| machine.leaves() && machine.host.address == *address) {
+            plan.notes.push(format!(
+                "--retire has no effect for {address}, because no such machine leaves this cluster"
+            ));
+        }
     }
     let mut known: BTreeSet<&str> = topology.services.iter().map(|service| service.name.as_str()).collect();
     for machine in &survey.machines {

@@ -9,9 +9,9 @@ use super::problems::problems;
 use crate::answers::failure::words::listed;
 use crate::deploy::history::Record;
 use crate::deploy::plan::PlanInput;
-use crate::deploy::refusal::{Obstacle, Refusal};
+use crate::deploy::refusal::{AdvisedAction, Obstacle, Refusal};
 use crate::deploy::request::Options;
-use crate::deploy::survey::{Machine, identity};
+use crate::deploy::survey::{Machine, copies, identity, unfinished};
 use crate::remote::service_of;
 
 /// Checks a command that installs a version.
@@ -19,9 +19,12 @@ pub(in crate::deploy::plan) fn for_new_version(
     input: PlanInput<'_>,
     kubernetes: Option<&KubernetesCluster<'_>>,
 ) -> Vec<Obstacle> {
-    let mut obstacles = identity::obstacles(&input.survey.machines, input.options);
+    let mut obstacles = identity::obstacles(input.survey, input.options);
     if obstacles.is_empty() {
         obstacles = problems(input);
+    }
+    if obstacles.is_empty() {
+        obstacles.extend(copies::shared_heartbeat(input.topology, input.survey));
     }
     if obstacles.is_empty()
         && let Some(cluster) = kubernetes
@@ -34,12 +37,16 @@ pub(in crate::deploy::plan) fn for_new_version(
 /// Checks a command that installs no version, and works with any.
 pub(in crate::deploy::plan) fn for_any_version(input: PlanInput<'_>) -> Vec<Obstacle> {
     // Only a deployment adopts a machine, so the option is neither accepted nor advised.
-    let options = Options { adopt: Vec::new(), ..input.options.clone() };
-    let foreign = identity::obstacles(&input.survey.machines, &options);
+    let options = Options { adopt: Vec::new(), retire: Vec::new(), ..input.options.clone() };
+    let mut foreign = identity::obstacles(input.survey, &options);
     if foreign.is_empty() {
         return problems(input);
     }
-    foreign.into_iter().map(|obstacle| Obstacle::new(obstacle.refusal, obstacle.reason)).collect()
+    for obstacle in &mut foreign {
+        obstacle.option = None;
+        obstacle.advice.retain(|advice| !matches!(advice.action, AdvisedAction::Add(_)));
+    }
+    foreign
 }
 
 /// Checks a reboot or a restart. Its plan holds only for the version that runs, and a boot would finish an installation
@@ -63,14 +70,9 @@ pub(in crate::deploy::plan) fn for_running_version(
     }
     let mut lines: Vec<String> =
         nodes_by_reason.iter().map(|(reason, nodes)| format!("{reason} on {}.", listed(nodes))).collect();
-    lines.push(match input.survey.history.last_rollback() {
-        Some(rollback) => format!(
-            "To install the version of the last rollback again, first run: rancher-gen rollback FILE --to {}",
-            rollback.number
-        ),
-        None => "Run `rancher-gen deploy` first, or use the file that was deployed".to_owned(),
-    });
-    vec![Obstacle::new(Refusal::Undeployed, lines.join("\n"))]
+    lines.push("Use the file that was deployed, or first bring the nodes to one version.".to_owned());
+    let advice = unfinished::last_command(&input.survey.machines, &input.survey.history);
+    vec![Obstacle::new(Refusal::Undeployed, lines.join("\n")).advising_with_care(advice)]
 }
 
 fn why_undeployed(machine: &Machine, record: &Record, restarted: Option<&str>) -> Option<&'static str> {

@@ -37,7 +37,7 @@ pub(in crate::deploy::plan) fn problems(input: PlanInput<'_>) -> Vec<Obstacle> {
             .push(Obstacle::new(Refusal::Locked, "Another deployment has run meanwhile. Run this again"));
     }
     if !problems.missing_secrets.is_empty() {
-        obstacles.push(missing_secrets(&problems.missing_secrets));
+        obstacles.push(missing_secrets(input, &problems.missing_secrets));
     }
     obstacles
 }
@@ -138,12 +138,17 @@ fn unreachable_nodes(input: PlanInput<'_>, nodes_by_text: &BTreeMap<String, Node
     obstacle.unless(purpose, Consent::Skip(names))
 }
 
-fn missing_secrets(nodes_by_secret: &BTreeMap<&str, NodeNames<'_>>) -> Obstacle {
+fn missing_secrets(
+    PlanInput { request, .. }: PlanInput<'_>,
+    nodes_by_secret: &BTreeMap<&str, NodeNames<'_>>,
+) -> Obstacle {
     let lines: Vec<String> =
         nodes_by_secret.iter().map(|(secret, nodes)| format!("\n  {secret} on {}", listed(nodes))).collect();
-    let reason = format!(
-        "These secrets have no value:{}\nPass them as NAME=VALUE with: --secrets FILE",
-        lines.concat()
-    );
+    let remedy = if request.installs_version() && !request.is_rollback() {
+        "Pass them as NAME=VALUE with: --secrets FILE"
+    } else {
+        "Only a deployment brings secrets. Write them there as NAME=VALUE into /etc/rancher-gen/secrets.env"
+    };
+    let reason = format!("These secrets have no value:{}\n{remedy}", lines.concat());
     Obstacle::new(Refusal::MissingSecret, reason)
 }

@@ -12,7 +12,7 @@ use rancher_topology::topology::NodeId;
 
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
-use crate::deploy::refusal::{IN_SPITE_OF_THIS, Obstacle, Refusal};
+use crate::deploy::refusal::{Advice, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::remote::protocol::state::{ProblemKind, TunnelPeer};
 
@@ -25,17 +25,26 @@ pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
                 ProblemKind::Mount => Refusal::HiddenData,
                 _ => continue,
             };
-            refuse(input, plan, refusal, format!("{}: {}", machine.host.name, problem.text));
+            let node = &machine.host.name;
+            let mut obstacle = Obstacle::new(refusal, format!("{node}: {}", problem.text));
+            // The node's text ends with this command already.
+            let advice = machine
+                .state
+                .advice
+                .iter()
+                .find(|advice| (advice.kind, &advice.name) == (problem.kind, &problem.name));
+            obstacle.advice.extend(advice.map(|advice| Advice::of_node(node, advice)));
+            refuse(input, plan, obstacle);
         }
     }
     check_tunnels(input, plan);
 }
 
-fn refuse(input: PlanInput<'_>, plan: &mut Plan, refusal: Refusal, reason: String) {
-    if input.options.accepts(refusal) {
-        plan.warnings.push(reason);
+fn refuse(input: PlanInput<'_>, plan: &mut Plan, obstacle: Obstacle) {
+    if input.options.accepts(obstacle.refusal) {
+        plan.warnings.push(obstacle.reason);
     } else {
-        plan.refuse(Obstacle::new(refusal, reason).unless_accepted(IN_SPITE_OF_THIS));
+        plan.refuse(obstacle.unless_accepted(IN_SPITE_OF_THIS));
     }
 }
 
@@ -56,7 +65,7 @@ fn check_tunnels(input: PlanInput<'_>, plan: &mut Plan) {
         let (of_nodes, of_others): (Vec<_>, Vec<_>) =
             blocked.into_iter().partition(|peer| leads_to_other_node(topology, node, peer));
         if let Some(reason) = describe(topology, node, &of_nodes, "The node would lose other nodes") {
-            refuse(input, plan, Refusal::TunnelClosed, reason);
+            refuse(input, plan, Obstacle::new(Refusal::TunnelClosed, reason));
         }
         // A laptop has another address each day, and can have stopped using the tunnel.
         plan.warnings.extend(describe(topology, node, &of_others, "These peers cannot reach it"));

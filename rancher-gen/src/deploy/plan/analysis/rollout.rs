@@ -90,6 +90,7 @@ impl<'a> Rollout<'a> {
     /// Adds the interruptions, notes and warnings. They follow from the final steps, so this comes after all phases.
     pub(in crate::deploy::plan) fn describe(self, schedule: &mut Schedule) {
         availability::check(self.input, schedule);
+        backups::explain_interrupted_undo(self.input, &mut schedule.plan);
         self.restoration.describe(schedule);
         self.order.describe(schedule);
         self.data.describe(self.input, schedule);

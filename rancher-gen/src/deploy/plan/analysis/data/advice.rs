@@ -2,7 +2,9 @@
 
 use rancher_topology::topology::{Backup, ServiceId};
 
+use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
+use crate::deploy::refusal::{Advice, AdviceEffect, Obstacle};
 use crate::deploy::request::Source;
 use crate::deploy::survey::Machine;
 
@@ -10,22 +12,44 @@ pub(super) fn move_instead_of_rollback(service: &str) -> String {
     format!("A rollback moves no data. Deploy the earlier file instead, with: --move {service}")
 }
 
-/// Returns the advice for a service with backups. The command names all services that lack their data.
-pub(super) fn restore_command(input: PlanInput<'_>, service: ServiceId) -> Option<String> {
-    let PlanInput { topology, request, options, .. } = input;
-    topology.backup_of(service)?;
-    let mut names = Vec::new();
+/// Adds the advice for a service with backups. The command names all services that lack their data.
+pub(super) fn with_restore(input: PlanInput<'_>, service: ServiceId, obstacle: Obstacle) -> Obstacle {
+    let PlanInput { topology, request, options, survey, .. } = input;
+    if topology.backup_of(service).is_none() {
+        return obstacle;
+    }
+    let (mut names, mut with_data) = (Vec::new(), Vec::new());
     for backup in topology.all_backups() {
-        let name = topology[backup.service].name.to_string();
-        let is_lost = is_gone_everywhere(input, backup) && !options.leave.contains(&name);
-        if backup.service == service
-            || is_lost
-            || (request.restores_from(&Source::Backups) && request.restored_services().contains(&name))
-        {
-            names.push(name);
+        let name = topology[backup.service].name.as_str();
+        let is_in = |names: &[String]| names.iter().any(|named| named == name);
+        let is_lost = is_gone_everywhere(input, backup) && !is_in(&options.leave);
+        let is_restored = request.restores_from(&Source::Backups) && is_in(request.restored_services());
+        if backup.service != service && !is_lost && !is_restored {
+            continue;
+        }
+        names.push(name);
+        if survey.machines.iter().any(|machine| has_files(machine, name)) {
+            with_data.push(name);
         }
     }
-    Some(format!("To restore its backup: rancher-gen restore FILE {}", names.join(" ")))
+    if with_data.is_empty() {
+        return obstacle.advising(Advice::run(
+            "To restore its backup",
+            AdviceEffect::Repairs,
+            "restore",
+            &names,
+        ));
+    }
+    let purpose = format!(
+        "To restore its backup, which discards the later writes that {} still has",
+        listed(&with_data)
+    );
+    obstacle.advising_with_care(Advice::run(&purpose, AdviceEffect::Discards, "restore", &names))
+}
+
+fn has_files(Machine { state, pending, .. }: &Machine, service: &str) -> bool {
+    let mut claims = state.data.iter().filter(|claim| claim.service == service);
+    claims.any(|claim| !state.lost_data.contains(&claim.path) && !pending.empty_data.contains(&claim.path))
 }
 
 /// True if each node of a service lacks one of the folders of its backup.

@@ -192,12 +192,11 @@ fn obstacle_with_remedy(
         return obstacle(BY_HAND);
     }
     if source.is_none() {
-        return obstacle(&format!(
-            "A copy needs both nodes, and this deployment does not reach {} or {}.\n{}",
-            folder.node,
-            input.topology[destination.node].name,
-            advice::restore_command(input, destination.service).unwrap_or_default()
+        let unreached = obstacle(&format!(
+            "A copy needs both nodes, and this deployment does not reach {} or {}.",
+            folder.node, input.topology[destination.node].name
         ));
+        return advice::with_restore(input, destination.service, unreached);
     }
     let service = input.topology[destination.service].name.to_string();
     obstacle("").unless("To stop it and copy the data", Consent::Move(service))

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::rollout::planning::is_on_data_disk;
-use rancher_topology::rollout::{DataNeed, data_need};
+use rancher_topology::rollout::{DataNeed, data_need, stored_data};
 use rancher_topology::topology::ServiceId;
 
 use super::{Data, advice};
 use crate::deploy::plan::PlanInput;
-use crate::deploy::refusal::{Consent, Obstacle, Refusal};
+use crate::deploy::refusal::{Advice, AdviceEffect, Consent, Obstacle, Refusal};
 use crate::deploy::request::Source;
 use crate::deploy::step::move_data::place;
 use crate::deploy::survey::Machine;
@@ -58,13 +58,31 @@ impl Data {
         } else if options.leave.contains(&service) {
             self.accept_loss(topology, id, machine, format!("{problem}. It starts without that data"));
         } else {
-            let advice = match missing_mount {
-                Some(missing) => format!("Attach the disk, and run there: mount {}", missing.mount_point),
-                None => wait_for_members(input, id, machine).unwrap_or_default() + &remedy(input, id),
+            let mut obstacle = match missing_mount {
+                Some(missing) => {
+                    let command =
+                        missing.command.clone().unwrap_or_else(|| format!("mount {}", missing.mount_point));
+                    let purpose = "Attach the disk, and run there";
+                    Obstacle::new(Refusal::DataGone, format!("{problem}.")).advising(Advice::on_node(
+                        purpose,
+                        AdviceEffect::Repairs,
+                        node_name,
+                        &command,
+                    ))
+                }
+                None => with_remedy(
+                    input,
+                    id,
+                    &format!("{problem}.\n{}", wait_for_members(input, id, machine).unwrap_or_default()),
+                ),
             };
-            let mut obstacle = Obstacle::new(Refusal::DataGone, format!("{problem}.\n{advice}"));
             if !request.is_rollback() {
-                obstacle = obstacle.unless("To start it empty", Consent::Leave(service));
+                let purpose = if stored_data(topology, id).len() > 1 {
+                    "To start it with this folder empty, and its other folders as they are"
+                } else {
+                    "To start it empty"
+                };
+                obstacle = obstacle.unless(purpose, Consent::Leave(service));
             }
             self.obstacles.push(obstacle);
         }
@@ -162,12 +180,21 @@ fn wait_for_members(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> O
     Some(advice)
 }
 
-fn remedy(input: PlanInput<'_>, id: ServiceId) -> String {
-    if let Some(command) = advice::restore_command(input, id) {
-        return command;
+/// `problem` ends with a line break.
+fn with_remedy(input: PlanInput<'_>, id: ServiceId, problem: &str) -> Obstacle {
+    let obstacle = Obstacle::new(Refusal::DataGone, problem.trim_end());
+    if input.topology.backup_of(id).is_some() {
+        return advice::with_restore(input, id, obstacle);
     }
     if input.topology.is_of_kubernetes(id) {
-        return "To bring the cluster back: rancher-gen kubernetes restore FILE SNAPSHOT".to_owned();
+        let purpose = "To bring the cluster back";
+        return obstacle.advising(Advice::run(
+            purpose,
+            AdviceEffect::Discards,
+            "kubernetes restore",
+            &["SNAPSHOT"],
+        ));
     }
-    "Attach its disk, or restore the data there. If it is only a cache, list it in `disposable` of the service.".to_owned()
+    let remedy = "Attach its disk, or restore the data there. If it is only a cache, list it in `disposable` of the service.";
+    Obstacle::new(Refusal::DataGone, format!("{problem}{remedy}"))
 }

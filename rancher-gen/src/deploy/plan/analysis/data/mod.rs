@@ -4,6 +4,7 @@
 
 mod advice;
 mod elsewhere;
+mod first_start;
 mod gone;
 mod outdated;
 mod sharing;
@@ -48,6 +49,10 @@ impl Data {
             if loses_disposable_data(input, service) {
                 data.emptied.insert(service);
             }
+        }
+        // If a node remembers the data, its obstacle says more.
+        if data.obstacles.is_empty() && !input.survey.is_assumed {
+            data.check_first_starts(input);
         }
         // The same command has to finish an interrupted deployment, so this is no obstacle.
         for name in &input.options.moves {

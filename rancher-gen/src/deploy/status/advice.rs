@@ -1,0 +1,107 @@
+//! The commands for a cluster that is not healthy, with causes before their consequences.
+
+use rancher_topology::Topology;
+
+use super::Status;
+use crate::deploy::history::{DeploymentResult, History};
+use crate::deploy::refusal::{Advice, AdviceEffect, AdvisedAction};
+use crate::deploy::survey::{Machine, unfinished};
+use crate::remote::protocol::state::ProblemKind;
+use crate::remote::service_of;
+
+/// The order of the advice.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// The other problems of a copy follow from its address.
+    Machine,
+    /// A deployment would refuse a node without its disk or without Docker's rules.
+    OnNode,
+    Unfinished,
+    /// A deployment would refuse a service without its data.
+    Data,
+    Deployment,
+    /// A backup fails for as long as any of the above lasts.
+    Backup,
+    Look,
+    Decision,
+}
+
+pub(super) fn all(
+    topology: &Topology,
+    status: &Status,
+    machines: &[Machine],
+    history: &History,
+) -> Vec<Advice> {
+    // The file may name the wrong machine, and a running deployment has its own steps.
+    let is_foreign = machines.iter().any(|machine| machine.mismatch.is_some());
+    if status.is_healthy() || is_foreign || !status.deployments.is_empty() {
+        return Vec::new();
+    }
+    let mut ranked = of_nodes(machines);
+    if is_unfinished(machines, history) {
+        ranked.push((Rank::Unfinished, unfinished::last_command(machines, history)));
+    } else if machines.iter().any(|machine| lacks_last_deployment(machine, history)) {
+        ranked.push((Rank::Deployment, unfinished::installation(history)));
+    }
+    for instance in status.services.iter().filter(|instance| instance.problem.is_some()) {
+        let service = service_of(&instance.name);
+        if topology.services.iter().any(|known| known.name.as_str() == service) {
+            let words = [service, "--node", &instance.node];
+            ranked.push((Rank::Look, Advice::run("To read its log", AdviceEffect::Looks, "logs", &words)));
+        }
+    }
+
+    let is_decision = |advice: &Advice| advice.effect == AdviceEffect::Discards;
+    if ranked.iter().any(|(_, advice)| is_decision(advice)) {
+        ranked.retain(|(rank, _)| *rank != Rank::Backup);
+    }
+    ranked.sort_by_key(|(rank, advice)| if is_decision(advice) { Rank::Decision } else { *rank });
+    let mut distinct: Vec<Advice> = Vec::new();
+    for (_, advice) in ranked {
+        if distinct.iter().all(|known| known.action != advice.action) {
+            distinct.push(advice);
+        }
+    }
+    if distinct.first().is_some_and(is_decision) {
+        distinct.insert(0, Advice::run("To see the last deployments", AdviceEffect::Looks, "history", &[]));
+    }
+    distinct
+}
+
+fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
+    let mut ranked = Vec::new();
+    for machine in machines {
+        for reported in &machine.state.advice {
+            let advice = Advice::of_node(&machine.host.name, reported);
+            let rank = match reported.kind {
+                // These are only warnings.
+                ProblemKind::Gap | ProblemKind::Memory => continue,
+                _ if advice.effect == AdviceEffect::Looks => Rank::Look,
+                _ if matches!(advice.action, AdvisedAction::RunOnNode { .. }) => Rank::OnNode,
+                ProblemKind::Machine => Rank::Machine,
+                ProblemKind::Data => Rank::Data,
+                ProblemKind::Backup | ProblemKind::Job => Rank::Backup,
+                _ => Rank::Deployment,
+            };
+            ranked.push((rank, advice));
+        }
+    }
+    ranked
+}
+
+/// A deployment that has failed by itself would only fail again, unless it has left something waiting.
+fn is_unfinished(machines: &[Machine], history: &History) -> bool {
+    let was_interrupted =
+        history.deployments.first().is_some_and(|last| last.result == DeploymentResult::Unfinished);
+    was_interrupted
+        || machines.iter().any(|Machine { state, .. }| {
+            let is_restoring = !state.restoring.is_empty() || !state.unfinished_choices.is_empty();
+            is_restoring || !state.held.is_empty() || !state.stand_ins.is_empty()
+        })
+}
+
+fn lacks_last_deployment(machine: &Machine, history: &History) -> bool {
+    let last_number = |history: &History| history.deployments.first().map(|last| last.number);
+    machine.problem.is_none()
+        && (!machine.state.installed || last_number(&machine.history) < last_number(history))
+}

@@ -1,0 +1,108 @@
+//! Deployments that find other backups than their nodes know, and the advice after an interrupted restore.
+
+use serde_json::{Value, json};
+
+use super::builds::Altered;
+use super::identity::{Edits, running, shop};
+use super::{Options, deploy, options, refusals, run, text};
+use crate::deploy::simulation::containers::Simulation;
+use crate::deploy::{AdviceEffect, status};
+use crate::remote::protocol::NodeRequest;
+use crate::remote::protocol::backups::ListBackups;
+
+const WITH_BACKUPS: Edits<'_> = &[
+    ("services:", "backups: {to: 'sftp:root@box:/srv'}\nservices:"),
+    ("placement: d,", "placement: d, backup: '@daily',"),
+];
+
+fn backup(cluster: &str, term: u64, number: u64) -> Value {
+    json!({"id": format!("{term}-{number}"), "cluster": cluster, "term": term, "number": number, "node": "d", "machine": "m"})
+}
+
+#[test]
+fn a_first_installation_starts_empty_only_without_backups() {
+    let (found, unreadable) =
+        (json!({"snapshots": [backup("lost", 1, 1)]}), json!({"unreadable": "no route"}));
+    for (list, leave, refusal, advice) in [
+        (&json!({}), None, "", "first installation"),
+        (&found, None, "has-backups --leave db", "with that data: rancher-gen restore FILE db"),
+        (&unreadable, None, "has-backups --leave db", "no route"),
+        (&found, Some("db"), "", "first installation"),
+        (&unreadable, Some("db"), "", "first installation"),
+    ] {
+        let simulation = Simulation::default();
+        let nodes = Altered(&simulation, |_: &str, request: &dyn NodeRequest, reply: &mut Value| {
+            if request.is::<ListBackups>() {
+                reply.clone_from(list);
+            }
+        });
+        let options = Options { leave: leave.into_iter().map(str::to_owned).collect(), ..options() };
+        let plan = run(&nodes, &shop(WITH_BACKUPS), &options).0.schedule.plan;
+        assert!(refusals(&plan) == refusal && text(&plan).contains(advice), "{}", text(&plan));
+    }
+}
+
+#[test]
+fn a_deployment_to_a_reset_server_begins_a_term_above_the_later_backups() {
+    // Another cluster has the term 50. The node remembers the first backup of the term 1.
+    for (later, can_be_behind, expected) in [
+        (None, true, "own:1:-"),
+        (Some((1, 2)), true, "own:51:- own:1:1"),
+        (Some((70, 1)), true, "own:71:- own:1:-"),
+        (Some((70, 1)), false, "own:1:-"),
+    ] {
+        let (simulation, version) = (running(WITH_BACKUPS), shop(WITH_BACKUPS));
+        let cluster = deploy(&simulation, &version, &options()).0.history.cluster.unwrap()[..8].to_owned();
+        let mut snapshots = vec![backup(&cluster, 1, 1), backup("drill", 50, 1)];
+        snapshots.extend(later.map(|(term, number)| backup(&cluster, term, number)));
+        let nodes = Altered(&simulation, |name: &str, request: &dyn NodeRequest, reply: &mut Value| {
+            if request.is::<ListBackups>() {
+                *reply = json!({"snapshots": snapshots, "last-maker": format!("{cluster}:1:1:d:m")});
+            } else if name == "d" {
+                reply["retention"] = json!([{"service": "db", "can-be-behind": can_be_behind}]);
+            }
+        });
+        run(&nodes, &version, &options());
+        // The second run reads the terms from the nodes, and finds nothing more to do.
+        let outcome = run(&nodes, &version, &options()).0;
+        assert_eq!(outcome.history.backup_terms["db"].to_string().replace(&cluster, "own"), expected);
+        assert!(outcome.schedule.plan.warnings.is_empty());
+    }
+}
+
+#[test]
+fn a_colleague_gets_the_whole_interrupted_command() {
+    for (choice, runs, command) in [
+        ("undo", false, "restore FILE db --undo"),
+        ("4f1c", false, "restore FILE db --backup 4f1c"),
+        ("upgrade", false, "deploy FILE --upgrade db"),
+        ("4f1c", true, "restore FILE db --backup 4f1c"),
+    ] {
+        let (simulation, version) = (running(WITH_BACKUPS), shop(WITH_BACKUPS));
+        let nodes = Altered(&simulation, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
+            if name == "d" {
+                reply["restoring"] = json!(["db"]);
+                reply["unfinished-choices"] = json!([["db", choice]]);
+                reply["health"] = json!([["db", if runs { None } else { Some("it is stopped") }]]);
+            }
+        });
+        let of_refusal = run(&nodes, &version, &options()).0.schedule.plan.obstacles.remove(0).advice;
+        for advice in [of_refusal, status::ask(&nodes, &version.topology).advice] {
+            let position = advice.iter().position(|advice| advice.to_string().ends_with(command));
+            // The restore of a running service is a decision, and never the first advice.
+            assert!(position.is_some_and(|position| (position > 0) == runs), "{advice:#?}");
+            assert_ne!(advice[0].effect, AdviceEffect::Discards);
+        }
+    }
+}
+
+#[test]
+fn an_interrupted_undo_is_not_taken_for_a_new_version() {
+    let simulation = running(WITH_BACKUPS);
+    let nodes = Altered(&simulation, |_: &str, _: &dyn NodeRequest, reply: &mut Value| {
+        reply["unfinished-choices"] = json!([["db", "undo"]]);
+    });
+    let earlier = shop(&[WITH_BACKUPS, &[("17.6", "15.14")]].concat());
+    let printed = text(&run(&nodes, &earlier, &options()).0.schedule.plan);
+    assert!(printed.contains("restore FILE db --undo") && !printed.contains("--upgrade"), "{printed}");
+}
