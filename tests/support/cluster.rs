@@ -174,6 +174,19 @@ impl Cluster {
         self.machines[name].wait_until_up();
     }
 
+    /// Takes a snapshot of a running machine with [`Disk::Loop`]. It replaces the earlier snapshot.
+    pub fn take_snapshot(&self, machine: &str) {
+        run(self.machines[machine].loop_disk("save").arg(self.desk().join("snapshot")));
+    }
+
+    /// Boots a machine with [`Disk::Loop`] from that snapshot, which can be of another machine.
+    pub fn boot_snapshot(&mut self, machine: &str) {
+        self.machines.get_mut(machine).unwrap().off();
+        run(self.machines[machine].loop_disk("load").arg(self.desk().join("snapshot")));
+        self.remove_bridges(machine);
+        self.on(machine);
+    }
+
     /// Resizes a machine's own disk so that some bytes are free, or plenty.
     pub fn leave_room(&self, machine: &str, bytes: Option<u64>) {
         if self.machines[machine].has_loop_disk {
@@ -294,11 +307,15 @@ impl Cluster {
     /// Gives a machine that is off a new disk, and switches it on.
     pub fn wipe(&mut self, machine: &str) {
         fs::remove_dir_all(&self.machines[machine].folder).unwrap();
-        // The new engine does not know the bridges of the old one.
+        self.remove_bridges(machine);
+        self.on(machine);
+    }
+
+    /// The engine on another disk does not know the bridges of the old one.
+    fn remove_bridges(&self, machine: &str) {
         let remove =
             "for link in $(ls /sys/class/net | grep -e ^br- -e ^docker); do ip link delete $link; done";
         run(self.machines[machine].network.command("sh").args(["-c", remove]));
-        self.on(machine);
     }
 
     /// Gives a machine a new disk and a network without firewall rules.
@@ -341,7 +358,8 @@ impl Cluster {
             let _ = writeln!(std::io::stderr(), "$ rancher-gen {words}\n{printed}");
         }
         assert_eq!(output.status.code(), Some(code), "{words}\n{printed}");
-        printed
+        // Advice repeats this option, which the caller has not typed.
+        printed.replace(" --ssh-config ssh_config", "")
     }
 
     /// Deploys a topology, which must succeed; what it printed.

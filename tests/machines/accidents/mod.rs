@@ -9,6 +9,7 @@ mod judge;
 mod lab;
 mod long_days;
 mod long_histories;
+mod long_on_call;
 mod long_pairs;
 mod long_restores;
 mod operations;

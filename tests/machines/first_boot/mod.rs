@@ -245,7 +245,7 @@ fn a_replaced_machine_holds_back_the_service_whose_data_it_lacks() {
     let names = "systemctl restart rancher-gen-person && docker ps -a --format '{{.Names}}' | sort | xargs";
     assert_eq!(site.cluster.run("n-1", names), "files web");
     assert_eq!(site.cluster.run("n-1", "cut -f1 /var/lib/rancher-gen/data"), "files");
-    site.expect("rancher-gen status site.yaml", 1, "rancher-gen deploy --leave db");
+    site.expect("rancher-gen status site.yaml", 1, "rancher-gen deploy site.yaml --leave db");
     site.expect("rancher-gen deploy site.yaml --yes", 1, "--leave db");
     site.expect("rancher-gen deploy site.yaml --yes --leave db", 0, "are healthy");
     assert_eq!(site.cluster.run("n-1", names), "db files web worker");
