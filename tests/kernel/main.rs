@@ -38,6 +38,7 @@ mod databases;
 mod disk;
 mod endpoints;
 mod firewall;
+mod firewall_bans;
 mod firewall_equal;
 mod firewall_interfaces;
 mod firewall_loader;

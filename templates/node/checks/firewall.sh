@@ -2,11 +2,12 @@
 # Owns their checks.
 
 check_firewall() {
-    local line fault='' repaired now
+    local line fault='' has_bans='' repaired unbanned now
     if [ ! -e "$FIREWALL" ]; then return; fi
     while IFS= read -r line; do
         case $line in
         IPv?': loaded') ;;
+        IPv?': loaded, with added rules that open nothing') has_bans=yes ;;
         IPv?': not loaded') fault='the firewall is not loaded' ;;
         IPv?:*) : "${fault:=another program has changed the firewall}" ;;
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
@@ -17,8 +18,14 @@ check_firewall() {
     if [ -n "$fault" ]; then
         broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
     fi
+    printf -v now '%(%s)T' -1
+    if unbanned=$(time_of_ban_removal) && [ "$((now - unbanned))" -lt "$WARNING_SECONDS" ]; then has_bans=yes; fi
+    # No port was open, so this is no alert. But the author of a ban has to learn that it does not last.
+    if [ -n "$has_bans" ]; then
+        report_row problems gap bans \
+            "somebody added rules to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
+    fi
     if repaired=$(time_of_firewall_repair); then
-        printf -v now '%(%s)T' -1
         past_event "$((now - repaired))" gap firewall \
             "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
             'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"

@@ -2,6 +2,7 @@
 # Owns their reading.
 
 FIREWALL_REPAIRED=/run/rancher-gen-firewall/repaired
+FIREWALL_UNBANNED=/run/rancher-gen-firewall/unbanned
 
 waits_for_confirmation() { live && [ -e "$STATE/firewall/unconfirmed" ]; }
 
@@ -13,8 +14,12 @@ waits_for_guard() { [ -e "$GUARD_WAITING/$1" ]; } # NAME
 # It says that the firewall is open for an update, or unconfirmed.
 print_firewall_notice() { print_file "$STATE/firewall/notice"; }
 
-# Prints the seconds since 1970, and fails if there was no repair since the boot.
-time_of_firewall_repair() {
+time_of_firewall_repair() { time_of_firewall_event "$FIREWALL_REPAIRED"; }
+
+time_of_ban_removal() { time_of_firewall_event "$FIREWALL_UNBANNED"; }
+
+# Prints the seconds since 1970, and fails if there was no such event since the boot.
+time_of_firewall_event() { # FILE
     local time
-    read -r time 2>/dev/null <"$FIREWALL_REPAIRED" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
+    read -r time 2>/dev/null <"$1" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
 }
