@@ -39,6 +39,7 @@ mod disk;
 mod endpoints;
 mod firewall;
 mod firewall_bans;
+mod firewall_boot;
 mod firewall_equal;
 mod firewall_interfaces;
 mod firewall_loader;
