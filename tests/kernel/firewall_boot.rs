@@ -43,7 +43,9 @@ fn the_rules_load_on_a_disk_that_cannot_be_written() {
             flush; rm -rf /run/rancher-gen-firewall
             firewall boot; firewall status; firewall start
             if firewall load --way-back 60; then exit 1; fi
-            flush; firewall repair; firewall status"#
+            flush; firewall repair; firewall status
+            firewall allow 192.0.2.7; firewall start
+            firewall status | grep '192.0.2.7 is allowed'"#
         );
         let mut shell = lab.on_node("unshare");
         shell.env_remove("RANCHER_GEN_STATE");

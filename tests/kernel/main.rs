@@ -38,6 +38,7 @@ mod databases;
 mod disk;
 mod endpoints;
 mod firewall;
+mod firewall_allow;
 mod firewall_bans;
 mod firewall_boot;
 mod firewall_equal;

@@ -11,6 +11,10 @@ check_firewall() {
         IPv?': not loaded') fault='the firewall is not loaded' ;;
         IPv?:*) : "${fault:=another program has changed the firewall}" ;;
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        *' is allowed until the next deployment')
+            report_row problems gap "${line%% *}" \
+                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(operator_command deploy)"
+            ;;
         # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
         *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
         esac

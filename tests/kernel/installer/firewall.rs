@@ -94,3 +94,31 @@ fn the_confirmation_keeps_the_options_of_the_installation() {
     machine.done(&node, &["--confirm"]);
     assert!(machine.enabled().contains(&"rancher-gen-static.target".to_owned()));
 }
+
+#[test]
+fn emergency_rules_give_warnings_and_an_installation_announces_the_end_of_an_exception() {
+    let machine = Machine::new();
+    let node = rendered(&shop(WEB), &[], None, &machine.out());
+    machine.done(&node, &["--no-way-back"]);
+    let firewall = |words: &[&str]| run(machine.command("/etc/rancher-gen/iptables/firewall.sh").args(words));
+    let assert_warns = |text: &str| {
+        let status = String::from_utf8(machine.install(&node, &["--status", "--result"]).stdout).unwrap();
+        assert!(status.contains(text) && !status.contains("firewall is unfinished"), "{status}");
+        let alerts = machine.done(&node, &["--problems"]);
+        assert!(!alerts.contains("\tgap\t") && !alerts.contains("\tfirewall\t"), "{alerts}");
+    };
+    machine.lab.restore("*mangle\n-I RANCHER-GEN -s 192.0.2.66 -j DROP\nCOMMIT\n");
+    assert_warns("the guard removes such rules");
+    firewall(&["repair"]);
+    assert_warns("the guard removes such rules");
+    firewall(&["allow", "172.22.1.99"]);
+    assert_warns("172.22.1.99 can reach all ports");
+
+    for words in [&["--dry-run"][..], &[]] {
+        let told = machine.done(&node, words);
+        assert!(told.contains("note: this ends `firewall.sh allow 172.22.1.99`"), "{told}");
+    }
+    machine.done(&node, &["--confirm"]);
+    assert!(!machine.lab.loaded().contains("172.22.1.99"));
+    assert!(machine.done(&node, &[]).contains("nothing to do"));
+}

@@ -9,8 +9,19 @@ firewall_changes() {
     has_unloaded_rules
 }
 
+# The plan of a deployment shows these notes.
+tell_allowed_addresses() {
+    local line
+    if [ ! -e "$FIREWALL" ]; then return; fi
+    while IFS= read -r line; do
+        if [[ $line != *' is allowed until the next deployment' ]]; then continue; fi
+        say "  note: this ends \`firewall.sh allow ${line%% *}\`. That address keeps only the access that the topology gives it"
+    done < <(bash "$FIREWALL" status 2>/dev/null)
+}
+
 load_firewall() {
     local words=() told
+    tell_allowed_addresses
     if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
     say "  firewall.sh load ${words[*]-}"
     # Its message about the confirmation would leave out the containers.
