@@ -43,6 +43,7 @@ mod firewall_bans;
 mod firewall_boot;
 mod firewall_equal;
 mod firewall_interfaces;
+mod firewall_ipv6_routes;
 mod firewall_loader;
 mod firewall_open;
 mod firewall_packets;

@@ -33,10 +33,10 @@ use std::sync::Arc;
 
 use rancher_topology::policy::HostPolicy;
 use rancher_topology::scalar::{PortRange, Protocol};
-use rancher_topology::topology::{NodeId, Pool};
+use rancher_topology::topology::{Bridge, NodeId, Pool};
 use serde::Serialize;
 
-use super::{Context, Output, RenderError, Rendering};
+use super::{Context, Output, RenderError, Rendering, compose};
 use crate::tree::Mode;
 
 /// The `iptables` output.
@@ -49,6 +49,7 @@ struct Conf {
     interfaces: String,
     addresses: String,
     sets: String,
+    forwards_ipv6: bool,
 }
 
 impl Output for Iptables {
@@ -96,6 +97,7 @@ impl Output for Iptables {
             interfaces: names(host.interface_patterns.iter().map(ToString::to_string).collect()),
             addresses: topology[node].address.to_string(),
             sets: names(sets::named(host).into_keys().collect()),
+            forwards_ipv6: compose::bridges(topology, topology.instances_on(node)).into_iter().any(has_ipv6),
         };
         out.template(cx, &format!("{folder}/firewall.conf"), "iptables/firewall.conf.j2", &conf)?;
         out.file(&format!("{folder}/firewall.sh"), loader(cx)?, Mode::Executable)?;
@@ -108,6 +110,10 @@ impl Output for Iptables {
         }
         Ok(())
     }
+}
+
+fn has_ipv6(bridge: &Bridge) -> bool {
+    bridge.settings().iter().any(|option| option == "--ipv6" || option == "--ipv6=true")
 }
 
 /// Returns the script that loads the rules. It is the same for every node.
