@@ -20,7 +20,7 @@ check_firewall() {
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
-        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)" repairs
     fi
     printf -v now '%(%s)T' -1
     if unbanned=$(time_of_ban_removal) && [ "$((now - unbanned))" -lt "$WARNING_SECONDS" ]; then has_bans=yes; fi
@@ -32,7 +32,7 @@ check_firewall() {
     if repaired=$(time_of_firewall_repair); then
         past_event "$((now - repaired))" gap firewall \
             "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
-            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"
+            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))" looks
     fi
 }
 
@@ -46,5 +46,5 @@ check_docker_rules() {
     esac
     docker_uses_iptables || return 0
     broken_promise docker - "the iptables rules of Docker are gone. Containers can fail to connect out, to get their clients, and to start" \
-        'To write them again, which restarts the containers, run there' 'systemctl restart docker'
+        'To write them again, which restarts the containers, run there' 'systemctl restart docker' repairs
 }
