@@ -74,6 +74,8 @@ round() {
     { mkdir -p "$MEMORY" && exec 9>"$MEMORY/lock" && flock 9; } || exit 1
     export TMPDIR=$MEMORY
     check_this_node 9>&-
+    # An original can lose its address more than once.
+    if [ -e "$MEMORY/announced-copy" ] && ! can_be_a_copy; then rm -f "$MEMORY/announced-copy"; fi
     if can_be_a_copy; then
         announce_copy
         # It would hide a failure of the original.

@@ -18,7 +18,7 @@ use super::execute::Outcome;
 use super::history::{DeploymentResult, History, Record, Version};
 use super::request::{Options, Request, Rollback};
 use super::step::move_data::DataMove;
-use super::survey::{Machine, Survey};
+use super::survey::{Machine, Survey, copies};
 use crate::environment::{load_earlier, of_earlier};
 use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
@@ -93,7 +93,7 @@ impl Earlier {
         if outcome.was_taken_over {
             return refuse("another deployment has taken the lock over");
         }
-        if survey.left_cluster.is_some() {
+        if copies::take_part(&survey.machines) {
             return refuse("the earlier version is that of the original machines");
         }
         if schedule.is_final {

@@ -50,7 +50,7 @@ update_files() {
     before_files_change
     if live; then record_data; fi
     # A deployment records the machine at its end, when a copy has its own secrets and backups.
-    if live && [ -z "$HOLDER$DRY" ]; then record_machine; fi
+    if live && [ -z "$HOLDER$DRY" ] && ! has_history; then record_machine; fi
     if changed || takes_over_now || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
         install_the_rest
     else

@@ -23,6 +23,19 @@ check_data() {
         check_containers "$service" "$folder" "$state" "$hidden" || continue
         check_folder "$service" "$folder" "$state" "$path"
     done < <(used_data)
+    report_accepted_copies
+}
+
+# Only the operator knows whether a copy is complete and recent.
+report_accepted_copies() {
+    local time folder last='' folders='' now
+    has_accepted_copies || return 0
+    while IFS=$TAB read -r time folder; do
+        last=$time folders+="${folders:+, }$folder"
+    done < <(accepted_copies)
+    printf -v now '%(%s)T' -1
+    past_event "$((now - last))" copy - "a copy has become the data in $folders, and gets the backups. Keep the original until you have checked that the copy is complete" \
+        'To see the services' "$(operator_command status)" looks
 }
 
 # While Docker is down, the health of the services tells that.

@@ -27,6 +27,7 @@ report_retention() {
         fields="\"service\":\"$service\",\"days\":$(backup_setting "$ETC" "$service" KEEP_DAYS)"
         if backup_age "$service" last "$repository"; then fields+=',"has-backups":true'; fi
         is_known_to_be_current "$service" || fields+=',"can-be-behind":true'
+        if has_later_backups "$service"; then fields+=',"is-behind":true'; fi
         backup_age "$service" oldest "$repository"
         report_item retention "{$fields,\"oldest\":${AGE/#-*/null}}"
     done

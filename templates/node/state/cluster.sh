@@ -44,6 +44,8 @@ has_cluster_record() { [ -e "$CLUSTER_RECORD" ]; }
 
 write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" ]] || write_private "$CLUSTER_RECORD" "$1"; } # JSON
 
+has_history() { [ -e "$HISTORY" ]; }
+
 write_history() { write_private "$HISTORY" "$1"; } # JSON
 
 report_cluster_record() {

@@ -5,6 +5,12 @@
 IDENTITIES=/var/lib/rancher-gen/identities
 # A line for each of these folders that has had no file since the last installation, and so has nothing to lose.
 WITHOUT_FILES=/var/lib/rancher-gen/without-files
+# TIME<tab>FOLDER for each copy that the guard has taken for the data.
+ACCEPTED_COPIES=/run/rancher-gen-accepted-copies
+
+has_accepted_copies() { [ -s "$ACCEPTED_COPIES" ]; }
+
+accepted_copies() { print_file "$ACCEPTED_COPIES"; }
 
 was_without_files() { file_has_line "$WITHOUT_FILES" "$1"; } # FOLDER|VOLUME
 
@@ -62,6 +68,7 @@ write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else r
 accept_files() { # FOLDER|VOLUME PATH
     local identity
     identity=$(identity_of "$2") || return
+    was_without_files "$1" || printf '%(%s)T\t%s\n' -1 "$1" >>"$ACCEPTED_COPIES"
     folder=$1 rewrite_record "$IDENTITIES" awk -F"$TAB" -v OFS="$TAB" -v identity="$identity" '$2 == ENVIRON["folder"] { $1 = identity } 1'
     # A removal needs no room on the disk, and protects more folders than necessary.
     if was_without_files "$1"; then folder=$1 rewrite_record "$WITHOUT_FILES" awk '$0 != ENVIRON["folder"]' || rm -f "$WITHOUT_FILES"; fi

@@ -47,7 +47,7 @@ fn a_copy_is_the_data_and_a_folder_without_files_has_nothing_to_lose() {
     node.write("etc/rancher-gen/guard.sh", "");
     node.write("etc/rancher-gen/backups/web/backup.conf", "");
     // The kernel's clock for files advances in steps.
-    let setup = r#"ENGINE=none
+    let setup = r#"ENGINE=none ACCEPTED_COPIES=~/accepted
         states() { echo $(for name in uploads exports; do state_of_data ~/disk/$name ~/disk/$name; done); }
         copy() { rm -rf disk; sleep 0.05; cp "$1" real disk; }
         advice() { check_data; cut -f3,4 <<<"$ADVICE_LINES" | xargs; }"#;
@@ -63,6 +63,7 @@ fn a_copy_is_the_data_and_a_folder_without_files_has_nothing_to_lose() {
             ("copy -a; touch disk/exports/1; accept_files ~/disk/exports ~/disk/exports; states", "copied recorded"),
             ("rm -r disk/exports; states; advice", "copied empty\nweb discards"),
             ("rm -r disk; advice", "web repairs web:~/disk/exports repairs"),
+            ("copy -a; accept_files ~/disk/uploads ~/disk/uploads; states; advice", "recorded empty\nweb discards - looks"),
         ],
     );
 }

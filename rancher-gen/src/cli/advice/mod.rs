@@ -128,7 +128,7 @@ fn complete(text: &str, line: &CommandLine, input: Option<&Input>) -> String {
         if !COMMANDS.contains(&command) && command != KUBERNETES_RESTORE {
             continue;
         }
-        if line.is_in_trial && !has_trial_option(arguments) {
+        if line.is_in_trial && !has_option(arguments, "--trial") {
             result.push_str(" --trial");
         }
         let Some(input) = input else { continue };
@@ -150,7 +150,8 @@ fn complete(text: &str, line: &CommandLine, input: Option<&Input>) -> String {
         if COMMANDS_WITH_TEMPLATES.contains(&command) {
             result.push_str(&line.templates);
         }
-        if COMMANDS_WITH_SECRETS.contains(&command) && !rest.trim_start().starts_with("--open-firewalls") {
+        let lacks_secrets = !has_option(rest, "--secrets") && !has_option(rest, "--open-firewalls");
+        if COMMANDS_WITH_SECRETS.contains(&command) && lacks_secrets {
             result.push_str(&line.secrets);
         }
     }
@@ -158,9 +159,9 @@ fn complete(text: &str, line: &CommandLine, input: Option<&Input>) -> String {
 }
 
 /// `text` follows the name of a command, and can go on with other ones.
-fn has_trial_option(text: &str) -> bool {
+fn has_option(text: &str, option: &str) -> bool {
     let own_line = text.split(['\n', '`']).next().unwrap_or_default();
-    own_line.split(' ').take_while(|word| *word != PROGRAM).any(|word| word == "--trial")
+    own_line.split(' ').take_while(|word| *word != PROGRAM).any(|word| word == option)
 }
 
 /// Returns the name of the command at the start of `words`, and the text after it.

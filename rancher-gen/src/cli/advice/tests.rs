@@ -61,6 +61,7 @@ fn only_commands_that_take_secrets_get_their_files() {
         ("deploy FILE --upgrade db", format!("deploy a.yaml {options} --upgrade db")),
         ("kubernetes restore FILE SNAPSHOT", format!("kubernetes restore a.yaml {options} SNAPSHOT")),
         ("kubernetes\n  restore FILE", format!("kubernetes\n  restore a.yaml {options}")),
+        ("deploy FILE --secrets d.env", "deploy a.yaml --secrets d.env".to_owned()),
         ("run FILE backup-db", "run a.yaml backup-db".to_owned()),
     ] {
         let text = format!("rancher-gen {command}");

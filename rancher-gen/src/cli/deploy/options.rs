@@ -143,6 +143,7 @@ impl Args {
             (options.restore, options.source) = (self.upgrade.clone(), Source::LastDump);
         }
         options.retire.clone_from(&self.retire);
+        options.secrets_files.clone_from(&self.secrets);
         options.rollback_on_failure = self.rollback_on_failure;
         options.repository =
             self.common.input.file().and_then(Path::parent).map(|folder| Path::new(".").join(folder));

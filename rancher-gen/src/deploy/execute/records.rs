@@ -103,7 +103,10 @@ impl<'a> Records<'a> {
         let rollback_to = if self.request.is_rollback() { Some(&self.version.record) } else { None };
         self.history = self.history.started(rollback_to);
         self.add_deployment(builds);
-        self.history.last_options = self.options.words_to_repeat();
+        let mut members = self.survey.members();
+        let brings_secrets = members
+            .any(|(_, machine)| !machine.state.installed || !machine.pending.changed_secrets.is_empty());
+        self.history.last_options = self.options.words_to_repeat(brings_secrets);
         self.history.last_dump = match &self.options.source {
             Source::File(path) => Some(path.display().to_string()),
             _ => None,

@@ -167,16 +167,21 @@ impl History {
         self
     }
 
-    /// Returns the history for copies that leave this cluster. Its versions name the original machines, so no rollback may reach them.
-    pub(super) fn for_copies(self) -> Self {
-        let mut history = Self { cluster: None, versions: Vec::new(), others: Vec::new(), ..self };
-        for deployment in &mut history.deployments {
+    /// Leaves no version for a rollback.
+    pub(super) fn forget_versions(&mut self) {
+        self.versions.clear();
+        self.others.clear();
+        for deployment in &mut self.deployments {
             deployment.version = None;
         }
-        for terms in history.backup_terms.values_mut() {
+    }
+
+    /// Makes this the history of copies that become a new cluster.
+    pub(super) fn leave_cluster(&mut self) {
+        self.cluster = None;
+        for terms in self.backup_terms.values_mut() {
             terms.forget_those_without_cluster();
         }
-        history
     }
 
     pub(super) fn deployment(&self, number: u64) -> Option<&Deployment> {

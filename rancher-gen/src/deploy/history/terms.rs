@@ -115,7 +115,9 @@ impl Terms {
         if numbers.min().is_some_and(|oldest| oldest > 1) {
             return None;
         }
-        let of_cluster = snapshots.iter().filter(|snapshot| snapshot.maker() == present.cluster.as_deref());
+        // The copy of a lost server is a new cluster, so the term before names the maker.
+        let cluster = self.0.get(1)?.cluster.as_deref();
+        let of_cluster = snapshots.iter().filter(|snapshot| snapshot.maker() == cluster);
         of_cluster
             .filter(|snapshot| !self.owns(snapshot))
             .max_by_key(|snapshot| (snapshot.term, snapshot.number))
@@ -148,7 +150,9 @@ impl Terms {
             Some(Handover::Emptied) => self.0.clear(),
             Some(Handover::Restored { listed: Some(listed), .. }) => self.close(listed),
         }
-        self.0.insert(0, Term::open(cluster, number));
+        // A copy that leaves its cluster keeps the data from before the reset.
+        let follows_reset = handover.is_none() && self.0.first().is_some_and(|last| last.follows_reset);
+        self.0.insert(0, Term { follows_reset, ..Term::open(cluster, number) });
         self
     }
 

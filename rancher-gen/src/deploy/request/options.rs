@@ -61,6 +61,10 @@ pub struct Options {
     /// `--force`, which also the installers of released templates know.
     #[doc(hidden)]
     pub force: bool,
+    /// The values of `--secrets`, for the advice after an interruption.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub secrets_files: Vec<PathBuf>,
 }
 
 /// A task that a deployment does on Kubernetes, in addition to the changes of the file.
@@ -97,7 +101,7 @@ impl Options {
 
     /// Returns the options that a second attempt needs too. It leaves out those that give something up: a refusal names
     /// them again if the risk still exists.
-    pub(in crate::deploy) fn words_to_repeat(&self) -> Vec<String> {
+    pub(in crate::deploy) fn words_to_repeat(&self, brings_secrets: bool) -> Vec<String> {
         let mut words = Vec::new();
         for (option, names) in [("--move", &self.moves), ("--skip", &self.skip)] {
             if !names.is_empty() {
@@ -109,6 +113,13 @@ impl Options {
         }
         if self.at_once > 1 {
             words.extend(["--at-once".to_owned(), self.at_once.to_string()]);
+        }
+        if brings_secrets {
+            for path in &self.secrets_files {
+                let is_pipe = path.as_os_str() == "-" || path.starts_with("/dev");
+                let word = if is_pipe { "SECRETS".to_owned() } else { path.display().to_string() };
+                words.extend(["--secrets".to_owned(), word]);
+            }
         }
         words
     }

@@ -37,7 +37,7 @@ pub(super) fn all(
     if status.is_healthy() || is_foreign || !status.deployments.is_empty() {
         return Vec::new();
     }
-    let mut ranked = of_nodes(machines);
+    let mut ranked = of_nodes(machines, history);
     if is_unfinished(machines, history) {
         ranked.push((Rank::Unfinished, unfinished::last_command(machines, history)));
     } else if machines.iter().any(|machine| lacks_last_deployment(machine, history)) {
@@ -68,14 +68,20 @@ pub(super) fn all(
     distinct
 }
 
-fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
+fn of_nodes(machines: &[Machine], history: &History) -> Vec<(Rank, Advice)> {
     let mut ranked = Vec::new();
     for machine in machines {
         for reported in &machine.state.advice {
-            let advice = Advice::of_node(&machine.host.name, reported);
+            let mut advice = Advice::of_node(&machine.host.name, reported);
+            // After a rollback, the file can have the release that failed. Only the file has a machine's new address.
+            let only_deploys =
+                advice.effect == AdviceEffect::Repairs && reported.command.starts_with("rancher-gen deploy ");
+            if only_deploys && history.last_rollback().is_some() && reported.kind != ProblemKind::Machine {
+                advice = unfinished::installation(history);
+            }
             let rank = match reported.kind {
                 // These are only warnings.
-                ProblemKind::Gap | ProblemKind::Memory => continue,
+                ProblemKind::Gap | ProblemKind::Memory | ProblemKind::Copy => continue,
                 _ if advice.effect == AdviceEffect::Looks => Rank::Look,
                 _ if matches!(advice.action, AdvisedAction::RunOnNode { .. }) => Rank::OnNode,
                 ProblemKind::Machine => Rank::Machine,

@@ -126,6 +126,7 @@ impl Status {
                 | ProblemKind::Maintenance
                 | ProblemKind::Neighbour
                 | ProblemKind::Gap
+                | ProblemKind::Copy
                 | ProblemKind::Memory
                 | ProblemKind::Record => self.warnings.push(text),
                 ProblemKind::Docker

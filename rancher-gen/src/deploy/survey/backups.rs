@@ -17,8 +17,8 @@ impl Survey {
 
     /// Returns the backups that are later than a service's data, as after a reset of its server to a snapshot.
     pub(in crate::deploy) fn later_backups(&self, service: &str) -> Vec<&Snapshot> {
-        // They are the original's.
-        if self.left_cluster.is_some() {
+        // They belong to the original, which goes on.
+        if self.left_cluster.as_ref().is_some_and(|answering| !answering.is_empty()) {
             return Vec::new();
         }
         let terms = self.recorded_terms(service);
@@ -45,6 +45,11 @@ impl Survey {
         self.history.backup_terms.contains_key(service)
             && self.retentions(service).next().is_some()
             && self.retentions(service).all(|retention| retention.can_be_behind)
+    }
+
+    /// True if a node has found later backups of a service, and makes none until a new term begins.
+    pub(super) fn is_behind_backups(&self, service: &str) -> bool {
+        self.retentions(service).any(|retention| retention.is_behind)
     }
 
     /// True if a service would start with empty folders, and no machine has any data of it.

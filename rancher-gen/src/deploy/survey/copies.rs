@@ -15,13 +15,16 @@ const UNINSTALL: &str = "/var/lib/rancher-gen/folder/install.sh --uninstall --an
 /// True if the file names copies, and no machine of their cluster. `machines` has the former nodes too.
 pub(super) fn leave_their_cluster(machines: &[Machine], options: &Options) -> bool {
     let originals = originals(machines);
-    if originals.is_empty() || originals.iter().any(|address| options.retire.contains(address)) {
-        return false;
-    }
+    let retires_one = originals.iter().any(|address| options.retire.contains(address));
+    !originals.is_empty() && !retires_one && !names_a_member(machines)
+}
+
+/// True if the file has a machine that is at its recorded address.
+fn names_a_member(machines: &[Machine]) -> bool {
     let mut nodes = machines.iter().filter(|machine| machine.node.is_some());
     let records = nodes.clone().filter_map(|machine| machine.state.cluster.as_ref());
     let recorded: BTreeSet<&Ipv4Addr> = records.flat_map(|record| record.nodes.values()).collect();
-    !nodes.any(|machine| machine.former_address().is_none() && recorded.contains(&machine.host.address))
+    nodes.any(|machine| machine.former_address().is_none() && recorded.contains(&machine.host.address))
 }
 
 /// Returns the obstacle for copies of one machine that the user has not adopted.
@@ -33,8 +36,8 @@ pub(super) fn unadopted(survey: &Survey, reason: String, original: Ipv4Addr, nam
     };
     let adoption = Advice::add(purpose, AdviceEffect::Repairs, Consent::Adopt(names.to_vec()));
     let mut obstacle = Obstacle::new(Refusal::CopiedMachine, reason).advising(adoption);
-    if survey.left_cluster.as_ref().is_some_and(|answering| answering.contains(&original)) {
-        obstacle = obstacle.advising(retirement(vec![original]));
+    if let Some(answering) = survey.left_cluster.as_ref().filter(|answering| answering.contains(&original)) {
+        obstacle = obstacle.advising(retirement(answering.clone()));
     }
     for name in names {
         let purpose = format!("To remove the services of the copy, and make it a new node, run on {name}");
@@ -43,11 +46,14 @@ pub(super) fn unadopted(survey: &Survey, reason: String, original: Ipv4Addr, nam
     obstacle
 }
 
-/// Refuses to uninstall an original that the options do not name.
+/// Refuses to uninstall an original that the options do not name. A file with only copies would uninstall its whole cluster.
 pub(super) fn running_originals(survey: &Survey, options: &Options) -> Option<Obstacle> {
     let originals = originals(&survey.machines);
     let mut running = answering_former_nodes(&survey.machines);
-    running.retain(|address| originals.contains(address) && !options.retire.contains(address));
+    if originals.is_empty() || names_a_member(&survey.machines) {
+        running.retain(|address| originals.contains(address));
+    }
+    running.retain(|address| !options.retire.contains(address));
     if running.is_empty() {
         return None;
     }
@@ -91,6 +97,11 @@ pub(in crate::deploy) fn warning(topology: &Topology, survey: &Survey) -> Option
             .push(format!("The original does not answer, so this cluster takes its heartbeat {secret} over"));
     }
     Some(sentences.join(". "))
+}
+
+/// True if a copy becomes a node. The earlier versions name its original, so no rollback may install them.
+pub(in crate::deploy) fn take_part(machines: &[Machine]) -> bool {
+    machines.iter().any(|machine| matches!(machine.mismatch, Some(Mismatch::Copy(_))) && !machine.is_skipped)
 }
 
 pub(super) fn answering_former_nodes(machines: &[Machine]) -> Vec<Ipv4Addr> {

@@ -304,6 +304,7 @@ fn retention(topology: &Topology, node: NodeId) -> Vec<Retention> {
             has_backups: true,
             oldest: None,
             can_be_behind: false,
+            is_behind: false,
         })
         .collect()
 }

@@ -53,7 +53,7 @@ impl Survey {
         let mut survey;
         if left_cluster.is_some() {
             survey = Self { left_cluster, ..Self::new(topology, machines, Vec::new()) };
-            survey.history = survey.history.for_copies();
+            survey.history.leave_cluster();
         } else {
             let ask = |host: &Host| surveyor.ask(host.clone(), None);
             let former_machines = surveyor.former_machines(&machines, cluster_id.as_deref(), ask);
@@ -61,6 +61,9 @@ impl Survey {
             survey.history.cluster = cluster_id;
         }
         survey.find_earlier(topology, &version.record);
+        if copies::take_part(&survey.machines) {
+            survey.history.forget_versions();
+        }
 
         // The planner starts no program and reads no file, so these answers have to be in the survey.
         survey.drop_ended_locks();
@@ -234,9 +237,8 @@ impl Surveyor<'_> {
     /// Only the storage knows of a lost server's data, and of the backups that a reset server has forgotten.
     fn search_backups(&self, survey: &mut Survey) {
         let topology = &self.version.topology;
-        // A rollback is urgent, and must not wait for the storage.
         let is_refused = survey.members().any(|(_, machine)| machine.problem.is_some());
-        if !self.request.installs_version() || self.request.is_rollback() || is_refused {
+        if !self.request.installs_version() || is_refused {
             return;
         }
         for backup in topology.all_backups() {
@@ -245,11 +247,11 @@ impl Surveyor<'_> {
             let is_decided =
                 self.options.leave.contains(&name) || self.request.restored_services().contains(&name);
             let is_new = !is_decided && survey.starts_anew(topology, backup);
-            if survey.backups.contains_key(&name) || !(is_new || survey.can_be_behind_backups(&name)) {
-                continue;
-            }
-            // Each search of a silent storage takes a minute. The next backup finds a reset too.
-            if is_new || survey.unreadable_backups.is_empty() {
+            // Each search of a silent storage takes a minute, and a rollback is urgent. The next backup finds a reset too.
+            let is_precaution = survey.can_be_behind_backups(&name) && survey.unreadable_backups.is_empty();
+            let is_due =
+                survey.is_behind_backups(&name) || (!self.request.is_rollback() && (is_new || is_precaution));
+            if is_due && !survey.backups.contains_key(&name) {
                 self.list_backups(service, Listing::Search, survey);
             }
         }

@@ -65,12 +65,20 @@ fn only_its_address_retires_an_original() {
     assert_eq!(refusals(&plan), "original-runs --retire 10.0.1.21");
     assert_eq!(plan.obstacles[0].advice[0].effect, AdviceEffect::Looks);
 
+    // This file lacks the node at 12 too.
+    copy_machine(&nodes, 11, 31);
+    let only_copies = shop(&[("1.11", "1.31"), ("1.21", "1.22")]);
+    let retiring = Options { retire: vec![address(11), address(21)], ..options() };
+    let plan = deploy(&nodes, &only_copies, &retiring).0.schedule.plan;
+    assert_eq!(refusals(&plan), "original-runs --retire 10.0.1.12");
+
     for (retired, is_removed) in [(11, true), (13, false)] {
         let nodes = club_with_copy("");
         let (outcome, text) =
             deploy(&nodes, &club(12, ""), &Options { retire: vec![address(retired)], ..options() });
         assert_eq!(outcome.result == Some(Ok(())), is_removed, "{text}");
         assert_eq!(locked(&nodes.0).nodes[&address(11)].containers.is_empty(), is_removed, "{text}");
+        assert!(outcome.history.healthy().all(|version| !version.topology.contains("10.0.1.11")));
     }
 }
 

@@ -37,6 +37,8 @@ pub(crate) struct Retention {
     pub(crate) oldest: Option<u64>,
     /// True unless the node has seen since its boot that the storage has no later backups than its data.
     pub(crate) can_be_behind: bool,
+    /// True if it has seen such backups.
+    pub(crate) is_behind: bool,
 }
 
 /// A complete backup in a repository. Its maker has the default values if 0.1.3 has made it.

@@ -233,6 +233,8 @@ pub(crate) enum ProblemKind {
     Docker,
     /// A folder is not the recorded one.
     Data,
+    /// A copy of a folder has become the data.
+    Copy,
     /// A container sees another folder than its node.
     Mount,
     /// A container runs another build than the recorded one.

@@ -45,9 +45,11 @@ SEARCH_SECONDS=60
 
 # Like `list_backups`, for a deployment. A repository that does not exist yet has no backups, and any other failure is only reported.
 search_backups() { # SERVICE
-    local told repository
+    local told repository seconds=$SEARCH_SECONDS
     provide_restic || return 0
-    told=$(run_with_secrets timeout "$SEARCH_SECONDS" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null)
+    # Only this list lets the backups go on, so it gets no limit.
+    if has_later_backups "$1"; then seconds=0; fi
+    told=$(run_with_secrets timeout "$seconds" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null)
     case $? in
     0) report_backups "$1" "$told" && return ;;
     124) told="it has not answered within $SEARCH_SECONDS s" ;;
