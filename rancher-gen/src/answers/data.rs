@@ -1,7 +1,7 @@
 //! Stored data that a topology change leaves behind, and how to keep it.
 
 use rancher_topology::Topology;
-use rancher_topology::change::{DataChange, DataRisk};
+use rancher_topology::change::{DataChange, DataRisk, ImageMismatch, MismatchKind};
 use rancher_topology::topology::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -70,18 +70,9 @@ fn one(old: &Topology, new: &Topology, change: &DataChange) -> Data {
             );
             ("other folder", message)
         }
-        DataRisk::OtherVersion { from, to, remedy: Some(remedy) } => {
-            let message = format!(
-                "{service} changes from {from} to {to}, which does not start with its data in {stored}: {remedy}"
-            );
-            ("other version", message)
-        }
-        DataRisk::OtherVersion { from, to, remedy: None } => {
-            let message = format!(
-                "{service} changes from {from} to {to}: back up its data in {stored} first, because {from} may not start with it \
-                 afterwards"
-            );
-            ("other version", message)
+        DataRisk::OtherVersion { from, to, .. } => {
+            let effect = change.mismatch.as_ref().map(|mismatch| effect_of_image(mismatch, from, &stored));
+            ("other version", format!("{service} changes from {from} to {to}{}", effect.unwrap_or_default()))
         }
         DataRisk::OtherHostName => {
             let message = format!(
@@ -92,6 +83,35 @@ fn one(old: &Topology, new: &Topology, change: &DataChange) -> Data {
         _ => ("other", format!("{service} may not find its data in {stored}: back it up first")),
     };
     Data { service, change: kind, folder: change.folder.clone(), message }
+}
+
+/// Returns the rest of a sentence that ends with the new image.
+fn effect_of_image(mismatch: &ImageMismatch, old_image: &str, stored: &str) -> String {
+    let data = format!("its data in {stored}");
+    let effect = match mismatch.kind {
+        MismatchKind::Unreadable => format!(", which does not start with {data}"),
+        MismatchKind::SortOrder => {
+            format!(", which has another sort order than the indexes of {data}, so queries would miss rows")
+        }
+        MismatchKind::SystemTables => {
+            format!(", which does not upgrade the system tables of {data}, so dumps can fail")
+        }
+        MismatchKind::Older => {
+            format!(", which is older and may not start with {data}, so back that up first")
+        }
+        MismatchKind::LibraryVersion => {
+            format!(", whose C library can have another sort order than the indexes of {data}")
+        }
+        MismatchKind::UnknownVersion => {
+            format!(": back up {data} first, because the tags do not show whether its format changes")
+        }
+        _ => format!(": back up {data} first, because {old_image} may not start with it afterwards"),
+    };
+    match &mismatch.advice {
+        Some(condition) if mismatch.kind == MismatchKind::OneWay => format!("{effect}; {condition}"),
+        Some(advice) => format!("{effect}: {advice}"),
+        None => effect,
+    }
 }
 
 /// Describes a folder of the node, or a path that starts with the name of a volume.

@@ -10,7 +10,8 @@ use super::{DataChange, DataRisk, PlacementChange, kept};
 use crate::collections::CollectBTree as _;
 use crate::document::Quorum;
 use crate::product::{
-    DataFolder, Kept, Server, contains, data_folders, is_disposable, stored_data, written_volumes,
+    DataFolder, ImageMismatch, Kept, Server, contains, data_folders, is_disposable, stored_data,
+    written_volumes,
 };
 use crate::rollout::{Fate, Folder, fates, replicates, services_on};
 use crate::topology::{NodeId, ServiceId, Topology};
@@ -131,7 +132,12 @@ fn stops(new: &Topology, nodes: &BTreeMap<String, NodeId>, fates: &[(Folder, Fat
         } else {
             DataRisk::OtherFolder { target }
         };
-        DataChange { service, folder: (path != Folder::ANONYMOUS).then(|| path.to_owned()), risk }
+        DataChange {
+            service,
+            folder: (path != Folder::ANONYMOUS).then(|| path.to_owned()),
+            risk,
+            mismatch: None,
+        }
     };
     groups.into_iter().map(change).collect()
 }
@@ -161,7 +167,7 @@ impl DataChange {
     }
 }
 
-/// Returns the new services that take over the folder of a removed one with another product or major version.
+/// Returns the new services that take over the folder of a removed one with an image that treats it differently.
 fn renamed(old: &Topology, new: &Topology, matched: &Matched) -> Vec<DataChange> {
     let folders = |topology, id| data_folders(topology, id).into_iter().filter_map(|own| on_node(&own));
     let gone = matched.services.iter().filter(|(_, after)| after.is_none()).filter_map(|(before, _)| *before);
@@ -173,7 +179,7 @@ fn renamed(old: &Topology, new: &Topology, matched: &Matched) -> Vec<DataChange>
         let (before, folder) = folders(new, service)
             .filter(|folder| !is_disposable(&new[service], folder))
             .find_map(|folder| Some((*gone.get(&folder)?, folder)))?;
-        Some(DataChange { service, folder: Some(folder), risk: version(old, before, new, service)? })
+        other_image(old, before, new, service, Some(folder))
     };
     added.filter_map(change).collect()
 }
@@ -198,9 +204,9 @@ fn in_containers(
         };
         let (stored, stores) = (data_folders(old, before), data_folders(new, after));
         let first = stored.iter().find(|folder| is_stored(folder));
-        if let (Some(first), Some(risk)) = (first, version(old, before, new, after)) {
-            let is_refused = matches!(risk, DataRisk::OtherVersion { remedy: Some(_), .. });
-            all.push(DataChange { service: after, folder: on_node(first), risk });
+        if let Some(change) = first.and_then(|folder| other_image(old, before, new, after, on_node(folder))) {
+            let is_refused = matches!(change.risk, DataRisk::OtherVersion { remedy: Some(_), .. });
+            all.push(change);
             if is_refused {
                 // The remedy moves the data too.
                 continue;
@@ -212,21 +218,26 @@ fn in_containers(
         if let Some(folder) = first.filter(|folder| folder.named_by.is_some_and(is_unset))
             && old[before].options.hostname != new[after].options.hostname
         {
-            all.push(DataChange { service: after, folder: on_node(folder), risk: DataRisk::OtherHostName });
+            all.push(DataChange {
+                service: after,
+                folder: on_node(folder),
+                risk: DataRisk::OtherHostName,
+                mismatch: None,
+            });
         }
         let moved = moved(new, after, placement);
         let removed = removed(new, after, placement, first.is_some());
         let mut add = |folder: Option<String>, target: Option<String>| {
             if let Some(from) = removed {
                 let risk = DataRisk::FewerMembers { from: from.to_owned() };
-                all.push(DataChange { service: after, folder: folder.clone(), risk });
+                all.push(DataChange { service: after, folder: folder.clone(), risk, mismatch: None });
             }
             let risk = match moved {
                 Some((from, to)) => DataRisk::OtherNode { from: from.to_owned(), to: to.to_owned(), target },
                 None if folder != target => DataRisk::OtherFolder { target },
                 None => return,
             };
-            all.push(DataChange { service: after, folder, risk });
+            all.push(DataChange { service: after, folder, risk, mismatch: None });
         };
         for (was, is) in stored.iter().zip(&stores).filter(|(was, _)| is_stored(was)) {
             add(on_node(was), on_node(is));
@@ -298,19 +309,17 @@ fn on_node(folder: &DataFolder) -> Option<String> {
     }
 }
 
-/// Returns the risk of changing the product or major version. Only database files depend on the version.
-fn version(old: &Topology, before: ServiceId, new: &Topology, after: ServiceId) -> Option<DataRisk> {
-    let (was, is) = (Server::of(old, before)?, Server::of(new, after)?);
-    if !was.is_database() || !is.is_database() {
-        return None;
-    }
-    let remedy = if was.product.title != is.product.title {
-        Some("export it with the old image, and import it into an empty folder with the new one")
-    } else if was.major()? != is.major()? {
-        is.upgrade()
-    } else {
-        return None;
-    };
-    let (from, to) = (old[before].image.clone(), new[after].image.clone());
-    Some(DataRisk::OtherVersion { from, to, remedy: remedy.map(ToOwned::to_owned) })
+/// Returns the change for the data in `folder` if the two services have images that treat it differently.
+fn other_image(
+    old: &Topology,
+    before: ServiceId,
+    new: &Topology,
+    after: ServiceId,
+    folder: Option<String>,
+) -> Option<DataChange> {
+    let mismatch = ImageMismatch::between(&Server::of(old, before)?, &Server::of(new, after)?)?;
+    let remedy = if mismatch.kind.stops_deployment() { mismatch.advice.clone() } else { None };
+    let risk =
+        DataRisk::OtherVersion { from: old[before].image.clone(), to: new[after].image.clone(), remedy };
+    Some(DataChange { service: after, folder, risk, mismatch: Some(mismatch) })
 }

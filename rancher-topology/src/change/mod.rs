@@ -15,6 +15,7 @@ mod values;
 use crate::flow::FlowGraph;
 use crate::netfilter::Kind;
 use crate::policy::{SecurityPolicy, ServiceRange, Services};
+pub use crate::product::{ImageMismatch, MismatchKind};
 use crate::reach::{Reach, ReachEndpoint};
 use crate::rollout::{Fate, Folder};
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
@@ -158,6 +159,8 @@ pub struct DataChange {
     pub folder: Option<String>,
     /// The reason.
     pub risk: DataRisk,
+    /// The details of [`DataRisk::OtherVersion`]. `None` for any other risk.
+    pub mismatch: Option<ImageMismatch>,
 }
 
 /// The reason why a service loses its data.
@@ -178,13 +181,13 @@ pub enum DataRisk {
         /// The folder; `None` without a volume.
         target: Option<String>,
     },
-    /// Another product or major version has to read the files.
+    /// Another server, version or C library has to read the files.
     OtherVersion {
         /// The old image.
         from: String,
         /// The new image.
         to: String,
-        /// The steps that keep the data if the new version cannot start with the old files. `None` if it can, although
+        /// The steps that keep the data if the new version cannot work with the old files. `None` if it can, although
         /// the old version may be unable to read them afterwards.
         remedy: Option<String>,
     },

@@ -16,6 +16,10 @@ pub(crate) struct Recognition {
     pub(crate) latest: Option<u32>,
     pub(crate) tag_prefix: Option<String>,
     pub(crate) upgrade: Option<String>,
+    #[serde(default)]
+    pub(crate) formats: Vec<DataFormat>,
+    #[serde(default)]
+    pub(crate) libraries: Vec<ImageLibrary>,
     /// The private ports whose number alone identifies the product.
     #[serde(default)]
     pub(crate) ports: Vec<Ports>,
@@ -29,6 +33,53 @@ pub(crate) struct Recognition {
     /// Client settings that turn TLS off, each with the one that turns it on.
     #[serde(default)]
     pub(crate) without_tls: Vec<[String; 2]>,
+}
+
+/// The first two numbers of a version.
+pub(crate) type Series = [u32; 2];
+
+/// The versions of one server that can open each other's files.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct DataFormat {
+    pub(crate) server: String,
+    pub(crate) names: Vec<String>,
+    /// The first and the last series of each range with one format.
+    #[serde(default)]
+    pub(crate) alike: Vec<[Series; 2]>,
+    /// The versions that an upgrade cannot skip, with one or two numbers.
+    #[serde(default)]
+    pub(crate) through: Vec<Vec<u32>>,
+    pub(crate) reads: Option<ForeignFiles>,
+    pub(crate) converts_with: Option<String>,
+    pub(crate) condition: Option<String>,
+    pub(crate) without_dump: Option<String>,
+}
+
+/// The files of another server that a server opens.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct ForeignFiles {
+    pub(crate) server: String,
+    /// The last series of the other server.
+    pub(crate) until: Series,
+    /// The first series of this server.
+    #[serde(default)]
+    pub(crate) since: Series,
+}
+
+/// The C library by which some images sort text.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct ImageLibrary {
+    #[serde(default)]
+    pub(crate) names: Vec<String>,
+    pub(crate) tag: Option<String>,
+    /// The first release of each major version that has this library.
+    #[serde(default)]
+    pub(crate) since: Vec<Series>,
+    pub(crate) library: String,
+    pub(crate) version: Option<String>,
 }
 
 /// The user that some images run their server as.

@@ -13,6 +13,7 @@ mod configuration;
 mod data;
 mod faults;
 mod files;
+mod formats;
 mod hosts;
 mod listening;
 mod membership;
@@ -44,6 +45,7 @@ pub(crate) use data::{
 };
 pub use faults::KnownFaults;
 pub(crate) use files::{Given, GivenBy};
+pub use formats::{ImageMismatch, MismatchKind};
 pub(crate) use hosts::{has_address_of, is_host, uses_host, with_address};
 pub(crate) use listening::{Everywhere, ListenSetting, is_about_listening, listen_settings};
 pub(crate) use membership::{Addition, Additions};

@@ -33,6 +33,16 @@
 #   latest     the major version that the tag `latest` had on that date; only where versions differ
 #   tag-prefix the text before the major version in tags: `pg` in `2.17.2-pg16`
 #   upgrade    what to do with data of another major version, if the server does not start with it
+#   formats    the servers whose files also change with the second number of a version. `[8, 4]` is the series 8.4:
+#     server names   the server, and its images as under `images`
+#     alike          ranges of series with the same format
+#     through        the versions that an upgrade cannot skip
+#     reads          another `server` whose files this one opens: `until` is the last series of that one, and `since` the first of this one
+#     converts-with  the variable without which the image keeps the system tables of the old version
+#     condition      the state of the data that decides whether another version starts. Without it, no older series starts
+#     without-dump   the remedy, if a dump has the format of the files and so converts nothing
+#   libraries  the C library of an image, if the order of an index depends on it. The first row that fits applies:
+#     names tag since  the images, a part of their tag, and the first release of each major version
 #   votes      present if members need a majority to work:
 #     when         words of `command` or `environment`; any one shows that members vote. Default: they always vote
 #     peers        ports used only between voting members. Traffic of the service to itself there shows that they vote
@@ -773,11 +783,25 @@ postgresql:
     - Debian package patroni 3.0.2 (pg_createconfig_patroni, examples/haproxy.cfg)
     - postgres/postgres src/backend/libpq/be-secure-common.c
     - docker-library/postgres Dockerfile-alpine.template
+    - docker-library/postgres, the history of versions.json, and issue 1356; timescale/timescaledb-docker Dockerfile
   recognition:
     as-of: 2026-08-21
     latest: 18
     tag-prefix: pg
     upgrade: save it with pg_dumpall in the old version, move the old files away, and load the dump into the new server
+    libraries: &postgresql-libraries
+      - {tag: alpine, library: musl}
+      - {tag: bullseye, library: glibc, version: "2.31"}
+      - {tag: debian-11, library: glibc, version: "2.31"}
+      - {tag: bookworm, library: glibc, version: "2.36"}
+      - {tag: debian-12, library: glibc, version: "2.36"}
+      - {tag: trixie, library: glibc, version: "2.41"}
+      - {tag: bitnami, library: glibc}
+      - {names: [timescale/timescaledb], library: musl}
+      - {names: [postgres], since: [[13, 22], [14, 19], [15, 14], [16, 10], [17, 6], [18, 0]], library: glibc, version: "2.41"}
+      - {names: [postgres], since: [[13, 12], [14, 9], [15, 4], [16, 0], [17, 0]], library: glibc, version: "2.36"}
+      - {names: [postgres], since: [[13, 5], [14, 0], [15, 0]], library: glibc, version: "2.31"}
+      - {names: [postgres, postgis/postgis, pgvector/pgvector, citusdata/citus, bitnami/postgresql, bitnamilegacy/postgresql], library: glibc}
     images:
       - names: [postgres, postgresql, postgis/postgis, pgvector/pgvector, timescale/timescaledb]
         until: 17
@@ -885,6 +909,7 @@ citus:
     latest: 14
     tag-prefix: pg
     upgrade: save it with pg_dumpall in the old version, move the old files away, and load the dump into the new server
+    libraries: *postgresql-libraries
     images:
       - names: [citusdata/citus]
         until: 13
@@ -1000,7 +1025,7 @@ mysql:
       sql --force <"$grants"
   sources:
     - docker-library/mysql Dockerfile.oracle
-    - MariaDB/mariadb-docker Dockerfile.template
+    - MariaDB/mariadb-docker Dockerfile.template and docker-entrypoint.sh
     - docker-library/docs mysql/content.md, "Where to Store Data"
     - bitnami/containers bitnami/mysql/docker-compose.yml, bitnami/mariadb/README.md
     - MariaDB documentation, "Quorum Control with Weighted Votes"; MySQL Reference Manual, "Group Replication"
@@ -1024,6 +1049,12 @@ mysql:
         data: [{folder: /config}]
     votes: {when: [wsrep, gcomm://, group_replication, group-replication], peers: [4567, 33061]}
     ports: [3306, 33060]
+    formats:
+      - server: MySQL
+        names: [mysql, percona, mysql/mysql-server, mysql-server, percona/percona-server, mysql/community-server, mysql/enterprise-server, bitnami/mysql, bitnamilegacy/mysql]
+        through: &mysql-steps [[5, 7], [8, 0], [8, 4]]
+      - {server: MariaDB, names: [mariadb], reads: {server: MySQL, until: [5, 7]}, converts-with: MARIADB_AUTO_UPGRADE}
+      - {server: MariaDB, names: [bitnami/mariadb, bitnamilegacy/mariadb, linuxserver/mariadb], reads: {server: MySQL, until: [5, 7]}}
     users:
       - {names: [mariadb], user: "999:0", tag: ubi}
       - {names: [mysql, mariadb], user: "999:999", starts-as-root: true}
@@ -1089,6 +1120,9 @@ mariadb-galera:
         data: [{folder: /var/lib/mysql, set-by: [--datadir]}]
     votes: {}
     ports: [4567, 4567/udp, 4568]
+    formats:
+      - {server: MySQL, names: [percona/percona-xtradb-cluster, percona-xtradb-cluster], through: *mysql-steps}
+      - {server: MariaDB, names: [bitnami/mariadb-galera, bitnamilegacy/mariadb-galera]}
     users:
       - {names: [bitnami/mariadb-galera, bitnamilegacy/mariadb-galera], user: "1001:0"}
 
@@ -1274,6 +1308,7 @@ redis:
     - docker-library/redis Dockerfile.template
     - docker-library/docs redis/content.md
     - valkey-io/valkey-container Dockerfile.template
+    - valkey-io/valkey, issues 645 and 845, and pull request 665
     - dragonflydb/dragonfly tools/docker/Dockerfile.ubuntu-prod
     - bitnami/containers bitnami/redis/docker-compose.yml
     - Debian package redis-server 7.0.15 (redis.conf)
@@ -1293,6 +1328,17 @@ redis:
         announce: VALKEY_CLUSTER_ANNOUNCE_IP=${{ address }}
         data: [{folder: /bitnami/valkey/data, set-by: [VALKEY_DATA_DIR]}]
     ports: [6379, 16379]
+    formats:
+      - server: Redis
+        names: [redis, redis/redis-stack, redis/redis-stack-server, bitnami/redis, bitnami/redis-cluster, bitnamilegacy/redis, bitnamilegacy/redis-cluster]
+        alike: [[[5, 0], [6, 2]], [[7, 4], [8, 4]]]
+        reads: {server: Valkey, until: [8, 1], since: [7, 2]}
+        without-dump: &redis-remedy give the new image an empty volume, and copy the keys that you need with a client
+      - server: Valkey
+        names: [valkey, valkey/valkey, bitnami/valkey, bitnami/valkey-cluster, bitnamilegacy/valkey, bitnamilegacy/valkey-cluster]
+        alike: [[[7, 2], [8, 1]], [[9, 0], [9, 1]]]
+        reads: {server: Redis, until: [7, 2]}
+        without-dump: *redis-remedy
     users:
       - {names: [redis], user: "999:999", starts-as-root: true}
       - {names: [bitnami/redis, bitnamilegacy/redis, bitnami/redis-cluster, bitnamilegacy/redis-cluster, bitnami/valkey, bitnamilegacy/valkey, bitnami/valkey-cluster, bitnamilegacy/valkey-cluster], user: "1001:0"}
@@ -1393,6 +1439,7 @@ mongodb:
     - docker-library/mongo Dockerfile-linux.template
     - docker-library/docs mongo/content.md, "Where to Store Data"
     - mongodb/docs source/reference/default-mongodb-port.txt and source/core/replica-set-architectures.txt
+    - MongoDB Manual, "Upgrade a Standalone to 8.0" and "Upgrade 8.0 Standalone to 8.3"
     - bitnami/containers bitnami/mongodb/docker-compose.yml
     - https://blog.csdn.net/bg1017759447/article/details/115028965 (translation of the vendor's table of data paths)
     - mongodb/docs source/tutorial/deploy-replica-set-with-keyfile-access-control.txt and source/reference/ulimit.txt
@@ -1409,6 +1456,11 @@ mongodb:
         data: [{folder: /bitnami/mongodb, set-by: [MONGODB_DATA_DIR]}]
     votes: {when: [--replSet, replSetName, MONGODB_REPLICA_SET], peers: [27017, 27018, 27019]}
     ports: [27017, 27018, 27019]
+    formats:
+      - server: MongoDB
+        names: [mongo, mongodb, mongodb/mongodb-community-server, mongodb/mongodb-enterprise-server, percona/percona-server-mongodb, bitnami/mongodb, bitnamilegacy/mongodb]
+        through: [[4, 0], [4, 2], [4, 4], [5], [6], [7], [8, 0]]
+        condition: the featureCompatibilityVersion of the data has to be that of the older image
     users:
       - {names: [mongo], user: "999:999", starts-as-root: true}
       - {names: [bitnami/mongodb, bitnamilegacy/mongodb, bitnami/mongodb-sharded, bitnamilegacy/mongodb-sharded], user: "1001:0"}

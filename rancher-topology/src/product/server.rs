@@ -5,7 +5,7 @@ use super::words::Words;
 use super::{Data, Image, ImageUser, Recognition, known_images};
 use crate::document::Product;
 use crate::scalar::{self, Ports};
-use crate::topology::{EnvironmentValue, ServiceId, Topology, TrafficTarget};
+use crate::topology::{EnvironmentValue, Service, ServiceId, Topology, TrafficTarget};
 
 /// The server that a service runs, if its product is known.
 #[derive(Debug)]
@@ -79,14 +79,31 @@ impl<'t> Server<'t> {
 
     /// Returns the product's major version, if the image tag shows it.
     pub(crate) fn major(&self) -> Option<u32> {
-        self.known.major_version(&scalar::Image::of(&self.topology[self.id].image))
+        self.known.major_version(&self.reference())
+    }
+
+    /// Returns the second number of the version, if the image tag shows it.
+    pub(super) fn minor(&self) -> Option<u32> {
+        self.known.numbers_in(self.reference().tag?).nth(1)
+    }
+
+    pub(super) fn service(&self) -> &'t Service {
+        &self.topology[self.id]
+    }
+
+    pub(super) fn reference(&self) -> scalar::Image<'t> {
+        scalar::Image::of(&self.service().image)
+    }
+
+    /// Returns the name that the image has in the table.
+    pub(super) fn image_name(&self) -> &'t str {
+        let path = self.reference().path();
+        &path[path.len() - self.image.length_of_name(path).unwrap_or(path.len())..]
     }
 
     /// Returns the user of the image, if it is known.
     pub(super) fn user(&self) -> Option<&'static ImageUser> {
-        let reference = scalar::Image::of(&self.topology[self.id].image);
-        let length = self.image.length_of_name(reference.path())?;
-        let name = &reference.path()[reference.path().len() - length..];
+        let (reference, name) = (self.reference(), self.image_name());
         self.known.users.iter().find(|row| {
             row.names.iter().any(|own| own == name)
                 && row.tag.as_ref().is_none_or(|part| reference.tag.is_some_and(|tag| tag.contains(part)))
@@ -124,10 +141,15 @@ impl Recognition {
         if image.digest.is_none() && image.tag.is_none_or(is_newest) {
             return self.latest;
         }
-        let tag = image.tag?;
+        self.numbers_in(image.tag?).next()
+    }
+
+    /// Returns the numbers of the product's version in a tag.
+    fn numbers_in<'a>(&self, tag: &'a str) -> impl Iterator<Item = u32> + use<'a> {
         let prefixed = self.tag_prefix.as_deref().and_then(|prefix| Some(tag.split_once(prefix)?.1));
-        let number = prefixed.unwrap_or(tag).trim_start_matches('v');
-        number.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+        let text = prefixed.unwrap_or(tag).trim_start_matches('v');
+        let version = text.split(|c: char| !c.is_ascii_digit() && c != '.').next().unwrap_or_default();
+        version.split('.').map_while(|number| number.parse().ok())
     }
 }
 

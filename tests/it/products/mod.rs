@@ -1,6 +1,7 @@
 //! Known products and operating systems.
 
 mod facts;
+mod images;
 mod members;
 mod model;
 mod needs;

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use rancher_gen::deploy::Consent;
-use rancher_topology::change::DataRisk;
+use rancher_topology::change::{DataRisk, MismatchKind};
 use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::{Interruption, Reason};
 
@@ -64,8 +64,7 @@ fn interruptions(planned: &Planned<'_>, simulation: &Simulation<'_>) -> String {
             || planned.copies(one.thing)
                 && (one.reason == Reason::DataMoves || one.reason.is_certain() && is_moved(one.thing))
     });
-    let stranded: Vec<String> =
-        planned.without_data().iter().map(|id| simulation.thing_name(Thing::Service(*id))).collect();
+    let (stranded, misreading) = without_usable_data(planned, simulation);
     let shrunk =
         planned.plan.data.iter().filter(|change| matches!(change.risk, DataRisk::FewerMembers { .. }));
     let mut shrunk: Vec<String> =
@@ -108,6 +107,7 @@ fn interruptions(planned: &Planned<'_>, simulation: &Simulation<'_>) -> String {
         "services are down while their data is converted",
     );
     add(&stranded, "service does not start with its data", "services do not start with their data");
+    add(&misreading, "service needs its data converted", "services need their data converted");
     add(&shrunk, "service can lose data", "services can lose data");
     add(&voters, "service can lose its quorum permanently", "services can lose their quorum permanently");
     add(&copied, "service is down while its data is copied", "services are down while their data is copied");
@@ -118,4 +118,20 @@ fn interruptions(planned: &Planned<'_>, simulation: &Simulation<'_>) -> String {
     add(&needs, "dependent service is also down", "dependent services are also down");
     add(&perhaps, "service may be interrupted", "services may be interrupted");
     text
+}
+
+/// Returns the services that do not start with their data, and those that start and would then use it wrongly.
+fn without_usable_data(planned: &Planned<'_>, simulation: &Simulation<'_>) -> (Vec<String>, Vec<String>) {
+    let (mut stranded, mut misreading) = (Vec::new(), Vec::new());
+    for service in planned.without_data() {
+        let changes = planned.plan.data.iter().filter(|change| change.service == service);
+        let mut kinds = changes.filter_map(|change| Some(change.mismatch.as_ref()?.kind));
+        let name = simulation.thing_name(Thing::Service(service));
+        if kinds.any(|kind| matches!(kind, MismatchKind::SortOrder | MismatchKind::SystemTables)) {
+            misreading.push(name);
+        } else {
+            stranded.push(name);
+        }
+    }
+    (stranded, misreading)
 }

@@ -8,6 +8,7 @@ mod builds;
 mod copies;
 mod history;
 mod identity;
+mod images;
 mod jobs;
 mod kubernetes;
 mod maintenance;

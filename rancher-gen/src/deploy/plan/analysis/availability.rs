@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 
 use rancher_topology::Topology;
-use rancher_topology::change::{DataRisk, kubernetes};
+use rancher_topology::change::{DataRisk, ImageMismatch, MismatchKind, kubernetes};
 use rancher_topology::failure::Simulation;
 use rancher_topology::rollout::planning::Outline;
 use rancher_topology::rollout::{self, Reason};
@@ -235,51 +235,78 @@ impl<'a> Transition<'a> {
     }
 
     fn check_databases(&self, plan: &mut Plan) {
-        let PlanInput { topology: new, request, options, .. } = self.input;
+        let PlanInput { topology: new, options, .. } = self.input;
         let changes = &self.outline.data;
         for (change, description) in changes.iter().zip(data::all(self.old, new, changes)) {
             let name = new[change.service].name.to_string();
             let message = description.message;
+            if let Some(mismatch) = &change.mismatch {
+                self.check_image(change.service, mismatch, message, plan);
+                continue;
+            }
             match change.risk {
                 // The folders that the nodes report decide about these.
                 DataRisk::OtherNode { .. } | DataRisk::OtherFolder { .. } if change.folder.is_some() => {}
-                DataRisk::OtherVersion { .. } if self.is_restored_from_dump(change.service) => {}
-                DataRisk::OtherVersion { .. } if request.is_rollback() => {
-                    let reason = format!(
-                        "{name} would go back to {}, and a rollback starts no older database on newer files.\n\
-                         Use the earlier file, and restore a backup. After --upgrade, this brings the old files back: \
-                         rancher-gen restore FILE {name} --undo",
-                        new[change.service].image
-                    );
-                    plan.refuse(Obstacle::new(Refusal::DataFormat, reason));
-                }
-                DataRisk::OtherVersion { remedy: Some(_), .. }
-                    if self.can_upgrade(change.service) && !options.leave.contains(&name) =>
-                {
-                    let reason = format!(
-                        "{name} cannot start with {} on the data of its present version.",
-                        new[change.service].image
-                    );
-                    let obstacle = Obstacle::new(Refusal::DataFormat, reason).unless(
-                        "To stop its clients, convert the data and keep the old files",
-                        Consent::Upgrade(name.clone()),
-                    );
-                    plan.refuse(obstacle.unless("If you have converted it yourself", Consent::Leave(name)));
-                }
-                DataRisk::OtherVersion { remedy: Some(_), .. } | DataRisk::OtherHostName
-                    if !options.leave.contains(&name) =>
-                {
-                    let mut reason = message;
-                    if matches!(change.risk, DataRisk::OtherVersion { .. })
-                        && new.backup_of(change.service).is_none()
-                    {
-                        reason.push_str("\nFor one container of the same product, deploy `backup` with the old image first. Then --upgrade does all that");
-                    }
-                    let obstacle = Obstacle::new(Refusal::DataFormat, reason);
+                DataRisk::OtherHostName if !options.leave.contains(&name) => {
+                    let obstacle = Obstacle::new(Refusal::DataFormat, message);
                     plan.refuse(obstacle.unless("When the data is ready", Consent::Leave(name)));
                 }
                 _ => plan.add_unchecked(message),
             }
+        }
+    }
+
+    /// Refuses an image that does not fit the data of a service, or notes its risk.
+    fn check_image(
+        &self,
+        service: ServiceId,
+        mismatch: &ImageMismatch,
+        mut message: String,
+        plan: &mut Plan,
+    ) {
+        if self.is_restored_from_dump(service) {
+            return;
+        }
+        let PlanInput { topology: new, request, options, .. } = self.input;
+        let (name, image) = (new[service].name.to_string(), &new[service].image);
+        if request.is_rollback() && mismatch.kind.stops_rollback() {
+            let danger = match mismatch.kind {
+                MismatchKind::SortOrder => "which has another sort order than the present indexes",
+                _ => "and a rollback starts no older database on newer files",
+            };
+            let reason = format!(
+                "{name} would go back to {image}, {danger}.\n\
+                 Use the earlier file, and restore a backup. After --upgrade, this brings the old files back: \
+                 rancher-gen restore FILE {name} --undo"
+            );
+            plan.refuse(Obstacle::new(Refusal::DataFormat, reason));
+        } else if !mismatch.kind.stops_deployment() || options.leave.contains(&name) {
+            plan.add_unchecked(message);
+        } else if mismatch.loads_dump && self.can_upgrade(service) {
+            // `--upgrade` replaces the advice to make a dump by hand.
+            let reason = match mismatch.kind {
+                MismatchKind::Unreadable => {
+                    format!("{name} cannot start with {image} on the data of its present version.")
+                }
+                MismatchKind::SortOrder => format!(
+                    "{name} would miss rows with {image}, which has another sort order than its indexes."
+                ),
+                _ => format!("{message}."),
+            };
+            let obstacle = Obstacle::new(Refusal::DataFormat, reason).unless(
+                "To stop its clients, convert the data and keep the old files",
+                Consent::Upgrade(name.clone()),
+            );
+            plan.refuse(obstacle.unless("If you have converted it yourself", Consent::Leave(name)));
+        } else {
+            if mismatch.loads_dump
+                && mismatch.kind != MismatchKind::SystemTables
+                && new.backup_of(service).is_none()
+            {
+                message.push_str("\nFor one container of the same product, deploy `backup` with the old image first. Then --upgrade does all that");
+            }
+            let obstacle = Obstacle::new(Refusal::DataFormat, message);
+            plan.refuse(obstacle.unless("When the data is ready", Consent::Leave(name)));
         }
     }
 
