@@ -661,3 +661,22 @@ fn an_own_product_has_the_same_columns() {
         assert!(errors.len() == 1 && errors[0].help.is_some(), "{wrong}: {errors:#?}");
     }
 }
+
+const BACKUPS: &str = "backups: {to: 's3://shop-backups'}\n";
+
+#[test]
+fn a_backup_without_a_volume_names_the_folder_of_the_image() {
+    for (keys, expected) in [
+        ("image: 'postgres:18.1', volumes: 'db:/var/lib/postgresql/data'", "with `db:/var/lib/postgresql`;"),
+        ("image: 'postgres:17.6', volumes: 'db:/var/lib/postgresql'", "on `/var/lib/postgresql/data`"),
+        ("image: 'mongo:8.0.4', volumes: 'db:/data'", "on `/data/db`"),
+        ("image: 'shop/app:1.0.0'", "add it to `volumes`"),
+    ] {
+        let findings =
+            validate(&with(&format!("{keys}, placement: n-1, backup: '@daily'"), BACKUPS)).findings;
+        assert!(
+            findings.iter().flat_map(|finding| &finding.help).any(|help| help.contains(expected)),
+            "{findings:#?}"
+        );
+    }
+}

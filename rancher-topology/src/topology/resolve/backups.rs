@@ -124,7 +124,7 @@ fn traffic(document: &mut Document, section: &document::Backups) -> OneOrMany<Sp
 }
 
 /// A message and its help.
-type Refusal = (String, &'static str);
+type Refusal = (String, String);
 
 impl Resolver<'_> {
     pub(super) fn backups(&mut self, topology: &mut Topology) {
@@ -156,7 +156,7 @@ impl Resolver<'_> {
                     exclude: backup.exclude.iter().map(|pattern| pattern.value.to_string()).collect(),
                     method,
                 }),
-                Err((message, help)) => self.contradiction(backup.span, message, help),
+                Err((message, help)) => self.contradiction(backup.span, message, &help),
             }
             self.check_exclusions(backup);
         }
@@ -229,11 +229,34 @@ fn folders(topology: &Topology, id: ServiceId, is_dump: bool) -> Vec<String> {
     all.iter().filter(is_outermost).map(ToString::to_string).collect()
 }
 
+/// This error keeps the lints about volumes from running, so it has their advice.
+fn missing_volume(topology: &Topology, id: ServiceId) -> Refusal {
+    let service = &topology[id];
+    let name = &service.name;
+    let mut folders = data_folders(topology, id).into_iter();
+    let Some(folder) = folders.find(|folder| !matches!(folder.kept, Kept::Volume(..))) else {
+        let help = "add it to `volumes`, or to `data` of a host process";
+        return (format!("`{name}` has no folder or volume for its data"), help.to_owned());
+    };
+    let help = match folder.refused {
+        Some(position) => {
+            let volume = &service.volumes[position];
+            let source = volume.split(':').next().unwrap_or_default();
+            format!(
+                "replace `{volume}` with `{source}:{}`; if `{source}` has data of an older version, deploy with `--upgrade {name}`",
+                folder.mount
+            )
+        }
+        None => format!("mount a folder or a volume on `{}` under `volumes`", folder.mount),
+    };
+    (format!("the image of `{name}` stores its data in `{}`, which is on no volume", folder.path), help)
+}
+
 fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Result<BackupMethod, Refusal> {
     const STOPPED: &str =
         "write `backup: {schedule: …, copy: stopped}`, which stops the service while its folders are copied";
     let (service, product) = (&topology[id], named_or_recognised(topology, id));
-    let refuse = |problem: &str, help| Err((format!("`{}` {problem}", service.name), help));
+    let refuse = |problem: &str, help: &str| Err((format!("`{}` {problem}", service.name), help.to_owned()));
     let scripts = product.and_then(|own| own.backup.clone()).filter(|_| copy.is_none());
     let in_place = scripts.clone().filter(|own| !own.active.is_empty()).map(BackupMethod::InPlace);
     let replicates = service.product.as_ref().is_some_and(Membership::replicates);
@@ -241,10 +264,7 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
         return refuse("is a job, or has a starter, so it can have no backups", "remove `backup`");
     }
     if folders(topology, id, copy.is_none()).is_empty() {
-        return refuse(
-            "has no folder or volume for its data",
-            "add it to `volumes`, or to `data` of a host process",
-        );
+        return Err(missing_volume(topology, id));
     }
     let variables = service.environment.iter().map(|(name, value)| match value {
         EnvironmentValue::Literal(text) if text.starts_with('-') => text.clone(),
