@@ -93,6 +93,8 @@ pub(crate) struct ImageUser {
     pub(crate) user: FileOwner,
     #[serde(default)]
     pub(crate) starts_as_root: bool,
+    #[serde(default)]
+    pub(crate) skips_mixed_folders: bool,
 }
 
 /// Images with the same properties.

@@ -117,6 +117,14 @@ impl<'t> Needs<'t> {
         self.user().filter(|_| self.service.is_container() && !self.starts_as_root())
     }
 
+    /// Returns the user that the top folder of a disk must belong to. Some images do not take it over, because of `lost+found`.
+    pub(crate) fn disk_owner(&self) -> Option<FileOwner> {
+        match self.server.as_ref().and_then(Server::user) {
+            Some(row) if row.skips_mixed_folders => self.user(),
+            _ => self.volume_owner(),
+        }
+    }
+
     /// Returns those of the product's `sysctls` or `ulimits` that apply.
     pub(crate) fn limits(&self, rows: &'t [ProductLimit]) -> impl Iterator<Item = &'t ProductLimit> {
         rows.iter().filter(|row| self.applies(&row.role, &row.when, &row.unless))

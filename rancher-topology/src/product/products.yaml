@@ -54,6 +54,7 @@
 #   users      the user that an image runs its server as. The first row that fits applies:
 #     names tag since  the images as under `images`, a part of their tag, and their first major version with this user
 #     starts-as-root   `true` if the start script takes over the data folders as root, and then changes to the user
+#     skips-mixed-folders  `true` if that script leaves a folder with other files alone, such as `lost+found` on a new disk
 #   engines    the engines of `databases` that are this product
 #   without-tls  settings of a client that turn TLS off, each with the setting that turns it on
 #
@@ -1340,6 +1341,7 @@ redis:
         reads: {server: Redis, until: [7, 2]}
         without-dump: *redis-remedy
     users:
+      - {names: [redis], since: 8, user: "999:999", starts-as-root: true, skips-mixed-folders: true}
       - {names: [redis], user: "999:999", starts-as-root: true}
       - {names: [bitnami/redis, bitnamilegacy/redis, bitnami/redis-cluster, bitnamilegacy/redis-cluster, bitnami/valkey, bitnamilegacy/valkey, bitnami/valkey-cluster, bitnamilegacy/valkey-cluster], user: "1001:0"}
     engines: [redis, valkey]

@@ -680,3 +680,17 @@ fn a_backup_without_a_volume_names_the_folder_of_the_image() {
         );
     }
 }
+
+#[test]
+fn redis_8_needs_to_own_a_new_disk() {
+    for (keys, expected) in [
+        ("image: 'redis:8.2.1', volumes: '/mnt/volume:/data'", "lost+found"),
+        ("image: 'redis:8.2.1', volumes: '/mnt/volume/redis:/data'", ""),
+        ("image: 'redis:7.4.1', volumes: '/mnt/volume:/data'", ""),
+    ] {
+        says(&with(keys, ""), "data-owner", expected);
+    }
+    let text = with("image: 'redis:8.2.1', product: redis, volumes: '/mnt/volume:/data'", "");
+    says(&text, "data-owner", "");
+    assert_eq!(of_node(&text, "folders"), "999:999\t/mnt/volume\ts\n");
+}

@@ -131,7 +131,8 @@ fn host_names(needs: &Needs<'_>, names: &HostNames<'_>, id: ServiceId, service: 
 fn owners(needs: &Needs<'_>, spec: &document::Service, service: &mut Service) {
     let has_folder = service.started_by == StartedBy::Person && service.writable_folders().next().is_some();
     if has_folder && service.options.volume_owner.is_none() {
-        service.options.volume_owner = needs.volume_owner().map(|user| Known::assumed(user, RUNS_AS));
+        // Any folder can be a mount point.
+        service.options.volume_owner = needs.disk_owner().map(|user| Known::assumed(user, RUNS_AS));
     }
     for file in needs.given() {
         // With an unknown user, a private file could become unreadable.
