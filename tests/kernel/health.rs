@@ -456,3 +456,45 @@ fn a_container_starts_when_the_health_checks_before_it_succeed() {
     assert!(engine.command("bash").arg(etc.join("start.person.sh")).status().unwrap().success());
     assert_eq!(started(), before);
 }
+
+#[test]
+fn a_redis_that_cannot_save_is_not_healthy() {
+    // The stub runs the script of the container on this machine, beside a real server.
+    const STUB: &str = r#"#!/bin/bash
+case $1 in
+inspect) printf '%s\n' --port 7000 --requirepass 'two words' ;;
+exec) exec "${@:5}" ;;
+esac
+"#;
+    // `redis-check-rdb` is the server under another name. A folder in place of its file stops root from saving too.
+    const STEPS: &str = r#"
+ip link set lo up
+PATH=$PWD:$PATH
+cli() { REDISCLI_AUTH='two words' redis-cli -p 7000 "$@" 2>&1; }
+await() { for _ in {1..200}; do cli set key 1 | grep -q "$1" && return; sleep 0.1; done; }
+judge() { bash nodes/box/health.sh db 2>&1 | cut -d. -f1 | grep ^unhealthy || echo "$1: no objection"; }
+judge silent
+(exec -a redis-server redis-check-rdb --port 7000 --requirepass 'two words' >/dev/null) &
+trap 'kill -9 $!' EXIT
+await OK; judge new
+mkdir dump.rdb; cli bgsave >/dev/null; await MISCONF; judge broken
+rmdir dump.rdb; cli bgsave >/dev/null; await OK; judge repaired
+"#;
+    let text = topology("docker-29", &[]) + "  db: {image: 'redis:8.2.1', placement: box}";
+    shellcheck(&rendered(&text).tree, &["nodes/box/health.sh"]);
+    let node = Node::of(&text);
+    crate::support::lab::script(node.0.path(), "docker", STUB);
+    let output = Command::new("unshare")
+        .args(["--net", "bash", "-c", STEPS])
+        .current_dir(node.0.path())
+        .output()
+        .unwrap();
+    assert_eq!(
+        String::from_utf8(output.stdout).unwrap(),
+        "silent: no objection
+new: no objection
+unhealthy: db (it refuses writes, because it cannot save
+repaired: no objection
+"
+    );
+}

@@ -20,6 +20,7 @@ pub(crate) struct Recognition {
     pub(crate) formats: Vec<DataFormat>,
     #[serde(default)]
     pub(crate) libraries: Vec<ImageLibrary>,
+    pub(crate) cannot_save: Option<String>,
     /// The private ports whose number alone identifies the product.
     #[serde(default)]
     pub(crate) ports: Vec<Ports>,

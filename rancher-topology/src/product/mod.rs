@@ -111,6 +111,15 @@ pub(crate) fn named_or_recognised(topology: &Topology, id: ServiceId) -> Option<
     named.or_else(|| Server::of(topology, id).map(|server| server.product))
 }
 
+/// Returns a script for `sh` in a service's container. It succeeds and prints the reason if the server refuses writes
+/// because it cannot save. `$ARGUMENTS` has to have the container's arguments, one on each line.
+#[must_use]
+pub fn failed_save_script(topology: &Topology, id: ServiceId) -> Option<String> {
+    let server = Server::of(topology, id)?;
+    let question = server.known.cannot_save.as_ref()?;
+    Some(format!("{}{question}", server.product.backup.as_ref()?.setup))
+}
+
 /// Returns the product that an image is known to contain.
 pub(crate) fn of_image(image: &str) -> Option<&'static Product> {
     known_images(crate::scalar::Image::of(image).path()).last().map(|(product, ..)| *product)

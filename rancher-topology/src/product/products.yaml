@@ -6,8 +6,8 @@
 # A port's `idle-timeout` is a little above the longest silence that the server or its clients allow. Servers without a limit have
 # 8 hours, which is MySQL's.
 #
-# Only these rows have the key `recognition`. Lints use it to recognise a product in a service without `product`. Nothing is
-# rendered for such a service.
+# Only these rows have the key `recognition`. Lints use it to recognise a product in a service without `product`. Such a
+# service gets no defaults.
 #
 #   as-of      the date of the sources that these facts were last checked against
 #   ports      the private ports whose number alone identifies the product. Other programs often use the others (8080)
@@ -43,6 +43,7 @@
 #     without-dump   the remedy, if a dump has the format of the files and so converts nothing
 #   libraries  the C library of an image, if the order of an index depends on it. The first row that fits applies:
 #     names tag since  the images, a part of their tag, and the first release of each major version
+#   cannot-save  a script that follows `setup` of `backup` in the container. It succeeds and prints the reason if the server refuses writes
 #   votes      present if members need a majority to work:
 #     when         words of `command` or `environment`; any one shows that members vote. Default: they always vote
 #     peers        ports used only between voting members. Traffic of the service to itself there shows that they vote
@@ -1329,6 +1330,10 @@ redis:
         announce: VALKEY_CLUSTER_ANNOUNCE_IP=${{ address }}
         data: [{folder: /bitnami/valkey/data, set-by: [VALKEY_DATA_DIR]}]
     ports: [6379, 16379]
+    # After a failed save, PING gets the same error as a write. redis-cli exits with 0 nevertheless.
+    cannot-save: |
+      cli ping 2>&1 | grep -q MISCONF &&
+        echo "it refuses writes, because it cannot save. Do not restart it, which loses the unsaved keys. Check the free space and the owner of its data folder"
     formats:
       - server: Redis
         names: [redis, redis/redis-stack, redis/redis-stack-server, bitnami/redis, bitnami/redis-cluster, bitnamilegacy/redis, bitnamilegacy/redis-cluster]

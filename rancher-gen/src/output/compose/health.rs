@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rancher_topology::rollout::planning::failed_save_script;
 use rancher_topology::scalar::Duration;
 use rancher_topology::topology::{Health, InstanceId, NodeId, Probe, Service, ServiceId, Topology};
 use serde::Serialize;
@@ -126,6 +127,14 @@ pub(super) struct Script {
     watched: Vec<Watched>,
     /// The containers and host processes with clients outside their network namespace.
     servers: Vec<Server>,
+    save_checks: Vec<SaveCheck>,
+}
+
+/// The question to a database that passes its probe while it refuses writes.
+#[derive(Serialize)]
+struct SaveCheck {
+    container: String,
+    script: String,
 }
 
 #[derive(Serialize)]
@@ -189,6 +198,24 @@ fn servers(topology: &Topology, node: NodeId, outside: &OutsidePorts) -> Vec<Ser
     topology.instances_on(node).iter().filter_map(server).collect()
 }
 
+fn save_checks(topology: &Topology, node: NodeId) -> Vec<SaveCheck> {
+    let mut checks = Vec::new();
+    for instance in topology.instances_on(node) {
+        let id = topology[*instance].service;
+        let service = &topology[id];
+        if service.is_job()
+            || service.options.without_health_check
+            || !super::is_startable(topology, service.started_by)
+        {
+            continue;
+        }
+        if let Some(script) = failed_save_script(topology, id) {
+            checks.push(SaveCheck { container: topology.container_name(*instance).to_string(), script });
+        }
+    }
+    checks
+}
+
 /// Returns whether a probe has headers from a load balancer, which the check inside a container lacks.
 fn has_derived_headers(topology: &Topology, instance: InstanceId, health: &Health) -> bool {
     let headers = topology.probe_headers(&topology[topology[instance].service]);
@@ -196,7 +223,7 @@ fn has_derived_headers(topology: &Topology, instance: InstanceId, health: &Healt
 }
 
 /// Returns the view for `health.sh`. A node needs it only if Docker cannot run a check in full, if a check is a command,
-/// if a container waits for a check, or if a server has clients outside its network namespace.
+/// if a container waits for a check, if a database can refuse writes, or if a server has clients outside its network namespace.
 ///
 /// # Errors
 /// Fails if an HTTP path cannot be quoted for a shell.
@@ -204,6 +231,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
     let topology = cx.topology;
     let outside = cx.once(|| Ok(OutsidePorts(cx.flows.outside_ports(topology))))?;
     let servers = servers(topology, node, &outside);
+    let save_checks = save_checks(topology, node);
     let name = |instance: InstanceId| topology.container_name(instance).to_string();
     let watched = watched(topology, node);
     // The installer cannot read a command with several lines back from Docker.
@@ -211,6 +239,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
     if watched.is_empty()
         && !has_command
         && servers.is_empty()
+        && save_checks.is_empty()
         && !probes(topology, node)
             .iter()
             .any(|(instance, health)| has_derived_headers(topology, *instance, health))
@@ -265,8 +294,10 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
     };
     Ok(Some(Script {
         has_containers: has_containers(topology, &probes(topology, node))
-            || servers.iter().any(|own| own.is_container),
+            || servers.iter().any(|own| own.is_container)
+            || !save_checks.is_empty(),
         servers,
+        save_checks,
         node: topology[node].name.to_string(),
         probes: probes(topology, node).into_iter().map(check).collect::<Result<_, Unquotable>>()?,
         watched: watched.into_iter().map(watch).collect(),
