@@ -275,7 +275,8 @@ fn needs(entry: &Entry<'_>) -> Vec<(&'static str, String)> {
     lines.extend(entry.peers.map(|row| ("peers", of(row.write.as_str(), &names(&row.role)))));
     for row in entry.settings {
         let image = if row.image.is_empty() { String::new() } else { format!(", in {}", quoted(&row.image)) };
-        let text = format!("{}{image}{}", row.write.value, condition(&row.when, &row.unless));
+        let needed_by = condition(&row.needed_by, &[]);
+        let text = format!("{}{image}{needed_by}{}", row.write.value, condition(&row.when, &row.unless));
         lines.push(("setting", of(&text, &names(&row.role))));
     }
     lines.push(("resolves", quoted(entry.member_names)));

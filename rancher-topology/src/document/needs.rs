@@ -84,6 +84,10 @@ pub struct ProductSetting {
     /// If `true`, the setting is advised only together with a missing list of peers, because a cluster can work without it.
     #[serde(default)]
     pub with_peers: bool,
+    /// Words of other settings that do not work without this one: `needed-by: --replicate`. The row then applies only
+    /// with one of them, and also to a service on one node.
+    #[serde(default)]
+    pub needed_by: OneOrMany<Text>,
     /// The images of built-in products that read the setting: `image: opensearch`. Default: the official image of a
     /// built-in product, and every image of your own product.
     #[serde(default)]

@@ -74,7 +74,7 @@ impl<'t> Needs<'t> {
     /// Returns what the members lack, apart from the list of peers.
     pub(crate) fn missing_settings(&self) -> Additions<'t> {
         let is_own_image = self.server.as_ref().is_some_and(super::Server::is_repackaged);
-        if self.is_spread() && self.takes_advised_settings() && !is_own_image {
+        if self.takes_advised_settings() && !is_own_image {
             self.completed(None)
         } else {
             Additions::default()
@@ -151,7 +151,13 @@ impl<'t> Needs<'t> {
     /// A row with a role needs `product`: a client must not be told to become a server.
     fn lacks(&self, row: &ProductSetting, configuration: &Configuration) -> bool {
         let product = self.service.product.as_ref();
-        product.map_or(row.role.is_empty(), |product| product.has_role(&row.role))
+        let is_needed = if row.needed_by.is_empty() {
+            self.is_spread()
+        } else {
+            configuration.has_one_of(&row.needed_by)
+        };
+        is_needed
+            && product.map_or(row.role.is_empty(), |product| product.has_role(&row.role))
             && self.is_for_image(&row.image)
             && (row.when.is_empty() || configuration.has_one_of(&row.when))
             && !configuration.has_one_of(&row.unless)

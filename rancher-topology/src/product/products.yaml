@@ -1393,7 +1393,21 @@ mongodb:
   sizes: {usual: [3, 5, 7], min: 3, max: 50}
   data: {folder: /var/lib/mongodb, role: [mongod, shard, config]}
   user: mongodb:mongodb
-  settings: {set-by: [--replSet, replSetName], write: --replSet=SERVICE, into: command, role: [mongod, shard, config], without: each server is alone and has other data}
+  settings:
+    - {set-by: &mongodb-replica-set [--replSet, replSetName], write: --replSet=SERVICE, into: command, role: [mongod, shard, config], without: each server is alone and has other data}
+    # With a root user, the image adds --auth. The file comes first, because the option would count as its setting.
+    - set-by: [keyFile, clusterAuthMode]
+      write: ${{ secret MONGODB_KEY }}
+      into: file
+      path: /etc/mongodb.key
+      needed-by: *mongodb-replica-set
+      when: &mongodb-logins [--auth, MONGO_INITDB_ROOT_USERNAME, MONGODB_INITDB_ROOT_USERNAME, "authorization: enabled"]
+    - set-by: [keyFile, clusterAuthMode]
+      write: --keyFile=/etc/mongodb.key
+      into: command
+      needed-by: *mongodb-replica-set
+      when: *mongodb-logins
+      without: a member of a replica set with logins exits without a key file, such as the output of `openssl rand -hex 32`
   ulimits: {name: nofile, value: 64000}
   files: {set-by: keyFile, must-be: private}
   initial-secrets: [MONGO_INITDB_ROOT_PASSWORD, MONGODB_ROOT_PASSWORD, MONGODB_PASSWORD]

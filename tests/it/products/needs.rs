@@ -694,3 +694,20 @@ fn redis_8_needs_to_own_a_new_disk() {
     says(&text, "data-owner", "");
     assert_eq!(of_node(&text, "folders"), "999:999\t/mnt/volume\ts\n");
 }
+
+#[test]
+fn a_replica_set_with_logins_needs_a_key_file() {
+    let mongo = "product: mongodb, product-role: mongod, image: 'mongo:8.0.4'";
+    let root = "environment: {MONGO_INITDB_ROOT_USERNAME: root, MONGO_INITDB_ROOT_PASSWORD: {secret: ROOT}}";
+    for (keys, expected) in [
+        (root.to_owned(), "--keyFile"),
+        (format!("{root}, command: [--replSet=s]"), "secret MONGODB_KEY"),
+        (format!("{root}, command: [--replSet=s], placement: n-1"), "--keyFile"),
+        ("command: [--replSet=s, --auth]".to_owned(), "--keyFile"),
+        (format!("{root}, placement: n-1"), ""),
+        (format!("{root}, command: [--replSet=s, --clusterAuthMode=x509]"), ""),
+        ("command: [--replSet=s]".to_owned(), ""),
+    ] {
+        says(&with(&format!("{mongo}, {keys}"), ""), "product-settings", expected);
+    }
+}
