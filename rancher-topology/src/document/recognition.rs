@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::scalar::{FileOwner, Ports};
+use crate::scalar::{FileOwner, Os, Ports};
 
 /// The images, settings and port numbers by which lints recognise a product.
 #[derive(Debug, Clone, Deserialize)]
@@ -21,6 +21,8 @@ pub(crate) struct Recognition {
     #[serde(default)]
     pub(crate) libraries: Vec<ImageLibrary>,
     pub(crate) cannot_save: Option<String>,
+    #[serde(default)]
+    pub(crate) kernels: Vec<KernelConflict>,
     /// The private ports whose number alone identifies the product.
     #[serde(default)]
     pub(crate) ports: Vec<Ports>,
@@ -81,6 +83,18 @@ pub(crate) struct ImageLibrary {
     pub(crate) since: Vec<Series>,
     pub(crate) library: String,
     pub(crate) version: Option<String>,
+}
+
+/// A major version that does not run on the kernel of an operating system.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct KernelConflict {
+    pub(crate) major: u32,
+    pub(crate) os: Os,
+    pub(crate) because: String,
+    pub(crate) instead: Os,
+    #[serde(default)]
+    pub(crate) unless: Vec<String>,
 }
 
 /// The user that some images run their server as.

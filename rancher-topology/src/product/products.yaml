@@ -44,6 +44,7 @@
 #   libraries  the C library of an image, if the order of an index depends on it. The first row that fits applies:
 #     names tag since  the images, a part of their tag, and the first release of each major version
 #   cannot-save  a script that follows `setup` of `backup` in the container. It succeeds and prints the reason if the server refuses writes
+#   kernels    each `major` version that fails on the kernel of an `os`, with the cause, a system to use `instead`, and the words of a workaround
 #   votes      present if members need a majority to work:
 #     when         words of `command` or `environment`; any one shows that members vote. Default: they always vote
 #     peers        ports used only between voting members. Traffic of the service to itself there shows that they vote
@@ -1477,6 +1478,12 @@ mongodb:
         data: [{folder: /bitnami/mongodb, set-by: [MONGODB_DATA_DIR]}]
     votes: {when: [--replSet, replSetName, MONGODB_REPLICA_SET], peers: [27017, 27018, 27019]}
     ports: [27017, 27018, 27019]
+    kernels:
+      - major: 8
+        os: ubuntu-26.04
+        because: its memory allocator crashes on Linux 6.19 to 7.0.13, and builds such as 8.0.30 and 8.3.9 refuse this kernel, which calls itself 7.0.0
+        instead: debian-13
+        unless: [glibc.pthread.rseq=1]
     formats:
       - server: MongoDB
         names: [mongo, mongodb, mongodb/mongodb-community-server, mongodb/mongodb-enterprise-server, percona/percona-server-mongodb, bitnami/mongodb, bitnamilegacy/mongodb]

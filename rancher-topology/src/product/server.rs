@@ -4,6 +4,7 @@ use super::started::started;
 use super::words::Words;
 use super::{Data, Image, ImageUser, Recognition, known_images};
 use crate::document::Product;
+use crate::document::recognition::KernelConflict;
 use crate::scalar::{self, Ports};
 use crate::topology::{EnvironmentValue, Service, ServiceId, Topology, TrafficTarget};
 
@@ -108,6 +109,15 @@ impl<'t> Server<'t> {
             row.names.iter().any(|own| own == name)
                 && row.tag.as_ref().is_none_or(|part| reference.tag.is_some_and(|tag| tag.contains(part)))
                 && row.since.is_none_or(|since| self.major().is_none_or(|major| since <= major))
+        })
+    }
+
+    /// Returns the reason why this version does not run on the kernel of a node of the service.
+    pub(crate) fn kernel_conflict(&self) -> Option<&'static KernelConflict> {
+        self.known.kernels.iter().find(|row| {
+            self.major() == Some(row.major)
+                && !self.has_one_of(&row.unless)
+                && self.service().placement.iter().any(|node| self.topology.pool_of(*node).os == row.os)
         })
     }
 

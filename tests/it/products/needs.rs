@@ -711,3 +711,16 @@ fn a_replica_set_with_logins_needs_a_key_file() {
         says(&with(&format!("{mongo}, {keys}"), ""), "product-settings", expected);
     }
 }
+
+#[test]
+fn mongodb_8_fails_on_the_kernel_of_ubuntu_26_04() {
+    for (os, keys, expected) in [
+        ("ubuntu-26.04", "image: 'mongo:8.0.30'", "kernel of Ubuntu 26.04"),
+        ("ubuntu-26.04", "image: 'mongo:8', environment: {GLIBC_TUNABLES: glibc.pthread.rseq=1}", ""),
+        ("ubuntu-26.04", "image: 'mongo:8', command: [mongodump]", ""),
+        ("ubuntu-26.04", "image: 'mongo:7.0.41'", ""),
+        ("ubuntu-24.04", "image: 'mongo:8.0.30'", ""),
+    ] {
+        says(&with(keys, "").replace("debian-13", os), "product-kernel", expected);
+    }
+}

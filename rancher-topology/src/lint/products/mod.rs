@@ -5,6 +5,7 @@ mod product_address;
 mod product_files;
 mod product_health;
 mod product_idle_timeout;
+mod product_kernel;
 mod product_limits;
 mod product_names;
 mod product_peers;
@@ -36,6 +37,7 @@ pub(super) const FAMILY: Family = Family {
         &standby_client::LINT,
         &product_idle_timeout::LINT,
         &product_version::LINT,
+        &product_kernel::LINT,
     ],
 };
 
