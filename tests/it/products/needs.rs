@@ -724,3 +724,29 @@ fn mongodb_8_fails_on_the_kernel_of_ubuntu_26_04() {
         says(&with(keys, "").replace("debian-13", os), "product-kernel", expected);
     }
 }
+
+#[test]
+fn a_pattern_that_cannot_work_is_reported() {
+    let service = "image: 'wiki:1.0.0', placement: n-1, volumes: ['media:/app/media', '/srv/w:/pages', '/srv/w/old:/attic']";
+    for (pattern, expected) in [
+        ("*.[0-9", "malformed"),
+        ("[]", "malformed"),
+        ("[a-]", "malformed"),
+        ("[a/b]", "malformed"),
+        (r"a\", "malformed"),
+        ("*.{log,tmp}", "braces"),
+        ("[!a]*", "`[^`"),
+        ("/app/media/thumbs", "write `/thumbs`"),
+        ("/srv/w/*.[0-9]", "write `/*.[0-9]`"),
+        ("/attic/drafts", "write `/old/drafts`"),
+        ("/app/media/*", "`disposable: media`"),
+        ("/app/media-old", ""),
+        ("media/thumbs", ""),
+        (r"\[a", ""),
+        (r"**/[^0-9ä-ü\]]", ""),
+    ] {
+        let keys =
+            format!("{service}, backup: {{schedule: '@daily', copy: running, exclude: ['{pattern}']}}");
+        says(&with(&keys, BACKUPS), "backup-exclude", expected);
+    }
+}

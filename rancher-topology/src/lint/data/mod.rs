@@ -1,6 +1,7 @@
 //! Checks that a server's data survives when its container is replaced or moved.
 
 mod backup_cannot_log_in;
+mod backup_exclude;
 mod backup_on_node;
 mod data_divided;
 mod data_folder_shared;
@@ -40,6 +41,7 @@ pub const FAMILY: Family = Family {
         &data_left_behind::LINT,
         &backup_on_node::LINT,
         &backup_cannot_log_in::LINT,
+        &backup_exclude::LINT,
     ],
 };
 
