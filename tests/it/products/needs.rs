@@ -750,3 +750,19 @@ fn a_pattern_that_cannot_work_is_reported() {
         says(&with(&keys, BACKUPS), "backup-exclude", expected);
     }
 }
+
+#[test]
+fn a_shared_volume_keeps_the_first_static_files() {
+    let front = "  front: {image: 'nginx:1.29.1', placement: n, volumes: 'files:/www/static:ro'}\n";
+    for (keys, others, expected) in [
+        ("volumes: 'files:/app/static', disposable: files", front, "`assets: /app/static`"),
+        ("volumes: 'files:/rails/public/'", front, "`front` gets no files"),
+        ("volumes: 'files:/app/static'", "", ""),
+        ("volumes: 'files:/app/static:nocopy'", front, ""),
+        ("volumes: 'files:/app/static', command: [sh, -c, './manage.py collectstatic; serve']", front, ""),
+        ("volumes: 'files:/app/media'", front, ""),
+        ("volumes: 'files:/app/storage/app/public'", front, ""),
+    ] {
+        says(&with(&format!("image: 'shop/web:1.0.0', {keys}"), others), "volume-hides-release", expected);
+    }
+}
