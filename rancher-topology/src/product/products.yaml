@@ -1973,7 +1973,10 @@ rabbitmq:
   ready:
     not-while: its application is stopped or paused
     weak: [diagnostics ping, diagnostics -q ping]
-    checks: {command: rabbitmq-diagnostics -q check_running}
+    # As root, a check during the first start can create a cookie that the server cannot read.
+    checks:
+      - {container: true, command: 'if [ $(id -u) = 0 ] && tool=$(command -v gosu || command -v su-exec); then set -- $tool rabbitmq; fi; exec "$@" rabbitmq-diagnostics -q check_running'}
+      - {command: rabbitmq-diagnostics -q check_running}
   notes:
     - "Quorum: a majority of the members; for quorum queues and cluster metadata."
     - "Peers: the list of peers needs `hostname: ${{ node }}`, and the same Erlang cookie on all members."
@@ -1984,7 +1987,7 @@ rabbitmq:
     - rabbitmq/rabbitmq-website docs/networking.md, docs/clustering.md, docs/relocate.md
     - bitnami/containers bitnami/rabbitmq/docker-compose.yml
     - rabbitmq/rabbitmq-website docs/install-debian.md and docs/monitoring/index.md
-    - docker-library/rabbitmq Dockerfile-alpine.template
+    - docker-library/rabbitmq Dockerfile-alpine.template, and issue 695
   recognition:
     as-of: 2026-06-15
     images:

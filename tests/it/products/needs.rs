@@ -326,6 +326,7 @@ fn a_health_check_tells_ready_from_running() {
         ("image: 'zookeeper:3.9.3', health: {probe: {command: [sh, -c, 'echo ruok | nc localhost 2181 | grep imok']}}".into(), "echo srvr"),
         ("image: 'zookeeper:3.9.3', health: {probe: {command: [zkServer.sh, status]}}".into(), ""),
         ("image: 'mongo:8.0.4', command: [--replSet, a], health: {probe: {tcp: 27017}}".into(), "db.hello()"),
+        ("image: 'rabbitmq:4.1.0', health: {probe: {tcp: 5672}}".into(), "set -- $tool rabbitmq"),
         ("image: 'mongo:8.0.4', health: {probe: {tcp: 27017}}".into(), ""),
         (
             "image: 'elasticsearch:9.2.1', environment: {xpack.security.enabled: 'false'}, health: {probe: {http: {port: 9200, path: /}}}".into(),
