@@ -169,3 +169,20 @@ fn the_installer_needs_lego_4_or_its_package() {
         ],
     );
 }
+
+#[test]
+fn a_fresh_certificate_can_be_replaced() {
+    let setup = r#"try() {
+        local old; old=$(<"$STORE/a.test.pem")
+        (replace "$1") 2>&1 | tail -n1 | cut -f2
+        if [ "$old" = "$(<"$STORE/a.test.pem")" ]; then echo kept; else echo replaced; fi
+    }"#;
+    check(
+        setup,
+        &[
+            ("issued; try a.test", "valid\nreplaced"),
+            ("issued; try b.test", "acme.sh: b.test is not among the domains of this proxy: a.test\nkept"),
+            ("issued; refuse; try a.test", "acme.sh: a.test keeps its certificate: rate limit\nkept"),
+        ],
+    );
+}
