@@ -287,6 +287,11 @@ refusals! {
         cause: "A new service would [start empty beside its backups](#a-first-installation), or their storage cannot be read.",
         acceptance: Acceptance::Option("`--leave SERVICE`")
     },
+    UnsavedData {
+        id: "unsaved-data",
+        cause: "A deployment would stop a Redis or Valkey that cannot save.",
+        acceptance: Acceptance::Planner("the keys since its last save are lost")
+    },
 }
 
 impl Refusal {

@@ -19,6 +19,7 @@ fn a_broken_promise_is_repaired_or_refused() {
         ("timer", "", true, false),
         ("memory", "", false, true),
         ("gap", "", false, true),
+        ("copy", "", false, true),
         ("record", "", false, true),
     ] {
         let (simulation, version) = (running(&[]), shop(&[]));
@@ -30,6 +31,25 @@ fn a_broken_promise_is_repaired_or_refused() {
         let plan = run(&nodes, &version, &options()).0.schedule.plan;
         assert_eq!((refusals(&plan).as_str(), plan.changes_nodes()), (refusal, installs), "{kind}");
         assert_eq!(status::ask(&nodes, &version.topology).problems.is_empty(), is_healthy, "{kind}");
+    }
+}
+
+#[test]
+fn a_server_that_cannot_save_is_not_stopped() {
+    let unsaved = "it refuses writes, because it cannot save";
+    for (problem, edit, refusal) in [
+        (unsaved, ("17.6", "17.7"), "unsaved-data --accept unsaved-data"),
+        (unsaved, ("web:1", "web:2"), ""),
+        ("it ended", ("17.6", "17.7"), ""),
+    ] {
+        let simulation = running(&[]);
+        let nodes = Altered(&simulation, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
+            if name == "d" {
+                reply["health"] = json!([["db", problem]]);
+            }
+        });
+        let dry_run = Options { dry_run: true, ..options() };
+        assert_eq!(refusals(&run(&nodes, &shop(&[edit]), &dry_run).0.schedule.plan), refusal);
     }
 }
 

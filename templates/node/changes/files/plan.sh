@@ -93,7 +93,8 @@ note_folders_of() { # TARGET
 
 is_planned() { # TARGET
     local IFS=$'\n'
-    [[ ${NEW[*]}$IFS == *"  $1$IFS"* ]]
+    # Without the quotes, Bash 4.2 joins the lines with spaces.
+    [[ "${NEW[*]}$IFS" == *"  $1$IFS"* ]]
 }
 
 plan() {

@@ -14,7 +14,11 @@ use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Advice, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
+use crate::deploy::step::Change;
 use crate::remote::protocol::state::{ProblemKind, TunnelPeer};
+
+/// The `cannot-save` of a product has these words in its reason.
+const CANNOT_SAVE: &str = "because it cannot save";
 
 pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
     for (_, machine) in input.survey.members() {
@@ -38,6 +42,20 @@ pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
         }
     }
     check_tunnels(input, plan);
+}
+
+/// Refuses to stop a server that has data only in its memory. Any other unhealthy service may stop.
+pub(super) fn check_unsaved_data(input: PlanInput<'_>, change: &Change, plan: &mut Plan) {
+    let machine = input.survey.of(change.node);
+    for (name, problem) in machine.state.health.unhealthy() {
+        let mut services = change.services.iter().chain(&change.outdated);
+        if problem.contains(CANNOT_SAVE)
+            && services.any(|service| service.name == name && service.effect.stops())
+        {
+            let reason = format!("{name} on {} would stop, but {problem}.", machine.host.name);
+            refuse(input, plan, Obstacle::new(Refusal::UnsavedData, reason).advising(Advice::look_first()));
+        }
+    }
 }
 
 fn refuse(input: PlanInput<'_>, plan: &mut Plan, obstacle: Obstacle) {
