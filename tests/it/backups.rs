@@ -27,7 +27,7 @@ fn a_backup_that_could_not_be_restored_is_refused() {
         (file("/b", DB), "no service has `backup`"),
         (file("/b", &format!("{DB}, {running}")), "open files can be damaged"),
         (file("/b", &format!("{}, {dump}", DB.replace("n-1", "n"))), "several instances"),
-        (file("/b", &format!("image: 'postgres:17.6', placement: n-1, {dump}")), "no folder or volume"),
+        (file("/b", &format!("image: 'postgres:17.6', placement: n-1, {dump}")), "is on no volume"),
         (file("/b", &format!("image: 'a:1', placement: n-1, volumes: '/a:/a', {dump}")), "needs `copy`"),
         (
             file("/a/b", &format!("image: 'a:1', placement: n-1, volumes: '/a:/a', {running}")),

@@ -96,7 +96,10 @@ provide_for_services() {
 change_services() {
     if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
     # shellcheck disable=SC2086
-    if [ -z "$DRY" ]; then correct_listed_states $names; fi
+    if [ -z "$DRY" ]; then
+        correct_listed_states $names
+        remove_unstartable_containers $names
+    fi
     change_containers
     change_processes late
     enable_processes

@@ -141,10 +141,20 @@ report_health() {
         if [ "$ACTION" = status ] && ! is_process "$name" && docker_can_be_started; then
             advise_on service "$name" 'To start Docker and the containers, run there' \
                 "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
+        elif [[ $ACTION == status && $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$name"; then
+            advise_on service "$name" 'To create its container again, with the same volumes' "$(operator_command deploy)" repairs
         fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
+}
+
+# Docker 20.10 stores the path of a volume in the container. After a move of Docker's folder, each start fails once that path is gone.
+FORMER_VOLUME_PATH='error evaluating symlinks from mount source'
+
+# A new container would lack the anonymous volumes of the old one.
+needs_new_container() { # CONTAINER
+    facts_of "$1" && [[ ${FACT[running]} == false && ${FACT[error]} == *"$FORMER_VOLUME_PATH"*/_data* && -z $(anonymous_volumes "$1") ]]
 }
 
 # Succeeds if a process runs and its health check succeeds. WHY says what is wrong.

@@ -10,7 +10,7 @@ macro_rules! on_system {
             "nodes:
   node: {first-address: {a: 10.0.1.10}, os: ",
             $os,
-            ", engine: docker-29}
+            ", engine: docker-29, groups: nodes}
 services:
   db: {image: mongo:8.0.30, placement: node, volumes: \"db:/data/db\"}
 "

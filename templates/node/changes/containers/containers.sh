@@ -118,6 +118,13 @@ correct_listed_states() { # CONTAINERS
     done
 }
 
+remove_unstartable_containers() { # CONTAINERS
+    local name
+    for name; do
+        if ! is_held "$name" && needs_new_container "$name"; then remove_container "${FACT[id]}"; fi
+    done
+}
+
 record_restarts() { # with the result of `find_outdated`
     # shellcheck disable=SC2086
     write_restarts $OUTDATED

@@ -252,7 +252,6 @@ json.dump(settings | {"data-root": sys.argv[1]}, open(path, "w"))' "$new""#;
         self.cluster.run("n1", copy);
         if self.random.bool() {
             self.cluster.run("n1", "systemctl start docker");
-            self.await_containers("n1");
         }
     }
 

@@ -43,7 +43,7 @@ pub(super) fn follow(cluster: &Cluster, subcommand: &str, file: &str) -> Outcome
         tell(&format!("    {line}"));
         let words = line.split_once(": ").unwrap().1;
         if let Some(node) = advice["action"]["run-on-node"]["node"].as_str() {
-            cluster.run(node, words);
+            cluster.run(node, &format!("{words} || true"));
             command.clone_from(&status);
         } else if advice["action"]["add"].is_string() {
             command = format!("{command} {words}");

@@ -126,6 +126,36 @@ pid_of() { # CONTAINER
     docker inspect -f '{{.State.Pid}}' "$1" 2>/dev/null
 }
 
+# Fails only if the server says that it cannot save. The timer does not ask, because the question starts many processes.
+can_save() { # CONTAINER
+    local script arguments answer
+    case $1 in
+    cache) script='name=$(if command -v redis-cli >/dev/null; then echo redis; else echo valkey; fi)
+ARGUMENTS=$(printf '\''%s\n'\'' "$ARGUMENTS" '\'''\''; set -f; printf '\''%s\n'\'' ${VALKEY_EXTRA_FLAGS-} ${REDIS_ARGS-})
+settings=$(printf '\''%s\n'\'' "$ARGUMENTS" | sed -n '\''/^\/.*\.conf$/p'\'' | xargs -r cat; printf '\''%s\n'\'' "$ARGUMENTS" | sed '\''/^--[a-z-]*$/ { N; s/\n/ /; }; s/^--//'\'')
+setting() { printf '\''%s\n'\'' "$settings" | sed -n "s/^$1  *//p" | sed -n '\''$ { s/^"\(.*\)"$/\1/; p; }'\''; }
+port=$(setting port) password=$(setting requirepass)
+cli() { "$name-cli" -p "${port:-6379}" "$@"; }
+if cli ping 2>&1 | grep -q NOAUTH; then export REDISCLI_AUTH="${password:-${REDIS_PASSWORD:-${VALKEY_PASSWORD-}}}"; fi
+value() { cli config get "$1" | sed -n 2p; }
+info() { cli info "$1" | tr -d '\''\r'\'' | sed -n "s/^$2://p"; }
+print_checked() {
+  "$name-check-rdb" "$1" >&2
+  echo "[size] $(wc -c <"$1")" >&2
+  cat "$1"
+}
+cli ping 2>&1 | grep -q MISCONF &&
+  echo "it refuses writes, because it cannot save. Do not restart it, which loses the unsaved keys. Check the free space and the owner of its data folder"
+' ;;
+    *) return 0 ;;
+    esac
+    arguments=$(timeout -k 1 5 docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$1" 2>/dev/null) || return 0
+    # The arguments can have a password, so they stay out of the command line. Only the inner `timeout` ends the script.
+    answer=$(ARGUMENTS=$arguments timeout -k 1 5 docker exec -e ARGUMENTS "$1" timeout 3 sh -c "$script" 2>/dev/null) || return 0
+    REASON=$answer
+    [ -z "$answer" ]
+}
+
 check() { # CONTAINER
     case ${1#rancher-gen-stand-in.} in
     app) reachable "${RANCHER_GEN_PID:-$(pid_of "$1")}" 8080 || return ;;
@@ -191,7 +221,7 @@ fi
 unhealthy=0
 for container; do
     TIMED_OUT=''
-    if ! check "$container"; then
+    if ! can_save "$container" || ! check "$container"; then
         echo "unhealthy: $container ($REASON)" >&2
         unhealthy=1
         # install.sh asks for another exit code, because it gives a busy server more time.

@@ -4,6 +4,7 @@
 #   acme.sh status       print each domain with its state, its expiry and the last problem
 #   acme.sh order        order the certificates that are missing or due, now
 #   acme.sh renew        the same for the timer, which waits after a failed order and during a deployment
+#   acme.sh replace NAME order a certificate with a new key although the present one is not due, as after a revocation
 #   acme.sh prepare      write the placeholders without which HAProxy does not start
 #   acme.sh account      print the thumbprint of the account key, which all proxies have to share
 #   acme.sh export-key   print the account key; it is created if there is none
@@ -289,6 +290,19 @@ order_all() { # order|renew
     status
 }
 
+replace() { # NAME
+    local name is_known=''
+    for name in $DOMAINS; do [ "$name" != "$1" ] || is_known=yes; done
+    [ -n "$is_known" ] || die "$1 is not among the domains of this proxy: $DOMAINS"
+    thumbprint >/dev/null || die "this proxy has no account key: run \`rancher-gen deploy\`"
+    read_failure "$1"
+    order "$1"
+    # The status would hide the failure, because the old certificate is still fresh.
+    if read_failure "$1"; then die "$1 keeps its certificate: $REASON"; fi
+    load "$1"
+    describe "$1"
+}
+
 # The second line of its lock is the uptime at which the lock expires.
 deployment_runs() {
     local expiry
@@ -308,6 +322,7 @@ main() { # ACTION
     status) status ;;
     order) lock && order_all order ;;
     renew) lock && { deployment_runs || order_all renew; } ;;
+    "replace ${2-}") lock && replace "$2" ;;
     # The start of HAProxy must not wait for an order.
     prepare) mkdir -p "$STORE" && prepare ;;
     account) thumbprint ;;
