@@ -50,6 +50,111 @@ stop_in_doubt() { if has_doubts; then exit 1; fi; }
 explain_doubt() { # PROGRAM
     has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
 }
+# --- texts -----------------------------------------------------------------------------------------------------------
+# Owns the search for a line, digests, and the comparison of times and versions.
+
+has_line() { [[ -n $2 && $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local FILE_TEXT
+    read_file "$1"
+    has_line "$FILE_TEXT" "$2"
+}
+
+find_digest() { # FILE: sets DIGEST
+    DIGEST=$(sha256sum -- "$1")
+    # A backslash marks an unusual name.
+    DIGEST=${DIGEST#\\} DIGEST=${DIGEST%% *}
+}
+
+digest() { find_digest "$1" && echo "$DIGEST"; } # FILE
+
+# The texts are on no command line, because printf is part of the shell.
+find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
+
+digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
+
+# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+to_epoch() { # TIME
+    local year month day hour minute second
+    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+        EPOCH=$(date -d "$1" +%s)
+        return
+    fi
+    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
+    day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
+    EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
+}
+
+to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
+}
+
+is_older() { # TIME SECONDS
+    local now
+    printf -v now '%(%s)T' -1
+    to_epoch "$1" && [ "$((now - EPOCH))" -ge "$2" ]
+}
+
+is_ahead() { # TIME
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$1" -gt "$((now + CLOCK_TOLERANCE))" ]
+}
+
+# The clocks of two nodes can differ by so many seconds without a report.
+CLOCK_TOLERANCE=600
+
+first_version() { # TEXT
+    if [[ $1 =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then echo "${BASH_REMATCH[0]}"; fi
+}
+
+place_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
+}
+
+# IPv6 ranges are compared as text.
+ranges_overlap() { # RANGE RANGE
+    local range a b c d length shortest=32 starts=()
+    if [[ $1$2 == *:* ]]; then
+        [ "$1" = "$2" ]
+        return
+    fi
+    for range; do
+        IFS=./ read -r a b c d length <<<"$range"
+        starts+=($((a << 24 | b << 16 | c << 8 | d)))
+        shortest=$((length < shortest ? length : shortest))
+    done
+    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
+}
+
+# Sets FILE_TEXT to a short file without its last line break, or to nothing for a missing one. It starts no process.
+read_file() { # FILE
+    FILE_TEXT=''
+    if [ -f "$1" ]; then IFS= read -rd '' FILE_TEXT <"$1"; fi
+    FILE_TEXT=${FILE_TEXT%$'\n'}
+}
+
+# Prints a short file without the start of a program, and nothing for a missing one.
+print_file() { # FILE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    printf %s "$text"
+}
+
+# Sets DISTINCT to the first occurrence of each word, a line each.
+find_distinct() { # WORDS
+    local word
+    DISTINCT=''
+    for word; do has_line "$DISTINCT" "$word" || DISTINCT+=${DISTINCT:+$'\n'}$word; done
+}
+
+prefixed() { # PREFIX for each line of the standard input
+    local line
+    while IFS= read -r line; do printf '%s%s\n' "$1" "$line"; done
+}
 
 # --- systemd ---------------------------------------------------------------------------------------------------------
 # Owns the one way to ask it. A question that it does not answer ends the run.
@@ -245,6 +350,41 @@ create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
         [ ! -e "$0/secrets/encoded.env" ] || . "$0/secrets/encoded.env"
         exec "${@:2}" -f "$0/compose.yaml" up "$1"' "$@"
 }
+# --- the machine that was installed ----------------------------------------------------------------------------------
+# Owns its record, which tells it from a machine with a copy of its disk.
+
+# A digest of /etc/machine-id, and the node's address if the machine had that. Releases up to 0.1.4 have no such record.
+# The hardware's UUID is left out, because a provider can change it without any copy.
+MACHINE_RECORD=/var/lib/rancher-gen/machine
+MACHINE_ID=/etc/machine-id
+
+find_system_id() { read_file "$MACHINE_ID" && find_digest_of rancher-gen "$FILE_TEXT"; } # sets DIGEST
+
+# Without an answer, the backups and the alerts go on.
+lacks_address() { # ADDRESS
+    local found
+    found=$(ip -o address show to "$1" 2>/dev/null) && [ -z "$found" ]
+}
+
+record_machine() {
+    local address=${ADDRESSES%% *}
+    if lacks_address "$address"; then address=''; fi
+    find_system_id
+    put_setting "$MACHINE_RECORD" "$DIGEST $address"
+}
+
+# Sets DIFFERENCE. A copy cannot tell itself from a server that has got a new address: only a deployment decides that.
+is_other_machine() {
+    local id address
+    read -r id address 2>/dev/null <"$MACHINE_RECORD" || return 1
+    if [ -n "$address" ] && lacks_address "$address"; then
+        DIFFERENCE="this machine lacks the address $address, with which it was installed"
+        return 0
+    fi
+    find_system_id
+    DIFFERENCE='this machine has another machine-id than at its installation'
+    [ "$DIGEST" != "$id" ]
+}
 
 # --- the repository -------------------------------------------------------------------------------------------------
 # A snapshot counts as a backup only with the tag backup=TIME:DATA:BYTES:KIB:KIND, which it gets when it is complete.
@@ -403,13 +543,40 @@ next_maker() { # LIST: prints the value of the tag made-by
     echo "$cluster:$term:$number:$(node_name):$(machine)"
 }
 
-# A node that was off while the cluster restored its data elsewhere knows nothing of that.
-refuse_after_takeover() { # LIST
-    local cluster term node
+# It is on the disk before the backup counts. So only a disk that has gone back in time can have an earlier one than the storage.
+# The members of a replicated service get their later data again from the others.
+record_maker() { # MAKER
+    if [ "$METHOD" = in-place ]; then return; fi
+    echo "$1" >"$WORK/maker.new" && sync "$WORK/maker.new" && mv -f "$WORK/maker.new" "$WORK/maker" && sync "$WORK"
+}
+
+# Prints the node of a backup that is later than the present data: one of a later term, or one of this machine that it does not remember.
+# Only a deployment begins a term, so a node without one cannot wait for that.
+maker_of_later_backup() { # LIST
+    local cluster term
     read -r cluster term < <(present_term)
-    node=$(awk -v cluster="$cluster" -v term="$term" '$7 "" == cluster "" && $8 > term + 0 { print $10; exit }' <<<"$1")
-    [ -z "$node" ] ||
-        die "$node has taken $SERVICE over, so this node's data is out of date, and is not saved. If this node has left the cluster, run here: /var/lib/rancher-gen/folder/install.sh --uninstall"
+    awk -v cluster="$cluster" -v term="$term" -v maker="$(cat "$WORK/maker" 2>/dev/null)" 'BEGIN { split(maker, last, ":") }
+        $7 "" != cluster "" || cluster == "-" { next }
+        { is_forgotten = $7 ":" $10 ":" $11 == last[1] ":" last[4] ":" last[5] && ($8 > last[2] + 0 || $9 > last[3] + 0) }
+        $8 > term + 0 || $8 == term + 0 && is_forgotten { print $10; exit }' <<<"$1"
+}
+
+# It has a file for each service, with `current` or `behind`. A reset to a snapshot ends with a boot, which removes it.
+COMPARISONS=/run/rancher-gen-backups
+
+record_comparison() { { mkdir -p "$COMPARISONS" && echo "$1" >"$COMPARISONS/$SERVICE"; } 2>/dev/null || true; } # RESULT
+
+# A node that was off while the cluster restored its data elsewhere knows nothing of that. Nor does one that was reset to a snapshot.
+refuse_after_takeover() { # LIST
+    local node remedy='If your file names this server, keep the later backups, and go on with the present data: rancher-gen deploy FILE'
+    node=$(maker_of_later_backup "$1")
+    if [ -z "$node" ]; then record_comparison current && return; fi
+    record_comparison behind
+    if [ "$node" = "$(node_name)" ]; then
+        die "$SERVICE has backups that are later than its data, as after a reset to a snapshot, so the data is not saved. $remedy"
+    fi
+    die "$node has taken $SERVICE over, so this node's data is out of date, and is not saved. $remedy
+If this node has left the cluster, remove its services. Run here: /var/lib/rancher-gen/folder/install.sh --uninstall"
 }
 
 # --- expiry ---------------------------------------------------------------------------------------------------------------
@@ -804,6 +971,7 @@ needs_check() {
 save() {
     local folder path paths=() kib total=0 all time data bytes maker facts mark=$RANDOM$RANDOM
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
+    if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
     if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     begin_between_migrations
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
@@ -836,6 +1004,7 @@ save() {
     facts=$data:$bytes:$total:$(kind_of_backup)
     store_or_make_room "$time new ${facts//:/ } ${maker//:/ }" "$mark" "${paths[@]}" # never empty
     stop_in_doubt
+    record_maker "$maker" || die "$WORK cannot be written"
     when_unlocked with_restic --quiet tag --tag "unfinished=$(writer)-$mark" --set "backup=$time:$facts,made-by=$maker"
     rm -rf "$WORK/new"
 

@@ -31,10 +31,17 @@ die() {
 # `sync -f` also reports the errors of delayed writes. Before coreutils 8.24, only `sync` exists.
 sync_disk_of() { if sync --help | grep -qe --file-system; then sync -f "$1"; else sync; fi; } # FOLDER
 
-image_id() { # IMAGE
-    local id
-    id=$(docker inspect --type=image -f '{{.Id}}' "$1" 2>/dev/null) || return
-    echo "${id#sha256:}"
+# Sets ID, and fails if the object does not exist.
+find_image_id() { # image|container NAME
+    local format='{{.Id}}'
+    if [ "$1" = container ]; then format='{{.Image}}'; fi
+    if ID=$(docker inspect "--type=$1" -f "$format" "$2" 2>&1); then
+        # Warnings come before the answer.
+        ID=${ID##*$'\n'} ID=${ID#sha256:}
+        return
+    fi
+    [[ ${ID,,} =~ no\ such\ (object|$1)|layer\ does\ not\ exist ]] || die "Docker cannot tell whether it has the $1 $2: $ID"
+    return 1
 }
 
 # Copies a folder out of an image, and prints the reason if that fails.
@@ -83,14 +90,13 @@ share() { # ID STORE
 }
 
 add() { # CONTAINER ID FOLDER STORE
-    local reason running
+    local reason
     reason=$(extract "$2" "$3" "$4") || die "the assets of $1 cannot be copied from $3 in its image: ${reason%%$'\n'*}
 Check that \`assets\` names a folder that the Dockerfile fills, and that the disk has room"
     # The running container can be older than the key `assets`, and its image can lack the folder.
-    if running=$(docker inspect --type=container -f '{{.Image}}' "$1" 2>/dev/null) &&
-        extract "${running#sha256:}" "$3" "$4" >/dev/null; then
+    if find_image_id container "$1" && extract "$ID" "$3" "$4" >/dev/null; then
         # `prune` finds the previous version by this time.
-        touch "$4/own/${running#sha256:}"
+        touch "$4/own/$ID"
     fi
     share "$2" "$4"
 }
@@ -110,8 +116,11 @@ use_all() {
     while IFS=$'\t' read -r container image folder store; do
         # A container that waits for a job or for its turn keeps its image.
         if grep -qsxF -- "$container" "$HELD"; then continue; fi
-        image_id "$image" >/dev/null || docker pull "$image" >/dev/null
-        id=$(image_id "$image")
+        if ! find_image_id image "$image"; then
+            docker pull "$image" >/dev/null
+            find_image_id image "$image"
+        fi
+        id=$ID
         if [ "$ASSETS/$store/containers/$container" -ef "$ASSETS/$store/served/$id" ]; then continue; fi
         add "$container" "$id" "$folder" "$ASSETS/$store"
         point "$container" "$id" "$ASSETS/$store"
@@ -120,7 +129,8 @@ use_all() {
 
 add_image() { # CONTAINER IMAGE [STAND-IN]
     local container folder store id
-    id=$(image_id "$2") || die "the assets of $1 cannot be copied, because the image $2 is missing"
+    find_image_id image "$2" || die "the assets of $1 cannot be copied, because the image $2 is missing"
+    id=$ID
     while IFS=$'\t' read -r container _ folder store; do
         if [ "$container" != "$1" ]; then continue; fi
         add "$container" "$id" "$folder" "$ASSETS/$store"

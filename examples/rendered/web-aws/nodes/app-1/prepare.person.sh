@@ -28,9 +28,12 @@ secret_file() { # TEXT FILE MODE OWNER CONTAINER SECONDS
     printf %s "$1" >"$2.new"
     chown "$4" "$2.new"
     chmod "$3" "$2.new"
-    if docker inspect --type=container "$5" >/dev/null 2>&1; then
+    local errors
+    if errors=$(docker inspect --type=container "$5" 2>&1 >/dev/null); then
         echo "a file with a secret has changed: stopping $5"
         docker stop -t "$6" "$5" >/dev/null
+    elif [[ ! ${errors,,} =~ no\ such\ (object|container) ]]; then
+        die "Docker cannot tell whether $5 runs, so its file with a secret stays as it is: $errors"
     fi
     # Docker creates a folder in place of a missing file.
     if [ -d "$2" ]; then rmdir "$2"; fi

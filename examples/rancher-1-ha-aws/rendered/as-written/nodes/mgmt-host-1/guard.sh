@@ -2,7 +2,7 @@
 # Guards the firewall and the data of this node between deployments. Rendered by rancher-gen, the same on every node.
 # The rendered units call this script:
 #
-#   guard.sh round             bring a lost firewall back, and start the services whose data has arrived
+#   guard.sh round             bring a lost firewall back, notice the first files of a folder, and start the services whose data has arrived
 #   guard.sh before-docker     keep Docker from starting the containers whose data is missing
 #   guard.sh waiting NAMES     print the containers among these that have to wait for their data
 #   guard.sh may-start NAME    fail if the data of a host process, a job or a container is missing
@@ -45,6 +45,111 @@ stop_in_doubt() { if has_doubts; then exit 1; fi; }
 # For the end of a program. It prints the reason and sets DOUBT, and fails if there is none.
 explain_doubt() { # PROGRAM
     has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
+}
+# --- texts -----------------------------------------------------------------------------------------------------------
+# Owns the search for a line, digests, and the comparison of times and versions.
+
+has_line() { [[ -n $2 && $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local FILE_TEXT
+    read_file "$1"
+    has_line "$FILE_TEXT" "$2"
+}
+
+find_digest() { # FILE: sets DIGEST
+    DIGEST=$(sha256sum -- "$1")
+    # A backslash marks an unusual name.
+    DIGEST=${DIGEST#\\} DIGEST=${DIGEST%% *}
+}
+
+digest() { find_digest "$1" && echo "$DIGEST"; } # FILE
+
+# The texts are on no command line, because printf is part of the shell.
+find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
+
+digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
+
+# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+to_epoch() { # TIME
+    local year month day hour minute second
+    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+        EPOCH=$(date -d "$1" +%s)
+        return
+    fi
+    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
+    day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
+    EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
+}
+
+to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
+}
+
+is_older() { # TIME SECONDS
+    local now
+    printf -v now '%(%s)T' -1
+    to_epoch "$1" && [ "$((now - EPOCH))" -ge "$2" ]
+}
+
+is_ahead() { # TIME
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$1" -gt "$((now + CLOCK_TOLERANCE))" ]
+}
+
+# The clocks of two nodes can differ by so many seconds without a report.
+CLOCK_TOLERANCE=600
+
+first_version() { # TEXT
+    if [[ $1 =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then echo "${BASH_REMATCH[0]}"; fi
+}
+
+place_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
+}
+
+# IPv6 ranges are compared as text.
+ranges_overlap() { # RANGE RANGE
+    local range a b c d length shortest=32 starts=()
+    if [[ $1$2 == *:* ]]; then
+        [ "$1" = "$2" ]
+        return
+    fi
+    for range; do
+        IFS=./ read -r a b c d length <<<"$range"
+        starts+=($((a << 24 | b << 16 | c << 8 | d)))
+        shortest=$((length < shortest ? length : shortest))
+    done
+    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
+}
+
+# Sets FILE_TEXT to a short file without its last line break, or to nothing for a missing one. It starts no process.
+read_file() { # FILE
+    FILE_TEXT=''
+    if [ -f "$1" ]; then IFS= read -rd '' FILE_TEXT <"$1"; fi
+    FILE_TEXT=${FILE_TEXT%$'\n'}
+}
+
+# Prints a short file without the start of a program, and nothing for a missing one.
+print_file() { # FILE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    printf %s "$text"
+}
+
+# Sets DISTINCT to the first occurrence of each word, a line each.
+find_distinct() { # WORDS
+    local word
+    DISTINCT=''
+    for word; do has_line "$DISTINCT" "$word" || DISTINCT+=${DISTINCT:+$'\n'}$word; done
+}
+
+prefixed() { # PREFIX for each line of the standard input
+    local line
+    while IFS= read -r line; do printf '%s%s\n' "$1" "$line"; done
 }
 
 # --- systemd ---------------------------------------------------------------------------------------------------------
@@ -237,6 +342,7 @@ hidden_mounts() { # CONTAINERS
 # Owns the questions about mounts, and about the contents of a folder.
 
 FSTAB=/etc/fstab
+MOUNT_UNITS=/etc/systemd/system
 
 # Folders do not count, because Docker creates them for the mounts inside a mount.
 is_empty() { # PATH
@@ -245,17 +351,42 @@ is_empty() { # PATH
     found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
 }
 
-# Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
-missing_mount_of() { # PATH
-    local path source target options
-    if [ -z "$1" ] || [ ! -e "$FSTAB" ]; then return 1; fi
-    path=$(readlink -m "$1")
+# Succeeds if a folder has a file that was written after some time, and was copied here later with its times.
+# A service that starts anew writes its files after their birth, and the files of an image have whole seconds.
+has_copied_files() { # PATH SECONDS since 1970
+    find -H "$1" -type f -newermt "@$2" -print0 2>/dev/null | TZ=UTC xargs -0r stat -c '%y|%w' 2>/dev/null |
+        awk -F'|' '$1 !~ /\.000000000/ && $2 ~ /^[0-9]/ && $1 < $2 { found = 1 } found || NR == 1000 { exit } END { exit !found }'
+}
+
+# The mount points that a boot should fill, a line each.
+mount_points_of_fstab() {
+    local source target options
+    if [ ! -e "$FSTAB" ]; then return; fi
     while read -r source target _ options _ || [ -n "$source" ]; do
-        target=${target//\\040/ } target=${target%/}
-        if [[ $source == '#'* || $target != /* || ,$options, == *,noauto,* || $path/ != "$target"/* ]]; then continue; fi
-        if ! mountpoint -q "$target"; then echo "$target" && return; fi
+        target=${target//\\040/ }
+        if [[ $source != '#'* && ,$options, != *,noauto,* ]]; then echo "${target%/}"; fi
     done <"$FSTAB"
+}
+
+# Only an enabled unit has a link in such a folder.
+mount_points_of_units() {
+    sed -n 's|/*[[:space:]]*$||; s|^[[:space:]]*Where[[:space:]]*=[[:space:]]*||p' "$MOUNT_UNITS"/*.{wants,requires}/*.{mount,automount} 2>/dev/null
+}
+
+# Prints such a mount point that contains a path, and fails unless nothing is mounted there. If that is unknown, the data waits too.
+missing_mount_of() { # PATH
+    local path target
+    if [ -z "$1" ]; then return 1; fi
+    path=$(readlink -m "$1")
+    while IFS= read -r target; do
+        if [[ $target == /* && $path/ == "$target"/* ]] && ! mountpoint -q "$target"; then echo "$target" && return; fi
+    done < <(mount_points_of_fstab; mount_points_of_units)
     return 1
+}
+
+# `mount` reads only fstab, and systemctl finds the unit of a path.
+command_to_mount() { # MOUNT-POINT
+    if has_line "$(mount_points_of_fstab)" "$1"; then printf 'mount %q' "$1"; else printf 'systemctl start %q' "$1"; fi
 }
 
 # It needs no answer from Docker.
@@ -298,6 +429,20 @@ has_small_mtu() {
 
 # IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
 IDENTITIES=/var/lib/rancher-gen/identities
+# A line for each of these folders that has had no file since the last installation, and so has nothing to lose.
+WITHOUT_FILES=/var/lib/rancher-gen/without-files
+# TIME<tab>FOLDER for each copy that the guard has taken for the data.
+ACCEPTED_COPIES=/run/rancher-gen-accepted-copies
+
+has_accepted_copies() { [ -s "$ACCEPTED_COPIES" ]; }
+
+accepted_copies() { print_file "$ACCEPTED_COPIES"; }
+
+was_without_files() { file_has_line "$WITHOUT_FILES" "$1"; } # FOLDER|VOLUME
+
+folders_without_files() { print_file "$WITHOUT_FILES"; }
+
+write_folders_without_files() { if [ -n "$1" ]; then put_setting "$WITHOUT_FILES" "$1"; else remove_for_good "$WITHOUT_FILES"; fi; } # LINES
 
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
@@ -312,7 +457,8 @@ recorded_identity() { # FOLDER|VOLUME
 #   recorded    the path has the recorded folder, or nothing tells otherwise
 #   unmounted   it has another folder, and its disk is not mounted
 #   empty       it has no folder, or another one without files
-#   replaced    it has another folder with files, such as a copy, or a database that has started anew
+#   copied      it has a copy of the recorded folder, or that folder had nothing to copy
+#   replaced    it has another folder with other files, such as a database that has started anew
 state_of_data() { # FOLDER|VOLUME PATH
     local recorded present
     recorded=$(recorded_identity "$1")
@@ -322,11 +468,13 @@ state_of_data() { # FOLDER|VOLUME PATH
         echo recorded
     elif missing_mount_of "$2" >/dev/null; then
         echo unmounted
+    elif was_without_files "$1"; then
+        echo copied
     elif is_empty "$2"; then
         echo empty
     # An inode can change with each mount, and an editor replaces a single file whenever it saves.
     elif [[ $recorded == *.* && $present == *.* && -d $2 ]]; then
-        echo replaced
+        if has_copied_files "$2" "$recorded"; then echo copied; else echo replaced; fi
     else
         echo recorded
     fi
@@ -341,10 +489,37 @@ identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
 write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
 
+# For guard.sh, which has no `change`: the folder at a path has files now, and is the data. The first record has to be right before the second changes.
+# shellcheck disable=SC2016 # awk expands it
+accept_files() { # FOLDER|VOLUME PATH
+    local identity
+    identity=$(identity_of "$2") || return
+    was_without_files "$1" || printf '%(%s)T\t%s\n' -1 "$1" >>"$ACCEPTED_COPIES"
+    folder=$1 rewrite_record "$IDENTITIES" awk -F"$TAB" -v OFS="$TAB" -v identity="$identity" '$2 == ENVIRON["folder"] { $1 = identity } 1'
+    # A removal needs no room on the disk, and protects more folders than necessary.
+    if was_without_files "$1"; then folder=$1 rewrite_record "$WITHOUT_FILES" awk '$0 != ENVIRON["folder"]' || rm -f "$WITHOUT_FILES"; fi
+}
+
+rewrite_record() { "${@:2}" "$1" >"$1.new" && sync "$1.new" && mv -f "$1.new" "$1" && sync "${1%/*}"; } # FILE COMMAND...
+
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 
 find_data() { # FOLDER|VOLUME
     if [[ -n $DOCKER_ROOT && $1 != /* ]]; then echo "$DOCKER_ROOT/volumes/$1/_data"; else locate_data "$1"; fi
+}
+
+# An installer that runs records the folders itself. Before systemd 231, a process runs this as its own user.
+follow_data() { # FOLDER|VOLUME PATH
+    if is_empty "$2" || [ "$EUID" != 0 ]; then return; fi
+    { flock -n 8 && accept_files "$1" "$2"; } 8>>"$INSTALLER_LOCK"
+}
+
+# From its first file on, a folder has something to lose.
+notice_first_files() {
+    local folder path
+    while IFS= read -r folder; do
+        if path=$(find_data "$folder") && [ "$(state_of_data "$folder" "$path")" != unmounted ]; then follow_data "$folder" "$path"; fi
+    done < <(folders_without_files)
 }
 
 # Prints the reason, and succeeds if there is one.
@@ -359,6 +534,8 @@ why_waiting() { # NAME
         2) echo "$1 does not start yet, because Docker cannot tell where $folder is" && return ;;
         esac
         case $(state_of_data "$folder" "$path")/$need in
+        # The service can rewrite all files that show this.
+        copied/*) follow_data "$folder" "$path" ;;
         unmounted/*) echo "$1 does not start, because $(missing_mount_of "$path") is not mounted" && return ;;
         empty/own | empty/member) echo "$1 does not start, because its data in $folder is gone" && return ;;
         esac
@@ -432,6 +609,7 @@ start_waiting() {
 
 may_save() { # SERVICE
     local name service folder need path
+    notice_first_files
     while IFS=$TAB read -r name service folder need _; do
         if [ "$service" != "$1" ]; then continue; fi
         path=$(find_data "$folder")
@@ -469,6 +647,7 @@ main() { # ACTION OPERANDS
     case ${1-} in
     round)
         if [ -e "$FIREWALL" ]; then bash "$FIREWALL" repair || code=1; fi
+        notice_first_files
         start_waiting
         return "$code"
         ;;

@@ -79,8 +79,8 @@
 #   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
-#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, aside, receive, freeze, begin or end SERVICE;
-#                                stage, replace or load SERVICE CHOICE; stop or resume NAMES
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
+#                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
@@ -160,13 +160,13 @@ explain_doubt() { # PROGRAM
 # --- texts -----------------------------------------------------------------------------------------------------------
 # Owns the search for a line, digests, and the comparison of times and versions.
 
-has_line() { [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+has_line() { [[ -n $2 && $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
 
 # For a short file, this is much faster than the start of grep.
 file_has_line() { # FILE LINE
-    local text=''
-    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
-    has_line "$text" "$2"
+    local FILE_TEXT
+    read_file "$1"
+    has_line "$FILE_TEXT" "$2"
 }
 
 find_digest() { # FILE: sets DIGEST
@@ -475,7 +475,7 @@ advise_on_accepting() {
 # --- problems --------------------------------------------------------------------------------------------------------
 # Owns the one list of this node's problems, which `rancher-gen status` and the watcher of the alerts both read.
 
-PROBLEM_LINES=''
+PROBLEM_LINES='' ADVICE_LINES=''
 
 # KIND and NAME identify the problem over time. The text goes into a chat, so it must not quote a log or a program's output.
 problem() { # KIND NAME TEXT
@@ -489,14 +489,27 @@ undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
 # In a reason, the output of other programs follows the first colon.
 service_problem() { # NAME REASON
     local reason=${2%%:*}
+    # A restart is the usual answer to a failed health check.
+    if [[ $2 == *'because it cannot save'* ]]; then reason='it cannot save, and a restart would lose its latest writes'; fi
     problem service "$1" "$1 is not healthy: ${reason%%. *}"
 }
 
 # An event is an alert for so many seconds, so that three rounds of the watcher see it. `status` shows it for a day.
 ALERT_SECONDS=600 WARNING_SECONDS=86400
 
-# The text ends with the command, which the watcher repeats as the next step.
-broken_promise() { problem "$1" "$2" "$3. $4: $5"; } # KIND NAME "PROBLEM. CONSEQUENCE" ADVICE COMMAND
+# Names the command for a problem. It `looks`, `repairs` or `discards` something, and then PURPOSE has to say what.
+# The operator runs a command that begins with `rancher-gen`. Any other one is for root on this node.
+advise_on() { # KIND NAME PURPOSE COMMAND EFFECT
+    report_row advice "$@"
+    ADVICE_LINES+="advice$TAB$1$TAB$2$TAB$5$TAB$4"$'\n'
+}
+
+# The text ends with the command, so that it can be copied.
+broken_promise() { # KIND NAME "PROBLEM. CONSEQUENCE" PURPOSE COMMAND EFFECT
+    problem "$1" "$2" "$3. $4: $5"
+    # A check from a user's copy of an earlier release names no effect.
+    if [ -n "${6-}" ]; then advise_on "$1" "$2" "${@:4}"; fi
+}
 
 past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
     if [ "$1" -lt "$ALERT_SECONDS" ]; then
@@ -557,18 +570,6 @@ try_to_run() { # COMMAND...: it is printed; a failure sets `told` of the caller 
 run() { # COMMAND...: it is printed, and has to succeed
     local told
     try_to_run "$@" || die "$told"
-}
-
-attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
-    local told
-    try_to_run "$@" || stop_if_unreached "$told"
-}
-
-# A command that has not reached Docker says nothing about its object.
-stop_if_unreached() { # ERROR
-    if [[ ${1,,} =~ (cannot|failed\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; then
-        cannot_tell "Docker does not answer, so nothing more was changed. Run this again when \`docker ps\` works: $1"
-    fi
 }
 
 cannot_write() { # PATH
@@ -1335,6 +1336,18 @@ waiting_unit_of() { echo "rancher-gen-waiting@${1#rancher-gen-}"; } # UNIT of a 
 
 waiting_containers() { sed -n 's/^    \[.*\]=//p' "$HERE/start.$1.sh" | tr -d "'"; } # STACK
 
+# --- changes that may fail -------------------------------------------------------------------------------------------
+# Owns the difference between "there was nothing to do" and a command that has not reached Docker.
+
+attempt() { # COMMAND...: it is printed, and its failure means that there was nothing to do
+    local told
+    try_to_run "$@" || stop_if_unreached "$told"
+}
+
+is_unreached() { [[ ${1,,} =~ (cannot|failed\ to|trying\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; } # ERROR
+
+stop_if_unreached() { if is_unreached "$1"; then DOCKER_ERROR=$1 docker_cannot_tell; fi; } # ERROR
+
 # Owns the format of `docker inspect` that defines a build. Any change of its output voids the builds in the history of each cluster.
 # Versions of Docker differ in the order of keys, and in whether they print empty values. Docker 1.10 lists no layers.
 # Docker before 25 drops StartInterval. The labels that are left out say when and with which program the image was built.
@@ -1366,23 +1379,30 @@ declare -A FACTS=()
 CRASH_MEMORY=300
 
 # `index` makes Docker use the engine's own JSON, where a key can be missing. Docker before 1.12 has no `Health`.
+FACTS_FORMAT='{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
+'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
+'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
+'{{.State.OOMKilled}}|{{.State.Error}}'
+
 # It fails if Docker cannot tell, and then forgets these containers.
 look_at() { # NAMES of containers and processes
-    local name line containers=()
+    local name containers=()
     for name; do
         if ! is_process "$name"; then FACTS[$name]='' containers+=("$name"); fi
     done
     if [ -z "${containers[*]-}" ]; then return; fi
-    try_docker inspect --type=container -f '{{.Name}}|{{.Id}}|{{.Config.Image}} {{.Image}}|{{.State.Pid}}|{{.RestartCount}}|'\
-'{{with index .State "Health"}}{{.Status}}{{end}}|{{range .Mounts}}{{with index . "Name"}} {{.}}{{end}}{{end}}|'\
-'{{.State.Running}}|{{.State.Restarting}}|{{.State.ExitCode}}|{{.HostConfig.RestartPolicy.Name}}|{{.State.StartedAt}}|'\
-'{{.State.OOMKilled}}|{{.State.Error}}' "${containers[@]}" # never empty
+    try_docker inspect --type=container -f "$FACTS_FORMAT" "${containers[@]}" # never empty
     if [ "$?" = 2 ]; then
         for name in "${containers[@]}"; do unset "FACTS[$name]"; done # never empty
         return 1
     fi
+    keep_facts "$@"
+}
+
+keep_facts() { # CONTAINERS, with an ANSWER that has lines in FACTS_FORMAT
+    local name line
     while IFS='|' read -r name line; do
-        if [[ $name == /?* ]]; then FACTS[${name#/}]=$line; fi
+        if [[ $name == /?* && " $* " == *" ${name#/} "* ]]; then FACTS[${name#/}]=$line; fi
     done <<<"$ANSWER"
 }
 
@@ -1458,6 +1478,7 @@ run_check_of_image() { # CONTAINER
 # Owns the questions about mounts, and about the contents of a folder.
 
 FSTAB=/etc/fstab
+MOUNT_UNITS=/etc/systemd/system
 
 # Folders do not count, because Docker creates them for the mounts inside a mount.
 is_empty() { # PATH
@@ -1466,17 +1487,42 @@ is_empty() { # PATH
     found=$(find -H "$1" -name lost+found -prune -o ! -type d -print -quit 2>/dev/null) && [ -z "$found" ]
 }
 
-# Prints a mount point of fstab that contains a path, and fails unless nothing is mounted there.
-missing_mount_of() { # PATH
-    local path source target options
-    if [ -z "$1" ] || [ ! -e "$FSTAB" ]; then return 1; fi
-    path=$(readlink -m "$1")
+# Succeeds if a folder has a file that was written after some time, and was copied here later with its times.
+# A service that starts anew writes its files after their birth, and the files of an image have whole seconds.
+has_copied_files() { # PATH SECONDS since 1970
+    find -H "$1" -type f -newermt "@$2" -print0 2>/dev/null | TZ=UTC xargs -0r stat -c '%y|%w' 2>/dev/null |
+        awk -F'|' '$1 !~ /\.000000000/ && $2 ~ /^[0-9]/ && $1 < $2 { found = 1 } found || NR == 1000 { exit } END { exit !found }'
+}
+
+# The mount points that a boot should fill, a line each.
+mount_points_of_fstab() {
+    local source target options
+    if [ ! -e "$FSTAB" ]; then return; fi
     while read -r source target _ options _ || [ -n "$source" ]; do
-        target=${target//\\040/ } target=${target%/}
-        if [[ $source == '#'* || $target != /* || ,$options, == *,noauto,* || $path/ != "$target"/* ]]; then continue; fi
-        if ! mountpoint -q "$target"; then echo "$target" && return; fi
+        target=${target//\\040/ }
+        if [[ $source != '#'* && ,$options, != *,noauto,* ]]; then echo "${target%/}"; fi
     done <"$FSTAB"
+}
+
+# Only an enabled unit has a link in such a folder.
+mount_points_of_units() {
+    sed -n 's|/*[[:space:]]*$||; s|^[[:space:]]*Where[[:space:]]*=[[:space:]]*||p' "$MOUNT_UNITS"/*.{wants,requires}/*.{mount,automount} 2>/dev/null
+}
+
+# Prints such a mount point that contains a path, and fails unless nothing is mounted there. If that is unknown, the data waits too.
+missing_mount_of() { # PATH
+    local path target
+    if [ -z "$1" ]; then return 1; fi
+    path=$(readlink -m "$1")
+    while IFS= read -r target; do
+        if [[ $target == /* && $path/ == "$target"/* ]] && ! mountpoint -q "$target"; then echo "$target" && return; fi
+    done < <(mount_points_of_fstab; mount_points_of_units)
     return 1
+}
+
+# `mount` reads only fstab, and systemctl finds the unit of a path.
+command_to_mount() { # MOUNT-POINT
+    if has_line "$(mount_points_of_fstab)" "$1"; then printf 'mount %q' "$1"; else printf 'systemctl start %q' "$1"; fi
 }
 
 # It needs no answer from Docker.
@@ -1892,14 +1938,16 @@ OWN=() OTHERS=()
 # ID, VOLUME, FOLDER and TARGET of each writable mount; ID, PROTOCOL, ADDRESS and PORTS of each published port; ID and NETWORK.
 THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
 
+HAS_READ_CONTAINERS=''
+
 # Fails if Docker is missing or down.
-read_containers() {
+read_containers() { # [CONTAINERS] whose facts the same call renews
     local ids format kind id a b c d e
     NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
     try_docker ps -aq
     if [ "$?" = 2 ] && ! docker_is_down; then docker_cannot_tell; fi
     [ "$DOCKER_STATE" = answers ] || return 1
-    ids=$ANSWER
+    ids=$ANSWER HAS_READ_CONTAINERS=yes
     if [ -z "$ids" ]; then return; fi
     # shellcheck disable=SC2016 # Docker expands it
     format='{{$id := .Id}}{{.State.StartedAt}}|{{$id}}|{{.Name}}|{{.State.Running}}/{{.State.ExitCode}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|{{with .Config.Labels}}{{or (index . "com.docker.compose.project") ""}}|{{or (index . "com.docker.compose.service") ""}}{{end}}
@@ -1908,9 +1956,12 @@ read_containers() {
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
     # shellcheck disable=SC2086
-    ask_docker inspect -f "${format//|/$US}" $ids
+    ask_docker inspect -f "${format//|/$US}$FACTS_FORMAT" $ids
+    keep_facts "$@"
     { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
+        # The facts have another separator, and their last field can have several lines.
+        if [ -z "$id" ]; then continue; fi
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
         port) THEIR_PORTS+=("$id$US${a#*/}$US$b$US$c") ;;
@@ -2147,7 +2198,7 @@ sample_file() { # PATH
     } 3>&1 | tar -xOf - 2>/dev/null
 }
 
-is_about_missing_file() { [[ $1 =~ no\ such|not\ find|not\ a\ directory && $1 != *connect* ]]; } # ERRORS
+is_about_missing_file() { [[ $1 =~ no\ such|not\ find|not\ a\ directory ]] && ! is_unreached "$1"; } # ERRORS
 
 # Prints UID:GID as Docker finds them, with the files of the image. Fails for a name that the image lacks.
 ids_in_image() { # IMAGE USER[:GROUP]
@@ -2455,12 +2506,14 @@ RECORDS_TO_FORGET=(
     'unfinished'
     'node'
     'environment'
+    'machine'
     'record'
     'cluster.json'
     'history'
     'data'
     'left'
     'identities'
+    'without-files'
     'expected-data'
     'held-back'
     'stopped-for-move'
@@ -2598,7 +2651,21 @@ forget_last_dump() { # SERVICE
     change rm -rf "$path/used"
 }
 
-record_terms() { put_setting "$BACKUPS/$1/terms" "$2"; } # SERVICE TERMS
+# backup.sh compares the storage with the present term, and writes `current` or `behind` into a file for the service.
+COMPARISONS=/run/rancher-gen-backups
+
+has_later_backups() { file_has_line "$COMPARISONS/$1" behind; } # SERVICE
+
+is_known_to_be_current() { file_has_line "$COMPARISONS/$1" current; } # SERVICE
+
+# Sets FILE_TEXT to the tag `made-by` of the last backup that this machine remembers.
+read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
+
+record_terms() { # SERVICE TERMS
+    if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
+    write_file "$BACKUPS/$1/terms" "$2"
+    remove_file "$COMPARISONS/$1"
+}
 
 record_migration() { write_file "$BACKUPS/$1/migrated" "$HOLDER"; } # SERVICE
 
@@ -2779,6 +2846,8 @@ has_cluster_record() { [ -e "$CLUSTER_RECORD" ]; }
 
 write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" ]] || write_private "$CLUSTER_RECORD" "$1"; } # JSON
 
+has_history() { [ -e "$HISTORY" ]; }
+
 write_history() { write_private "$HISTORY" "$1"; } # JSON
 
 report_cluster_record() {
@@ -2906,6 +2975,7 @@ write_fence() { # UNIT LINES
 # Owns their reading.
 
 FIREWALL_REPAIRED=/run/rancher-gen-firewall/repaired
+FIREWALL_UNBANNED=/run/rancher-gen-firewall/unbanned
 
 waits_for_confirmation() { live && [ -e "$STATE/firewall/unconfirmed" ]; }
 
@@ -2917,10 +2987,14 @@ waits_for_guard() { [ -e "$GUARD_WAITING/$1" ]; } # NAME
 # It says that the firewall is open for an update, or unconfirmed.
 print_firewall_notice() { print_file "$STATE/firewall/notice"; }
 
-# Prints the seconds since 1970, and fails if there was no repair since the boot.
-time_of_firewall_repair() {
+time_of_firewall_repair() { time_of_firewall_event "$FIREWALL_REPAIRED"; }
+
+time_of_ban_removal() { time_of_firewall_event "$FIREWALL_UNBANNED"; }
+
+# Prints the seconds since 1970, and fails if there was no such event since the boot.
+time_of_firewall_event() { # FILE
     local time
-    read -r time 2>/dev/null <"$FIREWALL_REPAIRED" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
+    read -r time 2>/dev/null <"$1" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
 }
 
 # --- the last healthy folder -----------------------------------------------------------------------------------------
@@ -3048,7 +3122,7 @@ write_hold() { write_file "$ROOT$HOLD" "$(printf '%s\n' "$@" | sort -u)"; } # NA
 
 has_hold() { [ -e "$ROOT$HOLD" ]; }
 
-is_on_hold() { file_has_line "$ROOT$HOLD" "$1"; } # NAME
+is_on_hold() { [[ " $ON_HOLD " == *" $1 "* ]]; } # NAME
 
 forget_hold() { remove_file "$ROOT$HOLD"; }
 
@@ -3057,6 +3131,20 @@ forget_hold() { remove_file "$ROOT$HOLD"; }
 
 # IDENTITY<tab>FOLDER for each claimed folder that a service has started on.
 IDENTITIES=/var/lib/rancher-gen/identities
+# A line for each of these folders that has had no file since the last installation, and so has nothing to lose.
+WITHOUT_FILES=/var/lib/rancher-gen/without-files
+# TIME<tab>FOLDER for each copy that the guard has taken for the data.
+ACCEPTED_COPIES=/run/rancher-gen-accepted-copies
+
+has_accepted_copies() { [ -s "$ACCEPTED_COPIES" ]; }
+
+accepted_copies() { print_file "$ACCEPTED_COPIES"; }
+
+was_without_files() { file_has_line "$WITHOUT_FILES" "$1"; } # FOLDER|VOLUME
+
+folders_without_files() { print_file "$WITHOUT_FILES"; }
+
+write_folders_without_files() { if [ -n "$1" ]; then put_setting "$WITHOUT_FILES" "$1"; else remove_for_good "$WITHOUT_FILES"; fi; } # LINES
 
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
@@ -3071,7 +3159,8 @@ recorded_identity() { # FOLDER|VOLUME
 #   recorded    the path has the recorded folder, or nothing tells otherwise
 #   unmounted   it has another folder, and its disk is not mounted
 #   empty       it has no folder, or another one without files
-#   replaced    it has another folder with files, such as a copy, or a database that has started anew
+#   copied      it has a copy of the recorded folder, or that folder had nothing to copy
+#   replaced    it has another folder with other files, such as a database that has started anew
 state_of_data() { # FOLDER|VOLUME PATH
     local recorded present
     recorded=$(recorded_identity "$1")
@@ -3081,11 +3170,13 @@ state_of_data() { # FOLDER|VOLUME PATH
         echo recorded
     elif missing_mount_of "$2" >/dev/null; then
         echo unmounted
+    elif was_without_files "$1"; then
+        echo copied
     elif is_empty "$2"; then
         echo empty
     # An inode can change with each mount, and an editor replaces a single file whenever it saves.
     elif [[ $recorded == *.* && $present == *.* && -d $2 ]]; then
-        echo replaced
+        if has_copied_files "$2" "$recorded"; then echo copied; else echo replaced; fi
     else
         echo recorded
     fi
@@ -3099,6 +3190,19 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
 write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
+
+# For guard.sh, which has no `change`: the folder at a path has files now, and is the data. The first record has to be right before the second changes.
+# shellcheck disable=SC2016 # awk expands it
+accept_files() { # FOLDER|VOLUME PATH
+    local identity
+    identity=$(identity_of "$2") || return
+    was_without_files "$1" || printf '%(%s)T\t%s\n' -1 "$1" >>"$ACCEPTED_COPIES"
+    folder=$1 rewrite_record "$IDENTITIES" awk -F"$TAB" -v OFS="$TAB" -v identity="$identity" '$2 == ENVIRON["folder"] { $1 = identity } 1'
+    # A removal needs no room on the disk, and protects more folders than necessary.
+    if was_without_files "$1"; then folder=$1 rewrite_record "$WITHOUT_FILES" awk '$0 != ENVIRON["folder"]' || rm -f "$WITHOUT_FILES"; fi
+}
+
+rewrite_record() { "${@:2}" "$1" >"$1.new" && sync "$1.new" && mv -f "$1.new" "$1" && sync "${1%/*}"; } # FILE COMMAND...
 
 # --- the list of installed files -------------------------------------------------------------------------------------
 # Owns the record `installed`, and the question whether a file is ours.
@@ -3129,7 +3233,9 @@ read_list() { # sets LIST_LINES, and LISTED to the targets of earlier runs
 }
 
 listed() { # all targets of earlier runs
-    if [ -e "$ROOT$LIST" ]; then sed -n 's/^[0-9a-f]\{64\}  //p' "$ROOT$LIST" | sort -u; fi
+    local LIST_LINES LISTED
+    read_list
+    if [ -n "${LISTED[*]-}" ]; then printf '%s\n' "${LISTED[@]}" | sort -u; fi # never empty
 }
 
 write_list() { # LINES
@@ -3362,6 +3468,42 @@ respect_lock() {
 unlock() { change_lock release_lock; }
 
 take_lock() { if [ -n "$HOLDER" ]; then change_lock take_lock_over; else usage; fi; }
+
+# --- the machine that was installed ----------------------------------------------------------------------------------
+# Owns its record, which tells it from a machine with a copy of its disk.
+
+# A digest of /etc/machine-id, and the node's address if the machine had that. Releases up to 0.1.4 have no such record.
+# The hardware's UUID is left out, because a provider can change it without any copy.
+MACHINE_RECORD=/var/lib/rancher-gen/machine
+MACHINE_ID=/etc/machine-id
+
+find_system_id() { read_file "$MACHINE_ID" && find_digest_of rancher-gen "$FILE_TEXT"; } # sets DIGEST
+
+# Without an answer, the backups and the alerts go on.
+lacks_address() { # ADDRESS
+    local found
+    found=$(ip -o address show to "$1" 2>/dev/null) && [ -z "$found" ]
+}
+
+record_machine() {
+    local address=${ADDRESSES%% *}
+    if lacks_address "$address"; then address=''; fi
+    find_system_id
+    put_setting "$MACHINE_RECORD" "$DIGEST $address"
+}
+
+# Sets DIFFERENCE. A copy cannot tell itself from a server that has got a new address: only a deployment decides that.
+is_other_machine() {
+    local id address
+    read -r id address 2>/dev/null <"$MACHINE_RECORD" || return 1
+    if [ -n "$address" ] && lacks_address "$address"; then
+        DIFFERENCE="this machine lacks the address $address, with which it was installed"
+        return 0
+    fi
+    find_system_id
+    DIFFERENCE='this machine has another machine-id than at its installation'
+    [ "$DIGEST" != "$id" ]
+}
 
 # --- the stops for a copy of data ------------------------------------------------------------------------------------
 # Owns the lists of what has to start again.
@@ -3836,6 +3978,8 @@ report_retention() {
         repository=$(backup_setting "$ETC" "$service" REPOSITORY)
         fields="\"service\":\"$service\",\"days\":$(backup_setting "$ETC" "$service" KEEP_DAYS)"
         if backup_age "$service" last "$repository"; then fields+=',"has-backups":true'; fi
+        is_known_to_be_current "$service" || fields+=',"can-be-behind":true'
+        if has_later_backups "$service"; then fields+=',"is-behind":true'; fi
         backup_age "$service" oldest "$repository"
         report_item retention "{$fields,\"oldest\":${AGE/#-*/null}}"
     done
@@ -4188,7 +4332,7 @@ report_lost_data() {
     while IFS= read -r folder; do
         is_lost "$folder" || continue
         report_text lost-data "$folder"
-        if mount=$(missing_mount_of "$(path_if_known "$folder")"); then report_row missing-mounts "$folder" "$mount"; fi
+        if mount=$(missing_mount_of "$(path_if_known "$folder")"); then report_row missing-mounts "$folder" "$mount" "$(command_to_mount "$mount")"; fi
     done < <(identified_folders)
 }
 
@@ -4320,6 +4464,11 @@ wait_until_settled() { # NAME
     done
 }
 
+# After a few failed starts, as with a full disk, systemd gives Docker up.
+docker_can_be_started() {
+    [ "$DOCKER_STATE" != answers ] && command -v docker >/dev/null && ! is_rebooting && unit_has_state docker.service 'inactive|failed'
+}
+
 # Checks the installed services. Programs read the lines `healthy: CONTAINER` and `not healthy: CONTAINER: REASON`.
 # Before a program decides on an update, a service that has just started gets a few seconds.
 report_health() {
@@ -4351,9 +4500,23 @@ report_health() {
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
         service_problem "$name" "$WHY"
+        if [ "$ACTION" = status ] && ! is_process "$name" && docker_can_be_started; then
+            advise_on service "$name" 'To start Docker and the containers, run there' \
+                "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
+        elif [[ $ACTION == status && $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$name"; then
+            advise_on service "$name" 'To create its container again, with the same volumes' "$(operator_command deploy)" repairs
+        fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
+}
+
+# Docker 20.10 stores the path of a volume in the container. After a move of Docker's folder, each start fails once that path is gone.
+FORMER_VOLUME_PATH='error evaluating symlinks from mount source'
+
+# A new container would lack the anonymous volumes of the old one.
+needs_new_container() { # CONTAINER
+    facts_of "$1" && [[ ${FACT[running]} == false && ${FACT[error]} == *"$FORMER_VOLUME_PATH"*/_data* && -z $(anonymous_volumes "$1") ]]
 }
 
 # Succeeds if a process runs and its health check succeeds. WHY says what is wrong.
@@ -4395,8 +4558,8 @@ process_is_well() { # PROCESS
 
 why_held_back() { # SERVICE
     local remedy='Restore the data and deploy'
-    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`rancher-gen restore FILE $1\`"; fi
-    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: rancher-gen deploy --leave $1"
+    if [ -e "$HERE/backups/$1" ] || [ -e "$ETC/backups/$1" ]; then remedy="Run \`$(operator_command restore "$1")\`"; fi
+    echo "it is held back, because this machine lacks the data of $1. $remedy, or start without it: $(operator_command deploy "--leave $1")"
 }
 
 # Fails if a service is held back.
@@ -4509,13 +4672,15 @@ choose_mode() {
 }
 
 right_host() {
-    local address
+    local address remedy='--any-host skips this check'
     right_environment
     if [ -n "$ANY_HOST" ]; then return; fi
     for address in $ADDRESSES; do
         if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
     done
-    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); --any-host skips this check"
+    # The programs that call this script have no such option.
+    if [ -n "$WITH_RESULT" ]; then remedy="check \`address\` and \`ssh\` of the host in the topology file"; fi
+    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); $remedy"
 }
 
 # Prints the unit that restarts a container in place of Docker.
@@ -4623,8 +4788,7 @@ tell_large_mtu() {
 # --- the machine -----------------------------------------------------------------------------------------------------
 # Owns the facts that tell this machine from others, whatever its name and address are.
 
-# Clones can share the first file, and some machines lack the second. machine-id(5) asks programs not to publish the id itself.
-MACHINE_ID=/etc/machine-id
+# Clones can share MACHINE_ID, and some machines lack this file. machine-id(5) asks programs not to publish the id itself.
 PRODUCT_ID=/sys/class/dmi/id/product_uuid
 
 report_machine() {
@@ -4826,13 +4990,13 @@ kubernetes_forget_password() { tell_api -n kube-system delete secret "$1.node-pa
 # A server that is deleted would start again and join. It must not stop before that, because etcd can need its vote.
 kubernetes_leave() {
     put_setting "/run/systemd/system/$(kubernetes_unit).d/zz-$STAY_DOWN" $'[Service]\nRestart=no'
-    put_setting "$K8S_STATE/leaving" yes
+    set_kubernetes_mark leaving
     run systemctl daemon-reload
 }
 
 # Before a restore. The unit is disabled, so that a reboot does not bring the earlier cluster back.
 kubernetes_stop() {
-    put_setting "$K8S_STATE/stopped" yes
+    set_kubernetes_mark stopped
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
     run systemctl disable "$(kubernetes_unit)"
     run systemctl stop "$(kubernetes_unit)"
@@ -4881,14 +5045,14 @@ kubernetes_rotate_token() {
     local old new told copy
     load_secrets
     if ! token_changes; then return; fi
-    old=$(present_token) new=${SECRET_VALUES[KUBERNETES_TOKEN]-} copy=$K8S_STATE/token-until-$(date -u +%Y%m%d-%H%M%S)
+    old=$(present_token) new=${SECRET_VALUES[KUBERNETES_TOKEN]-} copy=$(file_for_former_token)
     [ -n "$new" ] || die "KUBERNETES_TOKEN has no value"
     check_token_form KUBERNETES_TOKEN
     write_private "$copy" "$old"
     say "  $K8S_PROGRAM token rotate"
     told=$(export "${K8S_PROGRAM^^}_TOKEN=$old" && change "$K8S_BINARY" token rotate --new-token "$new" 2>&1) ||
         die "the token cannot be rotated: $(printf %s "$told" | without_secrets)"
-    write_private "$K8S_STATE/new-token" "$new"
+    record_new_token "$new"
     say "  note: earlier snapshots need the earlier token, which is in $copy"
 }
 
@@ -5053,7 +5217,7 @@ host_suits_kubernetes() {
     if [ "$K8S_CNI" = calico ] && lacks_policy calico; then
         die "SELinux is enforcing, and Calico needs a policy of its own. Nothing was changed. Install calico-selinux, as docs.rke2.io/security/selinux describes"
     elif unit_has_state fapolicyd active && [[ $(fapolicyd-cli --list) != *'dir='/var/lib/rancher* ]]; then
-        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $K8S_STATE/. Then restart fapolicyd"
+        die "fapolicyd would block the programs of Kubernetes, and nothing was changed. In /etc/fapolicyd/rules.d/80-kubernetes.rules, write \`allow perm=any all : path=$K8S_BINARY\`, and such a line with \`dir=\` for each of /var/lib/rancher/, /var/lib/kubelet/, /opt/cni/, /run/k3s/ and $(folder_of_releases)/. Then restart fapolicyd"
     fi
 }
 
@@ -5077,7 +5241,8 @@ install_policy() {
 
 # A reload leaves the connections as they are.
 reload_network_manager() {
-    local record=$K8S_STATE/network-manager
+    local record
+    record=$(network_manager_record)
     if [ ! -e "$UNMANAGED" ] || [ "$(cat "$record" 2>/dev/null)" = "$(digest "$UNMANAGED")" ]; then return; fi
     if unit_has_state NetworkManager active; then run systemctl reload NetworkManager; fi
     write_file "$record" "$(digest "$UNMANAGED")"
@@ -5121,14 +5286,14 @@ member_can_change() {
         die "it runs $old, and $K8S_VERSION skips a minor version. Nothing was changed. Upgrade to v1.$(($(minor_of "$old") + 1)) first"
     elif agent_token_changes; then
         die "KUBERNETES_AGENT_TOKEN cannot change in a running cluster, because the servers would fail at a later restart. Nothing was changed. Pass the earlier value"
-    elif token_changes && [ -e "$K8S_STATE/new-token" ]; then
+    elif token_changes && has_new_token; then
         die "the cluster has a new token already, and KUBERNETES_TOKEN is another one. Nothing was changed. Pass the new value again with --secrets"
     fi
     # A deployment orders these steps itself.
     if [ -n "$HOLDER" ] || [ "$ACTION" = inspect ]; then return; fi
     if token_changes && refuses other-token; then
         die "KUBERNETES_TOKEN differs from the cluster's token, so this server would not start. Nothing was changed. \`rancher-gen deploy\` rotates the token"
-    elif [ -e "$K8S_STATE/stopped" ] && refuses stopped-server; then
+    elif has_kubernetes_mark stopped && refuses stopped-server; then
         die "this server was stopped for a restore, and its data can be older than the cluster's. If another server is restored, add --rejoin; otherwise add --accept stopped-server"
     fi
 }
@@ -5218,7 +5383,8 @@ unzip_snapshot() ( # ARCHIVE FILE
 )
 
 restore_snapshot() {
-    local words=("--cluster-reset-restore-path=$SNAPSHOT") log=$K8S_STATE/restore.log code=0 before
+    local words=("--cluster-reset-restore-path=$SNAPSHOT") log code=0 before
+    log=$(restore_log)
     local file=$K8S_SNAPSHOTS/$SNAPSHOT unzipped=$K8S_DATA/server/db/unzipped-snapshot
     before=$(etcd_inode)
     # Some releases cannot restore a compressed snapshot. Source: k3s-io/k3s, issue 14526.
@@ -5236,25 +5402,25 @@ restore_snapshot() {
     if [[ ${#words[@]} == 1 && -f $file && $file == *.zip && $(etcd_inode) == "$before" ]]; then restore_snapshot && return; fi
     set_join
     # A reset that fails late has replaced the data. This server must then not start beside the others, as a cluster of its own.
-    if [ "$(etcd_inode)" = "$before" ]; then write_file "$K8S_STATE/stopped"; fi
+    if [ "$(etcd_inode)" = "$before" ]; then set_kubernetes_mark stopped; fi
     tail -n 12 "$log" | without_secrets | sed 's/^/    /' >&2
     die "the snapshot $SNAPSHOT cannot be restored, and the servers are stopped. Check its name, and that KUBERNETES_TOKEN is the token of its time. The whole output is in $log"
 }
 
 # Prepares the start of the unit. Its files are installed by now.
 set_up_kubernetes() {
-    if [ -n "$START" ] || [ -e "$K8S_STATE/stopped" ] || [ -e "$K8S_STATE/leaving" ] || is_founding; then mark_changed; fi
+    if [ -n "$START" ] || has_kubernetes_mark stopped || has_kubernetes_mark leaving || is_founding; then mark_changed; fi
     if [ -n "$DRY" ]; then return; fi
-    change mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"
+    create_kubernetes_records
     activate_release
     reload_network_manager
-    if [ -e "$K8S_STATE/leaving" ]; then stay_in_cluster; fi
+    if has_kubernetes_mark leaving; then stay_in_cluster; fi
     if selinuxenabled 2>/dev/null && rpm -q "$K8S_PROGRAM-selinux" >/dev/null 2>&1; then
         put_setting "$K8S_ETC/config.yaml.d/40-selinux.yaml" 'selinux: true'
     fi
     case $START in rejoin | restore) run systemctl stop "$(kubernetes_unit)" && stop_pods ;; esac
     if [ "$START" = rejoin ]; then set_members_data_aside; fi
-    change rm -f "$K8S_STATE/stopped"
+    forget_kubernetes_mark stopped
     if [ "$START" = restore ]; then
         restore_snapshot
     elif has_joined; then
@@ -5272,13 +5438,14 @@ set_up_kubernetes() {
 finish_kubernetes() {
     if ! wants_kubernetes || ! has_joined; then return; fi
     set_join
-    change rm -f "$K8S_STATE/new-token"
+    forget_new_token
 }
 
 STAY_DOWN=rancher-gen-leaving.conf
 
 stay_in_cluster() {
-    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN" "$K8S_STATE/leaving"
+    change rm -f /run/systemd/system/*.service.d/"zz-$STAY_DOWN"
+    forget_kubernetes_mark leaving
     run systemctl daemon-reload
 }
 
@@ -5286,9 +5453,9 @@ stay_in_cluster() {
 retire_kubernetes() {
     stop_pods
     if [ -n "$DRY" ]; then return; fi
-    if [ -e "$K8S_STATE/leaving" ]; then set_members_data_aside && stay_in_cluster; fi
+    if has_kubernetes_mark leaving; then set_members_data_aside && stay_in_cluster; fi
     change rm -f "$K8S_JOIN_FILE" "$K8S_ETC/config.yaml.d/40-selinux.yaml" "$K8S_BINARY"
-    change rm -rf "$K8S_STATE"/v[0-9]*
+    forget_releases
     say "  note: the data of Kubernetes stays in $K8S_DATA. Its interfaces and packet rules stay until the next boot"
 }
 
@@ -5317,7 +5484,7 @@ image_archives() {
     if [ -n "$K8S_AIR_GAP" ]; then compgen -G "$K8S_AIR_GAP/$K8S_VERSION/$K8S_PROGRAM*-images*-$(processor).tar*"; fi
 }
 
-lacks_release() { wants_kubernetes && [ ! -e "$K8S_STATE/$K8S_VERSION/program" ] && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
+lacks_release() { wants_kubernetes && ! has_checked_release && [ "$(version_of "$K8S_BINARY")" != "$K8S_VERSION" ]; }
 
 release_url() { # FILE
     local project=rancher/rke2
@@ -5331,7 +5498,7 @@ release_file() { # FILE: sets RELEASE_FILE to its path on this node
         [ -f "$RELEASE_FILE" ] || die "$RELEASE_FILE is missing, and no service was changed. Copy it there from $(release_url "$1")"
         return
     fi
-    RELEASE_FILE=$K8S_STATE/$K8S_VERSION/$1
+    RELEASE_FILE=$(release_folder)/$1
     if [ -e "$RELEASE_FILE" ]; then return; fi
     (
         export_proxy
@@ -5355,7 +5522,7 @@ check_release_file() { # PATH
 }
 
 fetch_release() {
-    local file program
+    local file program folder
     if ! wants_kubernetes; then return; fi
     for file in $(chart_archives "$HERE"/charts/*.yaml); do
         [ -f "$K8S_AIR_GAP/$K8S_VERSION/$file" ] || die "$K8S_AIR_GAP/$K8S_VERSION/$file is missing, and no service was changed. \`helm pull\` downloads a chart"
@@ -5364,7 +5531,8 @@ fetch_release() {
     report pull true
     say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
     if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
-    { change rm -rf "$K8S_STATE"/v[0-9]* && change mkdir -p "$K8S_STATE/$K8S_VERSION"; } || cannot_write "$K8S_STATE/$K8S_VERSION"
+    folder=$(release_folder)
+    { forget_releases && change mkdir -p "$folder"; } || cannot_write "$folder"
     release_file "$(program_file)"
     program=$RELEASE_FILE
     if [ -n "$K8S_AIR_GAP" ] && [ -z "$K8S_REGISTRY$(image_archives)" ]; then
@@ -5373,26 +5541,26 @@ fetch_release() {
     while IFS= read -r file; do check_release_file "$file"; done < <(echo "$program" && image_archives)
     if [ -n "$DRY" ]; then return; fi
     if [ "$K8S_PROGRAM" = rke2 ]; then
-        run tar -xzf "$program" --no-same-owner -C "$K8S_STATE/$K8S_VERSION"
-        program=$K8S_STATE/$K8S_VERSION/bin/rke2
+        run tar -xzf "$program" --no-same-owner -C "$folder"
+        program=$folder/bin/rke2
     fi
-    change install -m 755 "$program" "$K8S_STATE/$K8S_VERSION/new" || cannot_write "$K8S_STATE/$K8S_VERSION/new"
-    [ "$(version_of "$K8S_STATE/$K8S_VERSION/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
-    { change sync "$K8S_STATE/$K8S_VERSION/new" && change mv "$K8S_STATE/$K8S_VERSION/new" "$K8S_STATE/$K8S_VERSION/program"; } || cannot_write "$K8S_STATE/$K8S_VERSION/program"
+    change install -m 755 "$program" "$folder/new" || cannot_write "$folder/new"
+    [ "$(version_of "$folder/new")" = "$K8S_VERSION" ] || die "$(program_file) is not $K8S_VERSION, or does not run here. No service was changed"
+    keep_checked_program "$folder/new"
 }
 
 # The program comes last, so an interrupted run copies the images again.
 activate_release() {
     local file images=$K8S_DATA/agent/images
-    if [ ! -e "$K8S_STATE/$K8S_VERSION/program" ]; then return; fi
+    if ! has_checked_release; then return; fi
     while IFS= read -r file; do
         say "  put $images/${file##*/}"
         change install -D -m 644 "$file" "$images/${file##*/}" || cannot_write "$images/${file##*/}"
     done < <(image_archives)
     say "  put $K8S_BINARY"
-    copy_whole "$K8S_STATE/$K8S_VERSION/program" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
+    copy_whole "$(checked_program)" "$K8S_BINARY" || cannot_write "$K8S_BINARY"
     if selinuxenabled 2>/dev/null; then attempt restorecon "$K8S_BINARY"; fi
-    change rm -rf "$K8S_STATE/$K8S_VERSION"
+    forget_releases
     mark_changed
 }
 
@@ -5405,7 +5573,7 @@ report_kubernetes() {
     facts="\"version\":$(json "$(version_of "$K8S_BINARY")")"
     if has_joined; then facts+=',"has-joined":true'; fi
     if is_founding; then facts+=',"is-founding":true'; fi
-    if [ -e "$K8S_STATE/stopped" ]; then facts+=',"is-stopped":true'; fi
+    if has_kubernetes_mark stopped; then facts+=',"is-stopped":true'; fi
     if has_joined && [ -s "$K8S_IDENTITY" ]; then facts+=",\"cluster\":\"$(digest "$K8S_IDENTITY" | cut -c-12)\""; fi
     if [ "$ACTION/$K8S_ROLE" = inspect/server ]; then
         if token_changes; then facts+=',"token-changes":true'; fi
@@ -5443,7 +5611,7 @@ report_kubernetes_details() {
 
 # The token that encrypts the cluster's keys, as far as this server knows it.
 present_token() {
-    cat "$K8S_STATE/new-token" "$K8S_DATA/server/token" 2>/dev/null | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
+    { new_token && print_file "$K8S_DATA/server/token"; } | sed -n '1 { s/^K10[0-9a-f]*::server://; p }'
 }
 
 token_changes() {
@@ -5499,9 +5667,44 @@ charts_are_applied() {
 # --- the records of Kubernetes ---------------------------------------------------------------------------------------
 # Owns their folder.
 
-# It has the downloaded release, earlier tokens, the log of a restore, and these marks of unfinished work: `stopped` for a restore,
-# `leaving`, and the `new-token`.
 K8S_STATE=$STATE/kubernetes
+
+create_kubernetes_records() { change mkdir -p "$K8S_STATE" || cannot_write "$K8S_STATE"; }
+
+# The marks of unfinished work: the server is `stopped` for a restore, or is `leaving`. Only the existence of the file counts.
+has_kubernetes_mark() { [ -e "$K8S_STATE/$1" ]; } # MARK
+
+set_kubernetes_mark() { put_setting "$K8S_STATE/$1" yes; } # MARK
+
+forget_kubernetes_mark() { remove_file "$K8S_STATE/$1"; } # MARK
+
+# The cluster's token, from its rotation until this server has restarted with it.
+has_new_token() { [ -e "$K8S_STATE/new-token" ]; }
+
+new_token() { print_file "$K8S_STATE/new-token"; }
+
+record_new_token() { write_private "$K8S_STATE/new-token" "$1"; } # TOKEN
+
+forget_new_token() { remove_file "$K8S_STATE/new-token"; }
+
+file_for_former_token() { echo "$K8S_STATE/token-until-$(date -u +%Y%m%d-%H%M%S)"; }
+
+restore_log() { echo "$K8S_STATE/restore.log"; }
+
+network_manager_record() { echo "$K8S_STATE/network-manager"; }
+
+# A downloaded release has a folder with the name of its version. `program` appears there when all checks have passed.
+folder_of_releases() { echo "$K8S_STATE"; }
+
+release_folder() { echo "$K8S_STATE/$K8S_VERSION"; }
+
+checked_program() { echo "$(release_folder)/program"; }
+
+has_checked_release() { [ -e "$(checked_program)" ]; }
+
+keep_checked_program() { { change sync "$1" && change mv "$1" "$(checked_program)"; } || cannot_write "$(checked_program)"; } # FILE
+
+forget_releases() { change rm -rf "$K8S_STATE"/v[0-9]*; }
 
 # --- the program and the API of Kubernetes ---------------------------------------------------------------------------
 # Owns the questions to them, and about the processes of pods.
@@ -5554,6 +5757,7 @@ lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-sel
 
 # Generated from problems.txt: the function, and `deploy` if an inspection runs it too. Each function calls `problem`.
 CHECKS=(
+    'check_machine status'
     'check_firewall status'
     'check_memory status'
     'check_docker_rules deploy'
@@ -5578,6 +5782,11 @@ run_checks() {
 # --- the age of backups ----------------------------------------------------------------------------------------------
 # Owns the check of the times that backup.sh has recorded.
 
+lacks_backup() { # SERVICE TEXT
+    problem backup "$1" "$2"
+    advise_on backup "$1" 'To make a backup now' "$(operator_command run "backup-$1")" repairs
+}
+
 check_backups() {
     local path service repository overdue proven AGE
     for path in "$ETC"/backups/*/backup.conf; do
@@ -5587,12 +5796,16 @@ check_backups() {
         backup_age "$service" proven "$repository"
         proven=${AGE/#-*/null}
         if ! backup_age "$service" last "$repository"; then
-            if is_older "@$(stat -c %Y "$path")" "$overdue"; then problem backup "$service" "$service has never had a backup"; fi
+            if is_older "@$(stat -c %Y "$path")" "$overdue"; then lacks_backup "$service" "$service has never had a backup"; fi
         elif [ "$AGE" -lt 0 ]; then
-            problem backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
+            lacks_backup "$service" "the clock has jumped, so the age of the last backup of $service is unknown. Its date is $((-AGE / 3600)) hours ahead"
             AGE=0
         elif [ "$AGE" -gt "$overdue" ]; then
-            problem backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+            lacks_backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+        fi
+        if has_later_backups "$service"; then
+            broken_promise data "backup-$service" "$service has backups that are later than its data, as after a reset to a snapshot. It gets no further ones" \
+                'If your file names this server, keep those backups, and go on with the present data' "$(operator_command deploy)" repairs
         fi
         report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
     done
@@ -5617,7 +5830,7 @@ check_builds() {
         # After a deployment that failed or skipped a node, a rollback would take all nodes back.
         if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
         broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
-            'To bring the nodes to one known version' "$command"
+            'To bring the nodes to one known version' "$command" repairs
     done < <(running_builds)
 }
 
@@ -5629,7 +5842,7 @@ check_data() {
     if ! has_used_data || ! has_identities; then return; fi
     if has_engine && mount=$(missing_mount_of_docker); then
         broken_promise data docker "$mount is not mounted, so Docker lacks its containers and volumes. It does not start without them" \
-            'Attach the disk, and run there' "mount $mount"
+            'Attach the disk, and run there' "$(command_to_mount "$mount")" repairs
         return
     fi
     # shellcheck disable=SC2086
@@ -5646,6 +5859,19 @@ check_data() {
         check_containers "$service" "$folder" "$state" "$hidden" || continue
         check_folder "$service" "$folder" "$state" "$path"
     done < <(used_data)
+    report_accepted_copies
+}
+
+# Only the operator knows whether a copy is complete and recent.
+report_accepted_copies() {
+    local time folder last='' folders='' now
+    has_accepted_copies || return 0
+    while IFS=$TAB read -r time folder; do
+        last=$time folders+="${folders:+, }$folder"
+    done < <(accepted_copies)
+    printf -v now '%(%s)T' -1
+    past_event "$((now - last))" copy - "a copy has become the data in $folders, and gets the backups. Keep the original until you have checked that the copy is complete" \
+        'To see the services' "$(operator_command status)" looks
 }
 
 # While Docker is down, the health of the services tells that.
@@ -5662,10 +5888,10 @@ check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
         place=$(place_of "$2")
         if [ "$3" = recorded ]; then
             broken_promise mount "$name" "$name does not see the data in $place, because it started before that folder was there. It gets no backup, and a restart hides its writes so far" \
-                "Copy any that you need from $view, and then run there" "docker restart $name"
+                "Copy any that you need from $view, and then run there" "docker restart $name" discards
         elif [ "$3" != unmounted ] && ! is_empty "$view"; then
             broken_promise mount "$name" "$name still has its data, but that is no longer the folder in $place. It gets no backup, and a restart would take that data away" \
-                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data"
+                'Put the folder back. If that is not possible, save the data by running there' "cp -aT $view /root/$name-data" repairs
         else
             continue
         fi
@@ -5675,44 +5901,57 @@ check_containers() { # SERVICE FOLDER STATE, and the lines of `hidden_mounts`
 }
 
 check_folder() { # SERVICE FOLDER STATE PATH
-    local mount place next_step
-    if [ "$3" = recorded ]; then return; fi
+    local mount place name=$1
+    if [[ $3 == recorded || $3 == copied ]]; then return; fi
     place=$(place_of "$2")
-    if [ -e "$ETC/backups/$1" ]; then
-        next_step=('If no disk has it, restore it' "$(operator_command restore "$1")")
-    else
-        next_step=('Put the data back there. Or give up this one folder, and start with it empty' "$(operator_command deploy "--leave $1")")
-    fi
+    # Problems with one name would be one alert.
+    if [[ $PROBLEM_LINES == *"problem${TAB}data$TAB$1$TAB"* ]]; then name=$1:${2// /_}; fi
     case $3/$(need_for "$1" "$2") in
     unmounted/*)
         mount=$(missing_mount_of "$4")
-        broken_promise data "$1" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
-            'Attach the disk, and run there' "mount $mount"
+        broken_promise data "$name" "$mount is not mounted, so $1 lacks its data in $place. It waits for the disk, and gets no backup" \
+            'Attach the disk, and run there' "$(command_to_mount "$mount")" repairs
         ;;
-    empty/own) broken_promise data "$1" "the data of $1 in $place is gone. It does not start without it, and gets no backup" "${next_step[@]}" ;; # never empty
-    empty/) broken_promise data "$1" "the data of $1 in $place is gone. Nothing keeps it from starting empty" "${next_step[@]}" ;; # never empty
+    empty/own) report_gone "$1" "$name" "the data of $1 in $place is gone. It does not start without it, and gets no backup" ;;
+    empty/) report_gone "$1" "$name" "the data of $1 in $place is gone. Nothing keeps it from starting empty" ;;
     empty/member)
-        broken_promise data "$1" "the data of $1 in $place is gone. This member does not start without it" \
-            'To start it with a copy from the other members' "$(operator_command deploy)"
+        broken_promise data "$name" "the data of $1 in $place is gone. This member does not start without it" \
+            'To start it with a copy from the other members' "$(operator_command deploy)" repairs
         ;;
     replaced/own)
         # The installation records the new folder.
         if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
-        if [ -e "$ETC/backups/$1" ]; then
-            next_step[0]='If that folder is right, deploy again. Otherwise restore the data'
-        else
-            next_step=('Put the right data there, or keep this folder' "$(operator_command deploy)")
-        fi
-        broken_promise data "$1" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" "${next_step[@]}" # never empty
+        broken_promise data "$name" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" \
+            'Check the data. To keep this folder, and all earlier backups' "$(operator_command deploy)" repairs
         ;;
     esac
+}
+
+report_gone() { # SERVICE NAME TEXT
+    if [ ! -e "$ETC/backups/$1" ]; then
+        broken_promise data "$2" "$3" 'Put the data back there. Or give up this one folder, and start with it empty' \
+            "$(operator_command deploy "--leave $1")" discards
+    elif has_remaining_files "$1"; then
+        broken_promise data "$2" "$3" 'Put the data back there. Or restore it, which also discards the writes to its other folders since the backup' \
+            "$(operator_command restore "$1")" discards
+    else
+        broken_promise data "$2" "$3" 'If no disk has it, restore it' "$(operator_command restore "$1")" repairs
+    fi
+}
+
+has_remaining_files() { # SERVICE
+    local service folder
+    while IFS=$TAB read -r service folder; do
+        if [ "$service" = "$1" ] && ! has_no_data "$folder"; then return 0; fi
+    done < <(used_data)
+    return 1
 }
 
 # Each call of Docker would wait for that disk too.
 refuse_missing_disk_of_docker() {
     local mount
     if ! live || ! has_engine || ! has_identities || ! mount=$(missing_mount_of_docker); then return 0; fi
-    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: mount $mount"
+    die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: $(command_to_mount "$mount")"
 }
 
 # --- full disks ------------------------------------------------------------------------------------------------------
@@ -5730,6 +5969,7 @@ check_disks() {
     while read -r space inodes place; do
         if [[ $space == *[0-9]% && ${space%\%} -ge $FULL_PERCENT ]]; then
             problem disk "$place" "the disk at $place is $space full"
+            advise_on disk "$place" 'To find the large folders, run there' "du -xh -d 4 -t 100M $(printf %q "$place")" looks
         elif [[ $inodes == *[0-9]% && ${inodes%\%} -ge $FULL_PERCENT ]]; then
             problem disk "$place" "the disk at $place has used $inodes of its inodes"
         fi
@@ -5740,26 +5980,37 @@ check_disks() {
 # Owns their checks.
 
 check_firewall() {
-    local line fault='' repaired now
+    local line fault='' has_bans='' repaired unbanned now
     if [ ! -e "$FIREWALL" ]; then return; fi
     while IFS= read -r line; do
         case $line in
         IPv?': loaded') ;;
+        IPv?': loaded, with added rules that open nothing') has_bans=yes ;;
         IPv?': not loaded') fault='the firewall is not loaded' ;;
         IPv?:*) : "${fault:=another program has changed the firewall}" ;;
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        *' is allowed until the next deployment')
+            report_row problems gap "${line%% *}" \
+                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(operator_command deploy)"
+            ;;
         # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
         *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
-        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)"
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)" repairs
+    fi
+    printf -v now '%(%s)T' -1
+    if unbanned=$(time_of_ban_removal) && [ "$((now - unbanned))" -lt "$WARNING_SECONDS" ]; then has_bans=yes; fi
+    # No port was open, so this is no alert. But the author of a ban has to learn that it does not last.
+    if [ -n "$has_bans" ]; then
+        report_row problems gap bans \
+            "somebody added rules to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
     fi
     if repaired=$(time_of_firewall_repair); then
-        printf -v now '%(%s)T' -1
         past_event "$((now - repaired))" gap firewall \
             "the firewall was gone or changed, and was loaded again at $(date -ud "@$repaired" '+%F %R') UTC. Until then, strangers could reach closed ports" \
-            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))"
+            'To find the program that did it, run there' "journalctl --since=@$((repaired - 30)) --until=@$((repaired + 1))" looks
     fi
 }
 
@@ -5773,7 +6024,16 @@ check_docker_rules() {
     esac
     docker_uses_iptables || return 0
     broken_promise docker - "the iptables rules of Docker are gone. Containers can fail to connect out, to get their clients, and to start" \
-        'To write them again, which restarts the containers, run there' 'systemctl restart docker'
+        'To write them again, which restarts the containers, run there' 'systemctl restart docker' repairs
+}
+
+# --- copies of this node ---------------------------------------------------------------------------------------------
+# Owns the check that this is the machine that was installed.
+
+check_machine() {
+    is_other_machine || return 0
+    broken_promise machine - "$DIFFERENCE, so it can be a copy. It makes no backups, and sends neither alerts nor the heartbeat" \
+        'If it is the original, check its network. Switch a copy off. To use the machine as it is, write its address into a file, and run' "$(operator_command deploy)" repairs
 }
 
 # --- sites in maintenance --------------------------------------------------------------------------------------------
@@ -5798,7 +6058,7 @@ check_memory() {
     percent=$(awk '$1 == "MemTotal:" { total = $2 } $1 == "MemAvailable:" { print int(100 * $2 / total) }' "$MEMORY_INFO")
     if [ "${percent:-100}" -lt "$LOW_MEMORY_PERCENT" ]; then
         broken_promise memory - "only $percent% of its memory is available. The kernel will kill services when it runs out" \
-            'To find the largest ones, run there' 'systemd-cgtop -m -n 1'
+            'To find the largest ones, run there' 'systemd-cgtop -m -n 1' looks
     fi
     check_memory_kills
 }
@@ -5827,7 +6087,7 @@ check_memory_kills() {
         fi
         past_event "$((now - time))" memory "$name" \
             "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost" \
-            "$advice" "$(operator_command deploy)"
+            "$advice" "$(operator_command deploy)" repairs
     done
 }
 
@@ -5856,6 +6116,10 @@ check_job() { # JOB
         reason="its last run ended with exit code $code"
     fi
     problem job "$1" "job $1: $reason"
+    # Unlike a job of the user, a backup is safe to repeat.
+    if [[ $1 == backup-* && -d $ETC/backups/${1#backup-} ]] && ! is_paused "$1"; then
+        advise_on job "$1" 'To try it again, and see its output' "$(operator_command run "$1")" repairs
+    fi
 }
 
 report_jobs() {
@@ -5957,7 +6221,7 @@ check_timers() {
         command="systemctl start $name.timer"
         # CentOS 7 cannot do both in one command.
         if ! unit_is_enabled "$name.timer"; then command="systemctl enable $name.timer; $command"; fi
-        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command"
+        broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command" repairs
     done
 }
 
@@ -5971,6 +6235,7 @@ check_watcher() {
     for unit in rancher-gen-alerts.{timer,socket}; do
         if [ ! -e "$UNITS/$unit" ] || unit_is_active "$unit"; then continue; fi
         problem alerts "$unit" "the alerts do not work. Run there: systemctl start $unit"
+        advise_on alerts "$unit" 'To start the alerts, run there' "systemctl start $unit" repairs
     done
     if unit_has_state rancher-gen-alerts.service failed; then
         problem alerts watcher 'the watcher of the alerts fails. Run there: journalctl -u rancher-gen-alerts'
@@ -6002,15 +6267,55 @@ notes_in() {
     done
 }
 
-list_backups() { # SERVICE
-    local told time id data bytes cluster term number node machine fields
+# Fails if restic is missing in a dry run. The user has not confirmed the plan yet, so no other package is installed.
+provide_restic() {
     if ! command -v restic >/dev/null; then
-        if [ -n "$DRY" ]; then report pull true && return; fi
-        install_packages
+        if [ -n "$DRY" ]; then report pull true && return 1; fi
+        install_packages restic
     fi
     restic_is_usable
+    return 0
+}
+
+list_backups() { # SERVICE
+    local told
+    provide_restic || return 0
     told=$(run_with_secrets env "OTHER_STORAGE=$(other_storage)" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null) ||
         die "$(why_not_listed "$1" "$(printf %s "$told" | without_secrets)")"
+    report_backups "$1" "$told"
+}
+
+# restic tries a silent server for up to a quarter of an hour, and a deployment waits meanwhile.
+SEARCH_SECONDS=60
+
+# Like `list_backups`, for a deployment. A repository that does not exist yet has no backups, and any other failure is only reported.
+search_backups() { # SERVICE
+    local told repository seconds=$SEARCH_SECONDS
+    provide_restic || return 0
+    # Only this list lets the backups go on, so it gets no limit.
+    if has_later_backups "$1"; then seconds=0; fi
+    told=$(run_with_secrets timeout "$seconds" bash "$HERE/backup.sh" list "$1" 2>&1 </dev/null)
+    case $? in
+    0) report_backups "$1" "$told" && return ;;
+    124) told="it has not answered within $SEARCH_SECONDS s" ;;
+    esac
+    repository=$(backup_setting "$HERE" "$1" REPOSITORY)
+    if [[ $repository == /* ]] && missing_mount_of "$repository" >/dev/null; then
+        told="$(missing_mount_of "$repository") is not mounted"
+    elif lacks_repository "$told"; then
+        return
+    fi
+    report_string unreadable "$(printf %s "$told" | without_secrets | grep -v '^Is there a repository' | head -n 3)"
+}
+
+# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
+lacks_repository() { # MESSAGES of restic
+    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
+    [[ $1 =~ $pattern ]]
+}
+
+report_backups() { # SERVICE LIST
+    local time id data bytes cluster term number node machine fields
     while read -r time id data bytes _ _ cluster term number node machine _; do
         fields="\"time\":$time,\"id\":\"$id\",\"data\":\"$data\",\"bytes\":$bytes"
         if is_ahead "$time"; then fields+=',"is-ahead":true'; fi
@@ -6018,7 +6323,10 @@ list_backups() { # SERVICE
             fields+=",\"cluster\":$(json "$cluster"),\"term\":$term,\"number\":$number,\"node\":$(json "$node"),\"machine\":$(json "$machine")"
         fi
         report_item snapshots "{$fields}"
-    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$told")
+    done < <(grep -E '^[0-9]+ [0-9a-f]+ [0-9a-f]+ [0-9]+ ' <<<"$2")
+    # It is read after the list, so that a backup that has just ended does not look forgotten.
+    read_last_maker "$1"
+    if [ -n "$FILE_TEXT" ]; then report_string last-maker "$FILE_TEXT"; fi
 }
 
 why_not_listed() { # SERVICE MESSAGES
@@ -6424,8 +6732,14 @@ correct_listed_states() { # CONTAINERS
     done
 }
 
-record_restarts() {
-    find_outdated
+remove_unstartable_containers() { # CONTAINERS
+    local name
+    for name; do
+        if ! is_held "$name" && needs_new_container "$name"; then remove_container "${FACT[id]}"; fi
+    done
+}
+
+record_restarts() { # with the result of `find_outdated`
     # shellcheck disable=SC2086
     write_restarts $OUTDATED
     if has_restarts; then
@@ -6586,7 +6900,12 @@ check_networks() {
 # Fails if Docker cannot be asked yet. It changes nothing.
 check_neighbours() {
     if ! live || [ -z "$COMPOSE" ]; then return 0; fi
-    if docker_is_stopped || ! read_containers; then return 1; fi
+    if docker_is_stopped; then return 1; fi
+    # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
+    if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
+        # shellcheck disable=SC2086
+        read_containers ${HOLDER:+$PRESENT_CONTAINERS} || return 1
+    fi
     PROBLEMS=()
     find_conflicts
     find_one_off_conflicts
@@ -6650,7 +6969,7 @@ REPLACING=''
 expect_replacements() {
     local stack unit name
     for stack in $STARTED_STACKS; do
-        unit=rancher-gen-waiting@$stack.service
+        unit=$(waiting_unit_of "rancher-gen-$stack.service")
         if [ ! -e "$HERE/systemd/$unit" ]; then continue; fi
         REPLACING+=" $unit"
         for name in $(waiting_containers "$stack"); do
@@ -7185,7 +7504,7 @@ refuse_old_data() { # [SERVICE]: only this one
         problems+=$'\n'"  the data of $service in $(place_of "$folder") $state. To start on it anyway, add: --leave $service"
     done < <(starting_data)
     [ -z "$problems" ] || die "no service was changed, because $NODE does not have the newest data:$problems
-To bring the newest data here, use \`rancher-gen deploy --move\`"
+To bring the newest data here, use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
 # Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
@@ -7199,7 +7518,7 @@ refuse_moved_data() { # the folders and volumes of the old containers, on standa
         problems+=$'\n'"  the data in $(place_of "$folder") has moved to another node. To start on the old data anyway, add: --leave $service"
     done < <(sort -u)
     [ -z "$problems" ] || die "nothing was changed, because the old containers would not have the newest data:$problems
-To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy --move\`"
+To bring it back first, place its service on $NODE again, and use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
 # An update can stop between the old node of a service and its new one. The next update finds the data in this record.
@@ -7322,13 +7641,19 @@ create_folders() {
 
 # An empty folder never replaces a recorded one, so data stays lost until it returns or --leave gives it up.
 record_identities() {
-    local folder path identity lines=''
-    if ! has_used_data && ! has_left_data; then write_identities '' && return; fi
+    local folder path identity lines='' without_files=''
+    if ! has_used_data && ! has_left_data; then write_folders_without_files '' && write_identities '' && return; fi
     while IFS= read -r folder; do
         identity=$(recorded_identity "$folder")
-        if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then identity=$(identity_of "$path"); fi
+        if path=$(path_if_known "$folder") && { [ -z "$identity" ] || [[ ! $(state_of_data "$folder" "$path") =~ ^(empty|unmounted)$ ]]; }; then
+            identity=$(identity_of "$path")
+            if [ -n "$identity" ] && is_empty "$path"; then without_files+=${without_files:+$'\n'}$folder; fi
+        fi
         if [ -n "$identity" ]; then lines+=${lines:+$'\n'}$identity$TAB$folder; fi
     done < <(claimed_folders)
+    # Only the guard would notice the first file.
+    if [ ! -e "$ETC/guard.sh" ]; then without_files=''; fi
+    write_folders_without_files "$without_files"
     write_identities "$lines"
 }
 
@@ -7762,7 +8087,8 @@ note_folders_of() { # TARGET
 
 is_planned() { # TARGET
     local IFS=$'\n'
-    [[ ${NEW[*]}$IFS == *"  $1$IFS"* ]]
+    # Without the quotes, Bash 4.2 joins the lines with spaces.
+    [[ "${NEW[*]}$IFS" == *"  $1$IFS"* ]]
 }
 
 plan() {
@@ -8221,8 +8547,19 @@ firewall_changes() {
     has_unloaded_rules
 }
 
+# The plan of a deployment shows these notes.
+tell_allowed_addresses() {
+    local line
+    if [ ! -e "$FIREWALL" ]; then return; fi
+    while IFS= read -r line; do
+        if [[ $line != *' is allowed until the next deployment' ]]; then continue; fi
+        say "  note: this ends \`firewall.sh allow ${line%% *}\`. That address keeps only the access that the topology gives it"
+    done < <(bash "$FIREWALL" status 2>/dev/null)
+}
+
 load_firewall() {
     local words=() told
+    tell_allowed_addresses
     if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
     say "  firewall.sh load ${words[*]-}"
     # Its message about the confirmation would leave out the containers.
@@ -8372,11 +8709,11 @@ restic_is_usable() {
 }
 
 # Packages that are there stay as they are, whatever their version.
-install_packages() {
+install_packages() { # [PACKAGE]: only this one
     local names target told failed='' absent=()
     finish_packages
     lacks_packages || return 0
-    names=$MISSING_PACKAGES
+    names=${1-$MISSING_PACKAGES}
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||
@@ -8982,9 +9319,9 @@ install_job() { # JOB
         if [[ $target != "$ETC"/* ]] && ! listed | grep -qxF -- "$target"; then is_original "$target" 2>/dev/null || keep_original "$target"; fi
         mapfile -t old < <(list_lines)
         write_list "${old[@]}" ${FOLDERS[@]+"${FOLDERS[@]}"} "$(digest "${line%%"$TAB"*}")  $target" # never empty
-        stage_all "$line"
-        put_staged "$line"
     done
+    stage_all ${own[@]+"${own[@]}"}
+    put_staged ${own[@]+"${own[@]}"}
     # The services of the record still run.
     if [ -n "$has_record" ]; then renew_record; fi
     install_job_secrets "$1"
@@ -9137,6 +9474,8 @@ stops_for_confirmation() {
 update_files() {
     before_files_change
     if live; then record_data; fi
+    # A deployment records the machine at its end, when a copy has its own secrets and backups.
+    if live && [ -z "$HOLDER$DRY" ] && ! has_history; then record_machine; fi
     if changed || takes_over_now || secrets_change || [ -n "$firewall" ] || ! is_enabled; then
         install_the_rest
     else
@@ -9182,7 +9521,10 @@ provide_for_services() {
 change_services() {
     if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
     # shellcheck disable=SC2086
-    if [ -z "$DRY" ]; then correct_listed_states $names; fi
+    if [ -z "$DRY" ]; then
+        correct_listed_states $names
+        remove_unstartable_containers $names
+    fi
     change_containers
     change_processes late
     enable_processes
@@ -9693,6 +10035,7 @@ backup_action() { # ACTION OPERANDS
     [[ ${2-/} != */* && -e $HERE/backups/$2/backup.conf ]] || die "--backup needs an action, and a service of $NODE with backups"
     case $1/$# in
     list/2) load_secrets && list_backups "$2" ;;
+    search/2) load_secrets && search_backups "$2" ;;
     stage/3) stage_backup "$2" "$3" ;;
     aside/2) report_aside "$2" ;;
     receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
@@ -9960,6 +10303,7 @@ restart_all() {
     forget_addresses
     end_stand_ins
     if [ -z "$HELD" ]; then keep_folder healthy; fi
+    find_outdated
     record_restarts
 }
 
@@ -10041,7 +10385,7 @@ job_all() { # JOB
 run_now() { # JOB
     if ! live; then die "--run is for the running host, without --root"; fi
     right_environment
-    { [ -n "$1" ] && has_line "$INSTALLED_JOBS" "$1"; } || die "the job $1 is not installed on $NODE"
+    has_line "$INSTALLED_JOBS" "$1" || die "the job $1 is not installed on $NODE"
     if [ -n "$DRY" ]; then say "$NODE: run the job $1" && return; fi
     if job_is_running "$1"; then say "  note: $1 is running already, so this waits for that run"; fi
     # A long run must not hold up an installation.
@@ -10333,7 +10677,7 @@ leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
 # What a command wrote to such data would be lost.
 refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
     local source
-    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. Run \`rancher-gen restore\` again"; fi
+    if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. \`rancher-gen status\` shows the command that finishes it"; fi
     while IFS= read -r source; do
         if [ -n "$(state_of_copy "$source")" ] && ! is_claimed "$source"; then
             die "$1 gets no container, because $NODE does not have the newest data in $(place_of "$source"). \`rancher-gen status\` shows where $1 runs"
@@ -10417,6 +10761,7 @@ write_records() {
         backup-terms) record_terms "${value%% *}" "${value#* }" ;;
         installed)
             keep_record
+            record_machine
             record_identities
             forget_restores
             keep_running_builds
@@ -10434,10 +10779,15 @@ write_records() {
 # --- install.sh --status, --inspect and --problems -------------------------------------------------------------------
 # Owns the order of their reports.
 
+# The dry run of an inspection needs the other containers of the host too.
+# shellcheck disable=SC2086
+read_state_of_containers() {
+    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers $INSTALLED_CONTAINERS; else look_at $INSTALLED_CONTAINERS; fi
+}
+
 report_state() {
     if ! live; then die "this action is for the running host, without --root"; fi
-    # shellcheck disable=SC2086
-    docker_is_stopped || look_at $INSTALLED_CONTAINERS
+    docker_is_stopped || read_state_of_containers
     report_cluster_record
     report_machine
     report_data
@@ -10506,7 +10856,7 @@ inspect_all() {
     fi
 }
 
-# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem` and `undecided`.
+# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
@@ -10519,7 +10869,7 @@ list_problems() {
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
     if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
-    printf %s "$PROBLEM_LINES"
+    printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 
 status_all() {

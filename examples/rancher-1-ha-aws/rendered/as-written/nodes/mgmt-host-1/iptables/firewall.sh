@@ -6,26 +6,37 @@
 #                                           a reboot restores the current rules
 #   firewall.sh confirm                     keep the loaded rules and cancel the rollback
 #   firewall.sh open                        also allow what the rules in this folder allow, until the next load
+#   firewall.sh allow ADDRESS               let one IPv4 or IPv6 address reach all ports, until the next deployment or load
 #   firewall.sh way-back                    roll back to the previous rules now
 #   firewall.sh start                       for systemd: load the rules (the previous ones after a rollback),
 #                                           then wait up to 60 s for the address of this node
 #   firewall.sh boot                        for systemd: load the same rules before the network is configured
 #   firewall.sh repair                      for a timer: if another program has removed or changed the rules that this
-#                                           script loaded last, load them again. It does nothing after `stop`
+#                                           script loaded last, load them again. Also repeat a failed `boot`, `start`
+#                                           or rollback. It does nothing after `stop`
 #   firewall.sh stop                        remove all chains and sets of rancher-gen
 #   firewall.sh check                       test whether the rules can be loaded, without loading them
-#   firewall.sh status                      show the state; exits 3 unless the rules are fully loaded
+#   firewall.sh status                      show the state; exits 3 unless exactly the rules are loaded
 #
 # Changes only the chains RANCHER-GEN*, the jumps to them and the sets rgen-*. Established connections stay open when
 # their port is blocked: end them with `conntrack -D`. Exits 0 on success, 1 on failure, 2 on invalid arguments.
+#
+# With FORWARDS_IPV6 in firewall.conf, it also sets `accept_ra` of the external interfaces.
 #
 # Compatible with CentOS 7: iptables 1.4.21, ipset 6, bash 4.2.
 set -u
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 STATE=${RANCHER_GEN_STATE:-/var/lib/rancher-gen/firewall}
-# It has the rules that were `loaded` last, and the time at which they were `repaired`. A boot removes both.
+# A boot empties this folder, and a full disk does not affect it. It has:
+# - `loaded`, the rules that were loaded last
+# - `due`, from the start of a load at boot or of a rollback until its success
+# - `before` and `allowed`, if the disk had no room for them
+# - `repaired`, the time at which they were last found gone or changed
+# - `unbanned`, the time at which added bans were last removed from them
 MEMORY=${RANCHER_GEN_STATE:-/run/rancher-gen-firewall}
+# The rules from before the last load.
+BEFORE=$STATE/before
 # Identifies this boot. Includes the start time of PID 1, because a system container reboots without its kernel.
 read -r BOOT </proc/sys/kernel/random/boot_id
 read -r line </proc/1/stat
@@ -87,9 +98,12 @@ restore() { # FAMILY FILE [--test]
 
 # --- interfaces ---------------------------------------------------------------------------------------------------
 
-default_devices() { # the interfaces of the default routes
-    { ip -4 -o route show default && ip -6 -o route show default; } 2>/dev/null |
-        awk '{ for (i = 1; i < NF; i++) if ($i == "dev") print $(i + 1) }' | sort -u
+default_devices() { # the interfaces of the default routes, some of them repeatedly
+    local word previous=''
+    for word in $(exec ip -4 -o route show default 2>/dev/null) $(exec ip -6 -o route show default 2>/dev/null); do
+        if [ "$previous" = dev ]; then echo "$word"; fi
+        previous=$word
+    done
 }
 
 device_of() { # ADDRESS
@@ -97,10 +111,18 @@ device_of() { # ADDRESS
     read -r _ name _ < <(ip -o addr show to "$1") && echo "$name"
 }
 
+# Prints the interfaces with a default route or an address of the node, each after a newline.
+outer_interfaces() {
+    local address
+    echo
+    default_devices
+    for address in $ADDRESSES; do device_of "$address"; done
+}
+
 # Succeeds if the interface is external. A bridge for guests (containers and VMs) has only veth and tap ports. All other
 # kinds of ports have a type or a device in /sys.
 leads_out() { # INTERFACE, with OUTER
-    local port
+    local port line
     if [[ $OUTER == *$'\n'"$1"$'\n'* ]]; then return 0; fi
     if [ ! -e "/sys/class/net/$1/bridge" ]; then
         # On a node of Kubernetes, the tunnels and the interfaces of pods are guests too.
@@ -109,7 +131,10 @@ leads_out() { # INTERFACE, with OUTER
     fi
     for port in "/sys/class/net/$1/brif"/*; do
         port=/sys/class/net/${port##*/}
-        if [ -e "$port/device" ] || grep -qs ^DEVTYPE= "$port/uevent"; then return 0; fi
+        if [ -e "$port/device" ]; then return 0; fi
+        while read -r line; do
+            if [[ $line == DEVTYPE=* ]]; then return 0; fi
+        done 2>/dev/null <"$port/uevent"
     done
     return 1
 }
@@ -130,12 +155,11 @@ is_guest() { matches "$1" "$GUESTS"; } # INTERFACE
 
 # Lists the external interfaces that need extra rules: bridges, and names that match a guest pattern, such as `br-lan`.
 own_interfaces() {
-    local path name word OUTER=''
+    local path name OUTER=''
     for path in /sys/class/net/*; do
         name=${path##*/}
         if [ "$name" = lo ] || { [ ! -e "$path/bridge" ] && ! is_guest "$name"; } || ! covered "$name"; then continue; fi
-        # The interfaces with a default route or an address of the node.
-        [ -n "$OUTER" ] || OUTER=$'\n'$(default_devices; for word in $ADDRESSES; do device_of "$word"; done)$'\n'
+        [ -n "$OUTER" ] || OUTER=$(outer_interfaces)$'\n'
         if leads_out "$name"; then echo "$name"; fi
     done
 }
@@ -185,6 +209,32 @@ tell_others() {
     fi
 }
 
+# Docker turns on forwarding for a bridge with IPv6. The kernel then deletes the routes from router advertisements and
+# ignores further ones, unless `accept_ra` is 2. This script runs before Docker at boot, and before jobs in a deployment.
+keep_ipv6_routes() {
+    local folder name has_route OUTER
+    if [ -z "${FORWARDS_IPV6-}" ] || [ "$FAMILIES" = 4 ]; then return 0; fi
+    OUTER=$(outer_interfaces)$'\n'
+    has_route=$(ip -6 route show default)
+    for folder in /proc/sys/net/ipv6/conf/*; do
+        name=${folder##*/}
+        # With 0, advertisements are unwanted, or a network manager reads them itself.
+        if [ "$(<"$folder/accept_ra")" != 1 ]; then continue; fi
+        # This host does without advertisements already.
+        if [ -n "$has_route" ] && [ "$(<"$folder/forwarding")" != 0 ]; then continue; fi
+        # A container must not become the router of its node.
+        if ! is_uplink "$name"; then continue; fi
+        echo 2 >"$folder/accept_ra" || say "accept_ra of $name cannot be set to 2, so Docker can take the IPv6 route of $NODE"
+    done
+}
+
+# At boot, an interface that carries only IPv6 can still lack its route.
+is_uplink() { # INTERFACE, with OUTER
+    local path=/sys/class/net/$1
+    if [[ $OUTER == *$'\n'"$1"$'\n'* ]]; then return 0; fi
+    [ -e "$path/device" ] || { grep -Eqs '^DEVTYPE=(bond|bridge|vlan)$' "$path/uevent" && leads_out "$1"; }
+}
+
 # --- chains and the jump into them --------------------------------------------------------------------------------
 
 rules() { # FAMILY: our chains and their rules, in iptables-restore format
@@ -205,11 +255,11 @@ HOOKS='PREROUTING INPUT FORWARD'
 declare -A ENTRY=([PREROUTING]=$CHAIN [INPUT]=$CHAIN-BR [FORWARD]=$CHAIN-BR)
 
 # Sets JUMPS to the rule numbers of our jumps, the highest first, each with a space behind it.
-find_jumps() { # FAMILY HOOK [PATTERN of rules that do not count]
+find_jumps() { # FAMILY HOOK
     local rule number=0
     JUMPS=''
     while IFS= read -r rule; do
-        if [[ $rule != -A* || $rule =~ ${3:-^$} ]]; then continue; fi
+        if [[ $rule != -A* ]]; then continue; fi
         number=$((number + 1))
         if [[ $rule == *"-j ${ENTRY[$2]}" ]]; then JUMPS="$number $JUMPS"; fi
     done < <(ipt "$1" -S "$2")
@@ -303,6 +353,52 @@ drop_sets_but() { # NAMES
     done
 }
 
+# --- addresses that an operator has allowed -----------------------------------------------------------------------
+
+# Each address is an empty file in the folder `allowed`, and a rule with this comment. `load` leaves the rules out, so
+# that a confirmation proves access without them. The files stay until then, for a rollback.
+ALLOWED='allowed until the next deployment'
+
+# iptables would also take a range or a host name, and reads `10.1` and `010.0.0.1` in surprising ways.
+is_address() { # TEXT
+    local byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])'
+    if [[ $1 =~ ^($byte\.){3}$byte$ ]]; then return 0; fi
+    [[ $1 =~ ^[0-9a-fA-F]*:[0-9a-fA-F:]+$ ]] && ip -6 addr show to "$1" >/dev/null 2>&1
+}
+
+record_allowed() { mkdir -p "$1/allowed" && : >"$1/allowed/$2"; } # FOLDER ADDRESS
+
+insert_allowed() { # ADDRESS
+    local family=4 length=32 rule
+    if [[ $1 == *:* ]]; then family=6 length=128; fi
+    # Without our chain, nothing blocks the address.
+    ipt "$family" -S "$CHAIN-HOST" >/dev/null 2>&1 || return 0
+    rule=("$CHAIN-HOST" -s "$1/$length" -m comment --comment "$ALLOWED" -j RETURN)
+    ipt "$family" -C "${rule[@]}" 2>/dev/null || ipt "$family" -I "${rule[@]}" # never empty
+}
+
+restore_allowed() {
+    local file has_addresses=''
+    for file in "$STATE"/allowed/* "$MEMORY"/allowed/*; do
+        if [ ! -e "$file" ]; then continue; fi
+        insert_allowed "${file##*/}" || say "${file##*/} could not be allowed again"
+        has_addresses=yes
+    done
+    if [ -n "$has_addresses" ]; then note_loaded; fi
+}
+
+# Prints a line for each such rule of TABLE, and succeeds if there is one.
+print_allowed() {
+    local rule code=1
+    for rule in "${TABLE[@]}"; do # never empty
+        if [[ $rule != "-A $CHAIN-HOST -s "*" --comment \"$ALLOWED\" -j RETURN" ]]; then continue; fi
+        rule=${rule#* -s }
+        echo "${rule%%/*} is $ALLOWED"
+        code=0
+    done
+    return "$code"
+}
+
 # --- rollback -----------------------------------------------------------------------------------------------------
 
 save_state() { # FOLDER rules|saved SETS
@@ -333,12 +429,12 @@ restore_state() { # FOLDER
     return "$failed"
 }
 
-remember() { save_state "$STATE/before" saved "$(our_sets | grep -v '\.add$')"; }
+remember() { save_state "$BEFORE" saved "$(our_sets | grep -v '\.add$')"; }
 
 bring_back() {
-    if [ ! -d "$STATE/before" ]; then say "there is no saved state to roll back to" && return 1; fi
+    if [ ! -d "$BEFORE" ]; then say "there is no saved state to roll back to" && return 1; fi
     forget_loaded
-    restore_state "$STATE/before" && note_loaded
+    restore_state "$BEFORE" && note_loaded
 }
 
 # --- repair -------------------------------------------------------------------------------------------------------
@@ -348,33 +444,148 @@ forget_loaded() { rm -rf "$MEMORY/loaded"; }
 
 note_loaded() { save_state "$MEMORY/loaded" rules "$(our_sets)" || say "$MEMORY cannot be written, so lost rules will not come back"; }
 
-# These rules let a packet go on to our jump. Calico and Cilium put their jumps first again and again.
-HARMLESS=' -j (cali-PREROUTING|CILIUM_PRE_mangle|CONNMARK|MARK|LOG|NFLOG|DSCP|TOS|TCPMSS)( |$)'
+mark_due() { mkdir -p "$MEMORY" && : >"$MEMORY/due"; }
 
-has_other_rules() { # FAMILY
-    [ -e "$MEMORY/loaded/rules.v$1" ] && [ "$(<"$MEMORY/loaded/rules.v$1")" != $'*mangle\n'"$(rules "$1")"$'\nCOMMIT' ]
-}
+clear_due() { rm -f "$MEMORY/due"; }
 
-is_damaged() {
+# A failed reload has restored the rules that were in force. The guard keeps those, and does not disturb them with retries.
+is_due() {
     local family
+    [ -e "$MEMORY/due" ] || return 1
     for family in $FAMILIES; do
-        # `stop` leaves no file, and neither does a rollback on a host that had no firewall.
-        if [ ! -e "$MEMORY/loaded/rules.v$family" ]; then continue; fi
-        find_jumps "$family" PREROUTING "$HARMLESS"
-        if [ "$JUMPS" != '1 ' ] || has_other_rules "$family"; then return 0; fi
+        if [ ! -e "$MEMORY/loaded/rules.v$family" ]; then return 0; fi
     done
     return 1
 }
 
-repair() {
-    is_damaged || return 0
-    # The first look can have seen a change by this script.
+repeat_load() {
     lock
-    is_damaged || return 0
+    # The load can have been running, or `stop` can have come first.
+    is_due || return 0
+    preflight start
+    load_kept
+    # A rollback can lead to a host without a firewall.
+    if [ ! -e "$MEMORY/loaded/rules.v4" ]; then return 0; fi
+    date +%s >"$MEMORY/repaired"
+    say "an earlier load had failed, and the rules are loaded now"
+}
+
+# Sets TABLE to the lines of the mangle table.
+read_table() { # FAMILY
+    local IFS=$'\n'
+    set -f
+    # shellcheck disable=SC2207 # a here-string needs room on the disk. The first item is for Bash 4.2, where an empty array is unset
+    TABLE=('' $("${TOOL[$1]}-save" -t mangle))
+    set +f
+}
+
+# Succeeds if a rule of TABLE can only block a packet or pass it to the next rule.
+opens_nothing() { # RULE
+    local rule=$1 target is_chain='' quoted='^([^"]*)"([^"\]|\\.)*"(.*)$'
+    # A comment can look like a target.
+    while [[ $rule =~ $quoted ]]; do rule=${BASH_REMATCH[1]}${BASH_REMATCH[3]}; done
+    case $rule in
+    *' -g '*) return 1 ;;
+    *' -j '*) target=${rule##* -j } ;;
+    *) return 0 ;;
+    esac
+    target=${target%% *}
+    case $target in
+    # The kernel allows REJECT only in the filter table.
+    DROP | CONNMARK | MARK | LOG | NFLOG | DSCP | TOS | TCPMSS | SET | TTL | HL) return 0 ;;
+    # Calico and Cilium put their jumps first again and again.
+    cali-PREROUTING | CILIUM_PRE_mangle) return 0 ;;
+    esac
+    # Lists of bans often have their own chain. The kernel refuses loops, so the recursion ends.
+    for rule in "${TABLE[@]}"; do # never empty
+        case $rule in
+        ":$target "*) is_chain=yes ;;
+        *' -j RETURN' | *' -j DROP') ;;
+        "-A $target "*) opens_nothing "$rule" || return 1 ;;
+        esac
+    done
+    [ -n "$is_chain" ]
+}
+
+# Like `find_jumps` for PREROUTING in TABLE, but counts only the rules that can take a packet past our jump.
+find_effective_jumps() {
+    local rule number=0
+    JUMPS=''
+    for rule in "${TABLE[@]}"; do # never empty
+        case $rule in
+        "-A PREROUTING "*"-j $CHAIN") JUMPS="$((++number)) $JUMPS" ;;
+        "-A PREROUTING "*) opens_nothing "$rule" || number=$((number + 1)) ;;
+        esac
+    done
+}
+
+# Compares our chains in TABLE with those that were loaded last. Sets DIFFERENCE to `none`, to `bans` if they have only
+# gained rules that open nothing, or to `damage`.
+find_difference() { # FAMILY
+    local rule expected next=1 # The first line names the table.
+    DIFFERENCE=none
+    mapfile -t expected 2>/dev/null <"$MEMORY/loaded/rules.v$1" || return 0
+    for rule in "${TABLE[@]}"; do # never empty
+        case $rule in
+        ":$CHAIN"[\ -]*) rule="${rule% *} [0:0]" ;;
+        "-A $CHAIN"[\ -]*) ;;
+        *) continue ;;
+        esac
+        if [ "$rule" = "${expected[next]-}" ]; then
+            next=$((next + 1))
+        elif opens_nothing "$rule"; then
+            DIFFERENCE=bans
+        else
+            DIFFERENCE=damage
+            return
+        fi
+    done
+    if [ "${expected[next]-}" != COMMIT ]; then DIFFERENCE=damage; fi
+}
+
+# Sets FAULT to the worst DIFFERENCE of the families. A wrong jump is `damage` too.
+find_fault() {
+    local family
+    FAULT=none
+    for family in $FAMILIES; do
+        # `stop` leaves no file, and neither does a rollback on a host that had no firewall.
+        if [ ! -e "$MEMORY/loaded/rules.v$family" ]; then continue; fi
+        read_table "$family"
+        find_effective_jumps
+        find_difference "$family"
+        if [ "$JUMPS" != '1 ' ] || [ "$DIFFERENCE" = damage ]; then
+            FAULT=damage
+            return
+        fi
+        if [ "$DIFFERENCE" = bans ]; then FAULT=bans; fi
+    done
+}
+
+# The caller holds the lock.
+undo_changes() {
+    find_fault
+    if [ "$FAULT" = none ]; then return 0; fi
     restore_state "$MEMORY/loaded" || die "another program has removed or changed the rules, and they cannot be loaded again"
     note_loaded
-    date +%s >"$MEMORY/repaired"
-    say "another program had removed or changed the rules, so they were loaded again"
+    if [ "$FAULT" = bans ]; then
+        date +%s >"$MEMORY/unbanned"
+        say "another program had added rules to the chains $CHAIN*, so they were removed. A ban stays in PREROUTING"
+    else
+        date +%s >"$MEMORY/repaired"
+        say "another program had removed or changed the rules, so they were loaded again"
+    fi
+}
+
+repair() {
+    if is_due; then
+        repeat_load
+        return
+    fi
+    find_fault
+    if [ "$FAULT" = none ]; then return 0; fi
+    # The first look can have seen a change by this script, so `undo_changes` looks again.
+    lock
+    undo_changes
 }
 
 # --- notices ------------------------------------------------------------------------------------------------------
@@ -393,7 +604,7 @@ note_way_back() {
 }
 
 settled() {
-    rm -f "$STATE/unconfirmed" "$STATE/notice"
+    rm -rf "$STATE/unconfirmed" "$STATE/notice" "$STATE/allowed" "$MEMORY/allowed"
 }
 
 # --- preflight checks ---------------------------------------------------------------------------------------------
@@ -447,9 +658,11 @@ refuse_other_firewalls() {
 }
 
 lock() {
-    mkdir -p "$STATE" || exit 1
-    exec 9>"$STATE/lock" || exit 1
-    flock 9 || die "$STATE/lock cannot be locked"
+    local path=$STATE/lock
+    # A full or read-only disk takes no new file. The units and the guard then still exclude each other.
+    if [ ! -e "$path" ] && ! { mkdir -p "$STATE" && : >>"$path"; } 2>/dev/null; then path=$HERE; fi
+    exec 9<"$path" || exit 1
+    flock 9 || die "$path cannot be locked"
 }
 
 # --- commands -----------------------------------------------------------------------------------------------------
@@ -465,9 +678,17 @@ load_files() {
     note_loaded
 }
 
-load_or_go_back() {
+load_or_go_back() { # [--way-back]
+    local BEFORE=$BEFORE
     # Never save unconfirmed rules as the rollback state.
-    if [ ! -e "$STATE/unconfirmed" ]; then remember || die "cannot save the current rules for a rollback"; fi
+    if [ ! -e "$STATE/unconfirmed" ] && ! remember; then
+        # Only a scheduled rollback has to outlast a reboot.
+        if [ -n "${1:-}" ]; then die "cannot save the current rules for a rollback"; fi
+        say "$STATE cannot be written; loading the rules anyway"
+        BEFORE=$MEMORY/before
+        rm -rf "$BEFORE"
+        remember
+    fi
     if ! load_files; then
         say "the rules could not be loaded; restoring the previous rules"
         bring_back
@@ -493,7 +714,9 @@ load() { # [--way-back SECONDS]
     esac
     preflight
     lock
-    load_or_go_back
+    load_or_go_back "${1:-}"
+    keep_ipv6_routes
+    clear_due
     disarm
     if [ -n "${1:-}" ]; then arm "$2"; else settled; fi
 }
@@ -517,6 +740,7 @@ open() {
     local family name file=$STATE/open opened=''
     preflight
     lock
+    keep_ipv6_routes
     for name in $SETS; do
         load_set "$name" "$(set_file "$name")" "$name.add" || die "the set $name could not be loaded, and nothing was opened"
     done
@@ -540,14 +764,43 @@ open() {
     say "traffic that the rules in $HERE allow is now allowed too, until the next load"
 }
 
-load_kept() { # loads the rule files, or the previous rules if the files were never confirmed
+allow() { # ADDRESS
+    local end='the next deployment'
+    if [ $# != 1 ]; then usage; fi
+    if ! is_address "$1"; then
+        say "\`$1\` is not a single IP address, such as 198.51.100.7 or 2001:db8::7"
+        exit 2
+    fi
     lock
-    if may_load; then load_or_go_back; else bring_back || exit 1; fi
-    exec 9>&-
+    # A confirmation from this address would prove nothing about the new rules.
+    if awaits_confirmation; then
+        die "new rules wait for their confirmation. First bring the previous rules back: $HERE/firewall.sh way-back"
+    fi
+    # The new snapshot must not adopt the changes of another program.
+    undo_changes
+    insert_allowed "$1" || die "$1 could not be allowed"
+    # Nor may it pass off the remains of a failed load as complete.
+    if ! is_due; then note_loaded; fi
+    if ! record_allowed "$STATE" "$1" 2>/dev/null; then
+        record_allowed "$MEMORY" "$1"
+        end="the next deployment or boot, because $STATE cannot be written"
+    fi
+    sync
+    say "$1 can reach all ports of $NODE until $end. To keep its access, add it to the topology file"
+    if [ -z "$(chains 4)" ]; then say "no firewall is loaded, so all other addresses can too. To load it: $HERE/firewall.sh start"; fi
 }
 
+load_kept() { # loads the rule files, or the previous rules if the files were never confirmed
+    if may_load; then load_or_go_back; else bring_back || exit 1; fi
+    if ! awaits_confirmation; then restore_allowed; fi
+    keep_ipv6_routes
+    clear_due
+}
+
+awaits_confirmation() { grep -qs "^$BOOT " "$STATE/unconfirmed"; }
+
 may_load() {
-    [ ! -e "$STATE/unconfirmed" ] || grep -q "^$BOOT " "$STATE/unconfirmed"
+    [ ! -e "$STATE/unconfirmed" ] || awaits_confirmation
 }
 
 late_addresses() {
@@ -570,8 +823,12 @@ wait_for_addresses() {
 }
 
 boot() {
+    # This comes first, because each later step can fail, or be killed at the unit's time limit.
+    mark_due
     preflight start
+    lock
     load_kept
+    exec 9>&-
 }
 
 start() {
@@ -579,8 +836,7 @@ start() {
     if [ -n "$(late_addresses)" ]; then
         wait_for_addresses
         # The address shows whether a bridge leads to the network, and whether the interfaces are the right ones.
-        preflight start
-        load_kept
+        boot
     fi
     # The new rules were rolled back, or the host went down before confirmation. If the host had no firewall before,
     # Docker starts without one, as it did for the host's existing containers.
@@ -622,8 +878,13 @@ way_back() { # [SECONDS TOKEN]
     else
         lock
     fi
+    # After `stop`, or a load with a full disk, the record below would keep each boot from loading any rules.
+    if [ ! -d "$BEFORE" ]; then die "there is no saved state to roll back to"; fi
     echo 'taken back' >"$STATE/unconfirmed"
+    mark_due
     bring_back || die "the previous rules could not be fully restored"
+    restore_allowed
+    clear_due
     note_way_back
     if [ -n "${1:-}" ] && command -v wall >/dev/null 2>&1; then wall <"$STATE/notice"; fi
     # Makes the rollback unit show as failed.
@@ -633,7 +894,7 @@ way_back() { # [SECONDS TOKEN]
 confirm() {
     lock
     if [ ! -e "$STATE/unconfirmed" ]; then say "there is nothing to confirm" && return 0; fi
-    grep -q "^$BOOT " "$STATE/unconfirmed" || die "too late: the new rules were already rolled back"
+    awaits_confirmation || die "too late: the new rules were already rolled back"
     settled
     disarm
     say "confirmed"
@@ -664,31 +925,32 @@ check() {
 }
 
 status() {
-    local family name loaded=0
+    local family name is_open='' loaded=0
     for family in $FAMILIES; do
-        find_jumps "$family" PREROUTING "$HARMLESS"
-        case $JUMPS in
-        '') echo "IPv$family: not loaded" && loaded=3 ;;
-        '1 ')
-            if has_other_rules "$family"; then
-                echo "IPv$family: loaded, but another program has changed the rules" && loaded=3
-            else
-                echo "IPv$family: loaded"
-            fi
-            ;;
+        read_table "$family"
+        find_effective_jumps
+        find_difference "$family"
+        case $JUMPS/$DIFFERENCE in
+        /*) echo "IPv$family: not loaded" && loaded=3 ;;
+        '1 /none') echo "IPv$family: loaded" ;;
+        '1 /bans') echo "IPv$family: loaded, with added rules that open nothing" && loaded=3 ;;
+        '1 /damage') echo "IPv$family: loaded, but another program has changed the rules" && loaded=3 ;;
         *) echo "IPv$family: loaded, but the jump is duplicated or not the first rule (at $JUMPS)" && loaded=3 ;;
         esac
+        if [[ ${TABLE[*]} == *" :$ADDED - "* ]]; then is_open=yes; fi
+        # With this exit code, the next installation loads the rules, even if they are the same.
+        if print_allowed; then loaded=3; fi
     done
     for name in $(own_interfaces); do
         if ! ipt 4 -S "$CHAIN" 2>/dev/null | grep -qF -- "-i $name "; then
             echo "$name is new and not covered: $HERE/firewall.sh load" && loaded=3
         fi
     done
-    if chains 4 | grep -qx "$ADDED"; then
+    if [ -n "$is_open" ]; then
         echo "open for an update: $HERE/firewall.sh load ends it" && loaded=3
     fi
     if [ -e "$STATE/unconfirmed" ]; then
-        if grep -q "^$BOOT " "$STATE/unconfirmed"; then
+        if awaits_confirmation; then
             echo "not confirmed yet: $HERE/firewall.sh confirm"
         else
             echo "the rules in $HERE were not confirmed and are not loaded" && loaded=3
@@ -705,6 +967,7 @@ boot) boot ;;
 repair) repair ;;
 confirm) confirm ;;
 open) open ;;
+allow) allow "${@:2}" ;;
 way-back) way_back "${2:-}" "${3:-}" ;;
 stop) stop ;;
 check) check ;;
