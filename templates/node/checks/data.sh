@@ -80,13 +80,13 @@ check_folder() { # SERVICE FOLDER STATE PATH
     empty/) report_gone "$1" "$name" "the data of $1 in $place is gone. Nothing keeps it from starting empty" ;;
     empty/member)
         broken_promise data "$name" "the data of $1 in $place is gone. This member does not start without it" \
-            'To start it with a copy from the other members' "$(operator_command deploy)" repairs
+            'To start it with a copy from the other members' "$(command_to_install_again)" repairs
         ;;
     replaced/own)
         # The installation records the new folder.
         if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
         broken_promise data "$name" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" \
-            'Check the data. To keep this folder, and all earlier backups' "$(operator_command deploy)" repairs
+            'Check the data. To keep this folder, and all earlier backups' "$(command_to_install_again)" repairs
         ;;
     esac
 }

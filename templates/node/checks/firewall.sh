@@ -20,7 +20,7 @@ check_firewall() {
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
-        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)" repairs
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(command_to_install_again)" repairs
     fi
     printf -v now '%(%s)T' -1
     if unbanned=$(time_of_ban_removal) && [ "$((now - unbanned))" -lt "$WARNING_SECONDS" ]; then has_bans=yes; fi

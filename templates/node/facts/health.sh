@@ -138,15 +138,26 @@ report_health() {
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
         service_problem "$name" "$WHY"
-        if [ "$ACTION" = status ] && ! is_process "$name" && docker_can_be_started; then
-            advise_on service "$name" 'To start Docker and the containers, run there' \
-                "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
-        elif [[ $ACTION == status && $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$name"; then
-            advise_on service "$name" 'To create its container again, with the same volumes' "$(operator_command deploy)" repairs
-        fi
+        if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
+}
+
+advise_on_container() { # NAME, with the WHY of its health
+    if docker_can_be_started; then
+        advise_on service "$1" 'To start Docker and the containers, run there' \
+            "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
+    elif [[ $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$1"; then
+        advise_on service "$1" 'To create its container again, with the same volumes' "$(command_to_install_again)" repairs
+    elif [ "$WHY" = 'it was not created' ] || was_stopped_by_hand "$1"; then
+        advise_on service "$1" 'To start it' "$(command_to_install_again)" repairs
+    fi
+}
+
+# After a crash, Docker would start such a container again.
+was_stopped_by_hand() { # NAME, with the WHY of its health
+    [[ $WHY =~ ^it\ ended\ with\ exit\ code\ [0-9]+$ ]] && facts_of "$1" && [[ ${FACT[policy]} == always || ${FACT[policy]} == unless-stopped ]]
 }
 
 # Docker 20.10 stores the path of a volume in the container. After a move of Docker's folder, each start fails once that path is gone.

@@ -23,6 +23,13 @@ record_aside() { # SERVICE FOLDER PATH
     append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
 }
 
+first_aside() { # SERVICE FOLDER
+    local folder path
+    while IFS=$TAB read -r folder path _; do
+        if [ "$folder" = "$2" ]; then echo "$path"; fi
+    done < <(print_file "$BACKUPS/$1/aside.next")
+}
+
 # An undo that is repeated has to take the same folders again.
 aside_to_undo() { # SERVICE
     if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi

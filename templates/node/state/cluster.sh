@@ -25,11 +25,20 @@ cluster_data() {
 }
 
 # Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
-last_deployment() { # number|result|version
+last_deployment() { # number|result|version|is-rollback
     local fields
     # The maps of images can have a service with the name of a field.
     fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
     [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+}
+
+# After a rollback, the operator's file can still have the release that failed.
+command_to_install_again() {
+    if [ "$(last_deployment is-rollback)/$(last_deployment result)" = true/done ]; then
+        operator_command rollback "--to $(last_deployment number)"
+    else
+        operator_command deploy
+    fi
 }
 
 record_is_valid() {

@@ -1,4 +1,4 @@
-//! The commands for a cluster that is not healthy, with causes before their consequences.
+//! The commands for a cluster that is not healthy or half deployed, with causes before their consequences.
 
 use rancher_topology::Topology;
 
@@ -34,12 +34,20 @@ pub(super) fn all(
 ) -> Vec<Advice> {
     // The file may name the wrong machine, and a running deployment has its own steps.
     let is_foreign = machines.iter().any(|machine| machine.mismatch.is_some());
-    if status.is_healthy() || is_foreign || !status.deployments.is_empty() {
+    let is_unfinished = is_unfinished(machines, history);
+    if (status.is_healthy() && !is_unfinished) || is_foreign || !status.deployments.is_empty() {
         return Vec::new();
     }
-    let mut ranked = of_nodes(machines, history);
-    if is_unfinished(machines, history) {
-        ranked.push((Rank::Unfinished, unfinished::last_command(machines, history)));
+    let mut ranked = of_nodes(machines);
+    if is_unfinished {
+        let last_command = unfinished::last_command(machines, history);
+        // No data is half restored, so a deployment can keep the running service, and start its paused backups.
+        if last_command.effect == AdviceEffect::Discards
+            && machines.iter().all(|machine| machine.state.restoring.is_empty())
+        {
+            ranked.push((Rank::Unfinished, unfinished::installation(history)));
+        }
+        ranked.push((Rank::Unfinished, last_command));
     } else if machines.iter().any(|machine| lacks_last_deployment(machine, history)) {
         ranked.push((Rank::Deployment, unfinished::installation(history)));
     }
@@ -68,17 +76,11 @@ pub(super) fn all(
     distinct
 }
 
-fn of_nodes(machines: &[Machine], history: &History) -> Vec<(Rank, Advice)> {
+fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
     let mut ranked = Vec::new();
     for machine in machines {
         for reported in &machine.state.advice {
-            let mut advice = Advice::of_node(&machine.host.name, reported);
-            // After a rollback, the file can have the release that failed. Only the file has a machine's new address.
-            let only_deploys =
-                advice.effect == AdviceEffect::Repairs && reported.command.starts_with("rancher-gen deploy ");
-            if only_deploys && history.last_rollback().is_some() && reported.kind != ProblemKind::Machine {
-                advice = unfinished::installation(history);
-            }
+            let advice = Advice::of_node(&machine.host.name, reported);
             let rank = match reported.kind {
                 // These are only warnings.
                 ProblemKind::Gap | ProblemKind::Memory | ProblemKind::Copy => continue,

@@ -42,9 +42,12 @@ impl Survey {
 
     /// True if no node has seen since its boot that the data of a service is as new as its backups.
     pub(super) fn can_be_behind_backups(&self, service: &str) -> bool {
+        // A retired original has seen only its own data.
+        let mut retentions =
+            self.members().filter_map(|(_, machine)| machine.state.retention_of(service)).peekable();
         self.history.backup_terms.contains_key(service)
-            && self.retentions(service).next().is_some()
-            && self.retentions(service).all(|retention| retention.can_be_behind)
+            && retentions.peek().is_some()
+            && retentions.all(|retention| retention.can_be_behind)
     }
 
     /// True if a node has found later backups of a service, and makes none until a new term begins.

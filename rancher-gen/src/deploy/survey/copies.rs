@@ -81,9 +81,12 @@ pub(in crate::deploy) fn shared_heartbeat(topology: &Topology, survey: &Survey) 
     Some(Obstacle::new(Refusal::SharedHeartbeat, reason))
 }
 
-/// Tells the user that the copies become a new cluster.
+/// Tells the user what follows from the use of copies.
 pub(in crate::deploy) fn warning(topology: &Topology, survey: &Survey) -> Option<String> {
-    let answering = survey.left_cluster.as_ref()?;
+    let Some(answering) = &survey.left_cluster else {
+        let warning = "a rollback cannot install the earlier versions afterwards, because they name the original machine";
+        return take_part(&survey.machines).then(|| warning.to_owned());
+    };
     let mut sentences = vec![
         "this becomes a cluster of its own, without earlier versions for a rollback. It deletes no backup of the original".to_owned(),
     ];

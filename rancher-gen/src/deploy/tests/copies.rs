@@ -16,7 +16,7 @@ fn club(end: u8, more: &str) -> Version {
     ))
 }
 
-fn copy_machine(nodes: &Simulation, from: u8, to: u8) {
+pub(super) fn copy_machine(nodes: &Simulation, from: u8, to: u8) {
     let mut copy = locked(&nodes.0).nodes[&address(from)].clone();
     copy.machine.push_str("copy");
     locked(&nodes.0).nodes.insert(address(to), copy);

@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use super::builds::Altered;
-use super::identity::{Edits, running, shop};
+use super::copies::copy_machine;
+use super::identity::{Edits, address, running, shop};
 use super::{Options, deploy, options, refusals, run, text};
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::{AdviceEffect, status};
@@ -68,6 +69,26 @@ fn a_deployment_to_a_reset_server_begins_a_term_above_the_later_backups() {
         assert_eq!(outcome.history.backup_terms["db"].to_string().replace(&cluster, "own"), expected);
         assert!(outcome.schedule.plan.warnings.is_empty());
     }
+}
+
+#[test]
+fn a_copy_that_retires_its_original_finds_the_later_backups() {
+    let simulation = running(WITH_BACKUPS);
+    let cluster =
+        deploy(&simulation, &shop(WITH_BACKUPS), &options()).0.history.cluster.unwrap()[..8].to_owned();
+    copy_machine(&simulation, 21, 22);
+    let nodes = Altered(&simulation, |name: &str, request: &dyn NodeRequest, reply: &mut Value| {
+        if request.is::<ListBackups>() {
+            *reply =
+                json!({"snapshots": [backup(&cluster, 1, 2)], "last-maker": format!("{cluster}:1:1:d:m")});
+        } else if name.starts_with('d') {
+            let is_copy = reply["machine"].as_str().is_some_and(|id| id.ends_with("copy"));
+            reply["retention"] = json!([{"service": "db", "can-be-behind": is_copy}]);
+        }
+    });
+    let retiring = Options { retire: vec![address(21)], ..options() };
+    let plan = run(&nodes, &shop(&[WITH_BACKUPS, &[("1.21", "1.22")]].concat()), &retiring).0.schedule.plan;
+    assert!(plan.warnings.concat().contains("older than its backup 1-2"), "{}", text(&plan));
 }
 
 #[test]

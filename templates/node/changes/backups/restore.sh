@@ -110,6 +110,16 @@ stage_backup() { # SERVICE CHOICE
     record_choice "$1" "$2"
 }
 
+# A repeated restore sets aside what its first attempt has restored.
+note_aside() { # SERVICE FOLDER PATH
+    local first
+    first=$(first_aside "$1" "$2")
+    if [[ $first == /* && -e $first ]]; then
+        say "  note: the earlier data of $1 is in $first, until you remove it. \`restore --undo\` brings it back"
+    fi
+    if [[ $first != "$3" && -e $3 ]]; then say "  note: the data of $1 since the interrupted restore is in $3, until you remove it"; fi
+}
+
 replace_data() { # SERVICE
     local at folder folders path paths=() aside told
     mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
@@ -128,7 +138,7 @@ replace_data() { # SERVICE
         record_aside "$1" "${folders[at]}" "$(if is_empty "$path"; then echo -; else echo "$aside"; fi)"
         waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(scratch_folder "$1" "$at")" "$aside" ||
             die "$path cannot be replaced: $told"
-        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it. \`restore --undo\` brings it back"; fi
+        note_aside "$1" "${folders[at]}" "$aside"
         [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
         forget_identity "${folders[at]}"
         record_received "$1" "${folders[at]}"

@@ -49,12 +49,13 @@ const BACKUP: &str = "systemctl start rancher-gen-job@backup-store";
 
 type Accident = fn(&mut Club);
 
-const ACCIDENTS: [(&str, Accident); 5] = [
+const ACCIDENTS: [(&str, Accident); 6] = [
     ("a rehearsal on a clone", Club::rehearse),
     ("a reset to a snapshot", Club::reset),
     ("Docker moves to another folder", Club::move_docker),
     ("the disk is full", Club::fill_disk),
     ("the server is replaced", Club::replace_server),
+    ("something is stopped after a rollback", Club::stop_after_rollback),
 ];
 
 struct Club {
@@ -253,6 +254,20 @@ json.dump(settings | {"data-root": sys.argv[1]}, open(path, "w"))' "$new""#;
         if self.random.bool() {
             self.cluster.run("n1", "systemctl start docker");
         }
+    }
+
+    /// The file still has the release that was rolled back.
+    fn stop_after_rollback(&mut self) {
+        let version = "docker inspect -f {{.Config.Env}} web | grep -o 'VERSION=[0-9]*'";
+        let before = self.cluster.run("n1", version);
+        let pipeline = self.next_release();
+        self.cluster.ends_with(0, &format!("{pipeline} --yes"));
+        self.cluster.ends_with(0, "rollback --yes");
+        for command in ["docker stop store", "/etc/rancher-gen/iptables/firewall.sh stop"] {
+            self.cluster.run("n1", command);
+            assert_eq!(follow(&self.cluster, "status", "topology.yaml"), Outcome::Healthy);
+        }
+        assert_eq!(self.cluster.run("n1", version), before);
     }
 
     /// Only a person knows which files can go.

@@ -2575,6 +2575,13 @@ record_aside() { # SERVICE FOLDER PATH
     append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
 }
 
+first_aside() { # SERVICE FOLDER
+    local folder path
+    while IFS=$TAB read -r folder path _; do
+        if [ "$folder" = "$2" ]; then echo "$path"; fi
+    done < <(print_file "$BACKUPS/$1/aside.next")
+}
+
 # An undo that is repeated has to take the same folders again.
 aside_to_undo() { # SERVICE
     if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi
@@ -2827,11 +2834,20 @@ cluster_data() {
 }
 
 # Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
-last_deployment() { # number|result|version
+last_deployment() { # number|result|version|is-rollback
     local fields
     # The maps of images can have a service with the name of a field.
     fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
     [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+}
+
+# After a rollback, the operator's file can still have the release that failed.
+command_to_install_again() {
+    if [ "$(last_deployment is-rollback)/$(last_deployment result)" = true/done ]; then
+        operator_command rollback "--to $(last_deployment number)"
+    else
+        operator_command deploy
+    fi
 }
 
 record_is_valid() {
@@ -4500,15 +4516,26 @@ report_health() {
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
         service_problem "$name" "$WHY"
-        if [ "$ACTION" = status ] && ! is_process "$name" && docker_can_be_started; then
-            advise_on service "$name" 'To start Docker and the containers, run there' \
-                "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
-        elif [[ $ACTION == status && $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$name"; then
-            advise_on service "$name" 'To create its container again, with the same volumes' "$(operator_command deploy)" repairs
-        fi
+        if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
+}
+
+advise_on_container() { # NAME, with the WHY of its health
+    if docker_can_be_started; then
+        advise_on service "$1" 'To start Docker and the containers, run there' \
+            "systemctl reset-failed docker.service docker.socket; systemctl start docker rancher-gen-$INSTALLED_MODE.target" repairs
+    elif [[ $WHY == *"$FORMER_VOLUME_PATH"* ]] && needs_new_container "$1"; then
+        advise_on service "$1" 'To create its container again, with the same volumes' "$(command_to_install_again)" repairs
+    elif [ "$WHY" = 'it was not created' ] || was_stopped_by_hand "$1"; then
+        advise_on service "$1" 'To start it' "$(command_to_install_again)" repairs
+    fi
+}
+
+# After a crash, Docker would start such a container again.
+was_stopped_by_hand() { # NAME, with the WHY of its health
+    [[ $WHY =~ ^it\ ended\ with\ exit\ code\ [0-9]+$ ]] && facts_of "$1" && [[ ${FACT[policy]} == always || ${FACT[policy]} == unless-stopped ]]
 }
 
 # Docker 20.10 stores the path of a volume in the container. After a move of Docker's folder, each start fails once that path is gone.
@@ -5805,7 +5832,7 @@ check_backups() {
         fi
         if has_later_backups "$service"; then
             broken_promise data "backup-$service" "$service has backups that are later than its data, as after a reset to a snapshot. It gets no further ones" \
-                'If your file names this server, keep those backups, and go on with the present data' "$(operator_command deploy)" repairs
+                'If your file names this server, keep those backups, and go on with the present data' "$(command_to_install_again)" repairs
         fi
         report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
     done
@@ -5916,13 +5943,13 @@ check_folder() { # SERVICE FOLDER STATE PATH
     empty/) report_gone "$1" "$name" "the data of $1 in $place is gone. Nothing keeps it from starting empty" ;;
     empty/member)
         broken_promise data "$name" "the data of $1 in $place is gone. This member does not start without it" \
-            'To start it with a copy from the other members' "$(operator_command deploy)" repairs
+            'To start it with a copy from the other members' "$(command_to_install_again)" repairs
         ;;
     replaced/own)
         # The installation records the new folder.
         if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
         broken_promise data "$name" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" \
-            'Check the data. To keep this folder, and all earlier backups' "$(operator_command deploy)" repairs
+            'Check the data. To keep this folder, and all earlier backups' "$(command_to_install_again)" repairs
         ;;
     esac
 }
@@ -5998,7 +6025,7 @@ check_firewall() {
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
-        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(operator_command deploy)" repairs
+        broken_promise firewall - "$fault. Strangers can reach ports that the topology closes" 'To load it' "$(command_to_install_again)" repairs
     fi
     printf -v now '%(%s)T' -1
     if unbanned=$(time_of_ban_removal) && [ "$((now - unbanned))" -lt "$WARNING_SECONDS" ]; then has_bans=yes; fi
@@ -6355,6 +6382,16 @@ stage_backup() { # SERVICE CHOICE
     record_choice "$1" "$2"
 }
 
+# A repeated restore sets aside what its first attempt has restored.
+note_aside() { # SERVICE FOLDER PATH
+    local first
+    first=$(first_aside "$1" "$2")
+    if [[ $first == /* && -e $first ]]; then
+        say "  note: the earlier data of $1 is in $first, until you remove it. \`restore --undo\` brings it back"
+    fi
+    if [[ $first != "$3" && -e $3 ]]; then say "  note: the data of $1 since the interrupted restore is in $3, until you remove it"; fi
+}
+
 replace_data() { # SERVICE
     local at folder folders path paths=() aside told
     mapfile -t folders < <(backup_setting "$HERE" "$1" FOLDERS)
@@ -6373,7 +6410,7 @@ replace_data() { # SERVICE
         record_aside "$1" "${folders[at]}" "$(if is_empty "$path"; then echo -; else echo "$aside"; fi)"
         waiting_for "the exchange of $path" '' change_quietly exchange_folder "$path" "$(scratch_folder "$1" "$at")" "$aside" ||
             die "$path cannot be replaced: $told"
-        if [ -e "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it. \`restore --undo\` brings it back"; fi
+        note_aside "$1" "${folders[at]}" "$aside"
         [[ ${folders[at]} == /* ]] || attempt docker volume rm "${folders[at]}.rancher-gen-scratch"
         forget_identity "${folders[at]}"
         record_received "$1" "${folders[at]}"

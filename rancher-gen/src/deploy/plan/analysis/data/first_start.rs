@@ -34,7 +34,7 @@ impl Data {
             } else if let Some(cause) = survey.unreadable_backups.get(name) {
                 let reason = format!(
                     "{name} would start empty, and its storage cannot be read, so it can have backups:\n  {}\n\
-                     Check `backups.to`, the login and BACKUP_PASSWORD, and run this again.",
+                     Check `backups.to`, BACKUP_PASSWORD and the secrets for the login, such as BACKUP_SSH_KEY. Then run this again.",
                     cause.replace('\n', "\n  ")
                 );
                 self.obstacles
