@@ -8,6 +8,9 @@ MACHINE_ID=/etc/machine-id
 
 find_system_id() { read_file "$MACHINE_ID" && find_digest_of rancher-gen "$FILE_TEXT"; } # sets DIGEST
 
+# machine-id(5) asks programs not to publish the id itself.
+machine_in_backups() { { echo rancher-gen && cat "$MACHINE_ID" /sys/class/dmi/id/product_uuid; } 2>/dev/null | sha256sum | cut -c1-8; }
+
 # Without an answer, the backups and the alerts go on.
 lacks_address() { # ADDRESS
     local found

@@ -148,6 +148,18 @@ fn kills_for_memory_are_named() {
 }
 
 #[test]
+fn a_new_term_begins_without_a_remembered_backup() {
+    Node::new().check(
+        r#"COMPARISONS=~; begin() { record_terms db "$1"; cut -d: -f1-3 $BACKUPS/db/maker; }"#,
+        &[
+            ("begin a:1:-", "a:1:0"),
+            ("echo a:1:7:n:m >$BACKUPS/db/maker; begin 'a:1:- b:1:3'", "a:1:7"),
+            ("begin 'a:4:- a:1:7'", "a:4:0"),
+        ],
+    );
+}
+
+#[test]
 fn a_container_has_to_run_the_recorded_build() {
     let setup = r#"write_file $ETC/guard.sh; write_file $RUNNING_BUILDS 'web id-1 build-1'; BUILD_OF=([id-2]=build-1 [id-3]=build-3)
         runs() { FACTS[web]="c|shop:1 $1"; check_builds; show; }"#;

@@ -360,6 +360,9 @@ MACHINE_ID=/etc/machine-id
 
 find_system_id() { read_file "$MACHINE_ID" && find_digest_of rancher-gen "$FILE_TEXT"; } # sets DIGEST
 
+# machine-id(5) asks programs not to publish the id itself.
+machine_in_backups() { { echo rancher-gen && cat "$MACHINE_ID" /sys/class/dmi/id/product_uuid; } 2>/dev/null | sha256sum | cut -c1-8; }
+
 # Without an answer, the backups and the alerts go on.
 lacks_address() { # ADDRESS
     local found
@@ -528,25 +531,25 @@ in_order() {
 
 own_backups() { awk '$12 == "own"'; }
 
-# machine-id(5) asks programs not to publish the id itself.
-machine() { { echo rancher-gen && cat /etc/machine-id /sys/class/dmi/id/product_uuid; } 2>/dev/null | sha256sum | cut -c1-8; }
-
 node_name() { cat /var/lib/rancher-gen/node 2>/dev/null || echo -; }
 
 # Marks this node's unfinished snapshots. Clones share the ids of their machines.
-writer() { { present_term | cut -d' ' -f1 && node_name && machine; } | sha256sum | cut -c1-8; }
+writer() { { present_term | cut -d' ' -f1 && node_name && machine_in_backups; } | sha256sum | cut -c1-8; }
 
 next_maker() { # LIST: prints the value of the tag made-by
     local cluster term number
     read -r cluster term < <(present_term)
     number=$(awk -v term="$cluster:$term" '$7 ":" $8 == term && $9 > most { most = $9 } END { print most + 1 }' <<<"$1")
-    echo "$cluster:$term:$number:$(node_name):$(machine)"
+    echo "$cluster:$term:$number:$(node_name):$(machine_in_backups)"
 }
 
 # It is on the disk before the backup counts. So only a disk that has gone back in time can have an earlier one than the storage.
 # The members of a replicated service get their later data again from the others.
 record_maker() { # MAKER
-    if [ "$METHOD" = in-place ]; then return; fi
+    if [ "$METHOD" = in-place ]; then
+        rm -f "$WORK/maker"
+        return
+    fi
     echo "$1" >"$WORK/maker.new" && sync "$WORK/maker.new" && mv -f "$WORK/maker.new" "$WORK/maker" && sync "$WORK"
 }
 

@@ -2670,6 +2670,10 @@ read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
 
 record_terms() { # SERVICE TERMS
     if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
+    local present=${2%% *}
+    read_file "$BACKUPS/$1/terms"
+    # With the number 0, a snapshot from before the first backup of a term is noticed too.
+    if [ "${FILE_TEXT%% *}" != "$present" ]; then write_file "$BACKUPS/$1/maker" "${present%:*}:0:$NODE:$(machine_in_backups)"; fi
     write_file "$BACKUPS/$1/terms" "$2"
     remove_file "$COMPARISONS/$1"
 }
@@ -3494,6 +3498,9 @@ MACHINE_RECORD=/var/lib/rancher-gen/machine
 MACHINE_ID=/etc/machine-id
 
 find_system_id() { read_file "$MACHINE_ID" && find_digest_of rancher-gen "$FILE_TEXT"; } # sets DIGEST
+
+# machine-id(5) asks programs not to publish the id itself.
+machine_in_backups() { { echo rancher-gen && cat "$MACHINE_ID" /sys/class/dmi/id/product_uuid; } 2>/dev/null | sha256sum | cut -c1-8; }
 
 # Without an answer, the backups and the alerts go on.
 lacks_address() { # ADDRESS
