@@ -47,7 +47,7 @@ fn a_job_waits_for_the_port_of_a_database_on_another_node() {
     assert_says(&printed, "waiting for db to accept clients on port 6379, before the job migrate");
     assert_says(
         &printed,
-        "the output of the job migrate on n-2: ... (`rancher-gen logs topology.yaml migrate` has the earlier",
+        "the output of the job migrate on n-2: ... (`rancher-gen logs topology.yaml --ssh-config ssh_config migrate` has the earlier",
     );
     assert_says(&printed, "49 50 the key is *** 700");
 }
