@@ -120,6 +120,7 @@ fn neither_a_name_nor_an_address_stands_for_a_cluster_or_its_data() {
     cluster.run("n-1", "cd /var/lib/rancher-gen && rm record history");
     cluster.deploy_fails(&blog, "", "The cluster pair runs on n-1");
 
+    cluster.run("n-1", "touch /srv/files/picture");
     // One machine keeps its old address beside the new one.
     cluster.run("n-1", "ip address add 10.50.1.21/24 dev eth0");
     cluster.run("n-2", "ip address flush dev eth0 && ip address add 10.50.1.22/24 dev eth0");

@@ -60,7 +60,8 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
         "DB_PASSWORD=a-long-password\nSECRET_KEY_BASE=a-long-key\nBACKUP_PASSWORD=a\nBACKUP_ACCESS_KEY_ID=b\nBACKUP_SECRET_ACCESS_KEY=c\n",
     )
     .unwrap();
-    cluster.deploy(&topology, "--secrets secrets.env");
+    // This lab has no storage.
+    cluster.deploy(&topology, "--secrets secrets.env --leave db,redis");
     let page = || cluster.stranger.inside(|| get(PROXY.parse().unwrap()));
     eventually("the page", || page().as_deref() == Some("1.0.0"));
 

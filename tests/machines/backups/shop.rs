@@ -92,6 +92,7 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         + "alerts: {webhook: {secret: HOOK}, heartbeat: {secret: BEAT}, traffic-to: 'office:8065'}";
     let (hook, nodes) = (cluster.webhook("10.70.8.1:8065"), MACHINES.map(|(name, _)| name));
     fs::write(cluster.desk().join("secrets.env"), hook.secrets() + SECRETS).unwrap();
+    cluster.wait_for("s3", ": </dev/tcp/10.70.7.1/8333");
     assert_says(
         &cluster.deploy(&topology, "--secrets secrets.env"),
         "keep BACKUP_PASSWORD outside the cluster",
@@ -101,7 +102,6 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         "insert into orders select generate_series(1, 1000); alter role clerk login; create database \"it's mine\" owner clerk; alter database shop set work_mem = '7MB'",
     );
     cluster.run("data", "docker exec redis redis-cli set cart apples");
-    cluster.wait_for("s3", ": </dev/tcp/10.70.7.1/8333");
     for job in ["backup-db", "backup-redis", "check-backup-db"] {
         cluster.ends_with(0, &format!("run {job}"));
     }
