@@ -17,7 +17,7 @@ fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
 
     let cost = Cost::of(&cluster, || assert_says(&cluster.deploy(&file("2"), ""), "replaces web"));
     // A slow machine adds renewals of the lock, and so the limits leave some room. The lower ones show that the counting works.
-    assert!((300..1100).contains(&cost.processes), "{cost:?}");
-    assert!((20..75).contains(&cost.docker_calls), "{cost:?}");
+    assert!((300..900).contains(&cost.processes), "{cost:?}");
+    assert!((20..63).contains(&cost.docker_calls), "{cost:?}");
     assert!((100..650).contains(&cost.sent_kilobytes), "{cost:?}");
 }
