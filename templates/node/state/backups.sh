@@ -118,10 +118,10 @@ read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
 
 record_terms() { # SERVICE TERMS
     if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
-    local present=${2%% *}
+    local present_term=${2%% *}
     read_file "$BACKUPS/$1/terms"
     # With the number 0, a snapshot from before the first backup of a term is noticed too.
-    if [ "${FILE_TEXT%% *}" != "$present" ]; then write_file "$BACKUPS/$1/maker" "${present%:*}:0:$NODE:$(machine_in_backups)"; fi
+    if [ "${FILE_TEXT%% *}" != "$present_term" ]; then write_file "$BACKUPS/$1/maker" "${present_term%:*}:0:$NODE:$(machine_in_backups)"; fi
     write_file "$BACKUPS/$1/terms" "$2"
     remove_file "$COMPARISONS/$1"
 }

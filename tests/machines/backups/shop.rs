@@ -139,7 +139,7 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
     cluster.ends_with(0, "restore redis --leave db --yes --secrets secrets.env");
     cluster.ends_with(0, "run backup-db");
     let refusal = cluster.ends_with(1, "restore db --dry-run");
-    let id = &refusal.split("For that earlier one, add: --backup ").nth(1).expect(&refusal)[..8];
+    let id = &refusal.split("add: --backup ").nth(1).expect(&refusal)[..8];
     cluster.ends_with(0, &format!("restore db --yes --backup {id}"));
     assert_page(&cluster, SAVED);
     a_damaged_backup_fails_its_check_and_replaces_nothing(&cluster);

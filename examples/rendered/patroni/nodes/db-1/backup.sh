@@ -89,6 +89,7 @@ to_epoch() { # TIME
 }
 
 to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    # shellcheck disable=SC2034 # not every script with this part prints a time
     if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
 }
 

@@ -196,6 +196,7 @@ to_epoch() { # TIME
 }
 
 to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    # shellcheck disable=SC2034 # not every script with this part prints a time
     if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
 }
 
@@ -2670,10 +2671,10 @@ read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
 
 record_terms() { # SERVICE TERMS
     if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
-    local present=${2%% *}
+    local present_term=${2%% *}
     read_file "$BACKUPS/$1/terms"
     # With the number 0, a snapshot from before the first backup of a term is noticed too.
-    if [ "${FILE_TEXT%% *}" != "$present" ]; then write_file "$BACKUPS/$1/maker" "${present%:*}:0:$NODE:$(machine_in_backups)"; fi
+    if [ "${FILE_TEXT%% *}" != "$present_term" ]; then write_file "$BACKUPS/$1/maker" "${present_term%:*}:0:$NODE:$(machine_in_backups)"; fi
     write_file "$BACKUPS/$1/terms" "$2"
     remove_file "$COMPARISONS/$1"
 }
