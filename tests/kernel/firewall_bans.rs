@@ -1,4 +1,4 @@
-//! Rules that an operator adds to a loaded firewall. Only those that can open a port count as a gap.
+//! Rules that an operator adds to a loaded firewall. Only the rules that can open a port count as a gap.
 
 use std::fs;
 

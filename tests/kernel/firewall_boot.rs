@@ -1,4 +1,4 @@
-//! Loads that nobody watches: they need no disk, and the guard repeats those that fail.
+//! Unattended loads. They need no disk, and the guard repeats a failed load.
 
 use std::fs;
 

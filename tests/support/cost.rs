@@ -1,4 +1,4 @@
-//! What a command of the operator costs the machines, in counts that hardly depend on their speed.
+//! The cost of an operator's command on the machines, in counts that hardly depend on their speed.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

@@ -58,7 +58,7 @@ impl MismatchKind {
 }
 
 impl ImageMismatch {
-    /// Compares the server that has written some data with the one that is to open it.
+    /// Compares the server that has written some data with the server that is to open it.
     pub(crate) fn between(old: &Server<'_>, new: &Server<'_>) -> Option<Self> {
         if !old.is_database() || !new.is_database() {
             return None;
@@ -111,7 +111,7 @@ fn compare_servers(old: &Server<'_>, old_name: &str, new: &Server<'_>, format: &
     {
         return conversion(new, format);
     }
-    // A dump has the accounts in the syntax of its own server.
+    // A dump has the accounts in the syntax of the server that wrote it.
     ImageMismatch { loads_dump: false, ..ImageMismatch::unreadable(format) }
 }
 
@@ -196,7 +196,7 @@ fn series_of(server: &Server<'_>) -> Option<Series> {
 
 fn library_of(server: &Server<'_>) -> Option<&'static ImageLibrary> {
     let reference = server.reference();
-    // A digest alone can stand for any variant.
+    // A digest alone can name any variant.
     if reference.tag.is_none() && reference.digest.is_some() {
         return None;
     }

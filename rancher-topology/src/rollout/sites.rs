@@ -107,7 +107,7 @@ fn addresses(topology: &Topology) -> Vec<RuleAddress<'_>> {
     addresses
 }
 
-/// Returns the paths of a rule, in which `/admin` also stands for `/admin/*`.
+/// Returns the paths of a rule, in which `/admin` also covers `/admin/*`.
 fn distinct_paths(rule: &ListenerRule) -> Vec<&str> {
     if rule.paths.is_empty() {
         return vec![""];

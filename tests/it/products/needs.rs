@@ -1,42 +1,8 @@
 //! The things that products need: a default with `product`, and otherwise a finding whose help ends the matter.
 
-use rancher_topology::fix::Editor;
-use rancher_topology::{Diagnostic, Severity, validate};
-
+use super::findings::{found, of_node, says, with};
 use crate::support::examples::{self, rendered, topology};
-use crate::support::fixtures::products::{file, printed};
-
-/// Returns a file with the service `s` on the pool `n`. `rest` has further services and sections.
-fn with(keys: &str, rest: &str) -> String {
-    let placement = if keys.contains("placement") { "" } else { "placement: n, " };
-    file(&format!("services:\n  s: {{{placement}{keys}}}\n{rest}"))
-}
-
-#[track_caller]
-fn found(text: &str, id: &str) -> Vec<Diagnostic> {
-    let all = validate(text).findings;
-    assert!(all.iter().all(|one| one.severity != Severity::Error), "{text}{all:#?}");
-    all.into_iter().filter(|one| one.id == id).collect()
-}
-
-/// Checks that a lint says `expected`, or nothing if that is empty, and that its edit leaves no new finding.
-#[track_caller]
-fn says(text: &str, id: &str, expected: &str) {
-    let own = found(text, id);
-    let said = |one: &Diagnostic| format!("{} {:?} {}", one.message, one.why, one.help.as_ref().unwrap());
-    let words = own.first().map(said).unwrap_or_default();
-    assert!(own.len() == usize::from(!expected.is_empty()) && words.contains(expected), "{text}{own:#?}");
-    let Some(fix) = own.first().and_then(|one| one.fix.as_ref()) else { return };
-    let fixed = Editor::new(text).unwrap().apply(&[fix]).unwrap();
-    let before: Vec<_> =
-        validate(text).findings.into_iter().map(|one| one.id).filter(|own| *own != id).collect();
-    let after = validate(&fixed).findings;
-    assert!(after.iter().all(|one| before.contains(&one.id)), "{fixed}{after:#?}");
-}
-
-fn of_node(text: &str, name: &str) -> String {
-    examples::file(&rendered(text).tree, &format!("nodes/n-2/{name}")).to_owned()
-}
+use crate::support::fixtures::products::printed;
 
 const SENTINEL: &str = "image: 'valkey/valkey:8.1.1', command: [valkey-sentinel, /data/s.conf]";
 const SEARCH: &str =
@@ -663,25 +629,6 @@ fn an_own_product_has_the_same_columns() {
     }
 }
 
-const BACKUPS: &str = "backups: {to: 's3://shop-backups'}\n";
-
-#[test]
-fn a_backup_without_a_volume_names_the_folder_of_the_image() {
-    for (keys, expected) in [
-        ("image: 'postgres:18.1', volumes: 'db:/var/lib/postgresql/data'", "with `db:/var/lib/postgresql`;"),
-        ("image: 'postgres:17.6', volumes: 'db:/var/lib/postgresql'", "on `/var/lib/postgresql/data`"),
-        ("image: 'mongo:8.0.4', volumes: 'db:/data'", "on `/data/db`"),
-        ("image: 'shop/app:1.0.0'", "add it to `volumes`"),
-    ] {
-        let findings =
-            validate(&with(&format!("{keys}, placement: n-1, backup: '@daily'"), BACKUPS)).findings;
-        assert!(
-            findings.iter().flat_map(|finding| &finding.help).any(|help| help.contains(expected)),
-            "{findings:#?}"
-        );
-    }
-}
-
 #[test]
 fn redis_8_needs_to_own_a_new_disk() {
     for (keys, expected) in [
@@ -723,47 +670,5 @@ fn mongodb_8_fails_on_the_kernel_of_ubuntu_26_04() {
         ("ubuntu-24.04", "image: 'mongo:8.0.30'", ""),
     ] {
         says(&with(keys, "").replace("debian-13", os), "product-kernel", expected);
-    }
-}
-
-#[test]
-fn a_pattern_that_cannot_work_is_reported() {
-    let service = "image: 'wiki:1.0.0', placement: n-1, volumes: ['media:/app/media', '/srv/w:/pages', '/srv/w/old:/attic']";
-    for (pattern, expected) in [
-        ("*.[0-9", "malformed"),
-        ("[]", "malformed"),
-        ("[a-]", "malformed"),
-        ("[a/b]", "malformed"),
-        (r"a\", "malformed"),
-        ("*.{log,tmp}", "braces"),
-        ("[!a]*", "`[^`"),
-        ("/app/media/thumbs", "write `/thumbs`"),
-        ("/srv/w/*.[0-9]", "write `/*.[0-9]`"),
-        ("/attic/drafts", "write `/old/drafts`"),
-        ("/app/media/*", "`disposable: media`"),
-        ("/app/media-old", ""),
-        ("media/thumbs", ""),
-        (r"\[a", ""),
-        (r"**/[^0-9ä-ü\]]", ""),
-    ] {
-        let keys =
-            format!("{service}, backup: {{schedule: '@daily', copy: running, exclude: ['{pattern}']}}");
-        says(&with(&keys, BACKUPS), "backup-exclude", expected);
-    }
-}
-
-#[test]
-fn a_shared_volume_keeps_the_first_static_files() {
-    let front = "  front: {image: 'nginx:1.29.1', placement: n, volumes: 'files:/www/static:ro'}\n";
-    for (keys, others, expected) in [
-        ("volumes: 'files:/app/static', disposable: files", front, "`assets: /app/static`"),
-        ("volumes: 'files:/rails/public/'", front, "`front` gets no files"),
-        ("volumes: 'files:/app/static'", "", ""),
-        ("volumes: 'files:/app/static:nocopy'", front, ""),
-        ("volumes: 'files:/app/static', command: [sh, -c, './manage.py collectstatic; serve']", front, ""),
-        ("volumes: 'files:/app/media'", front, ""),
-        ("volumes: 'files:/app/storage/app/public'", front, ""),
-    ] {
-        says(&with(&format!("image: 'shop/web:1.0.0', {keys}"), others), "volume-hides-release", expected);
     }
 }

@@ -58,7 +58,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     }
 }
 
-/// Returns the `volume-owner` that a service lacks if `folder` is a usual mount point, or that of a `data-disk`.
+/// Returns the `volume-owner` that a service lacks if `folder` is a usual mount point, or the mount point of a `data-disk`.
 fn owner_of_disk(cx: &Context<'_>, id: ServiceId, folder: &str) -> Option<FileOwner> {
     let (service, folder) = (&cx.topology[id], folder.trim_end_matches('/'));
     let mut disks = service.placement.iter().filter_map(|node| cx.topology.pool_of(*node).data_disk.as_ref());

@@ -96,8 +96,8 @@ fn connections(
                 let all: BTreeSet<_> = own.iter().map(ports).collect_btree();
                 let lost = own.iter().filter(|flow| flow.route == Route::Nowhere);
                 (!all.is_empty() && all == lost.map(ports).collect_btree()).then(|| {
-                    let finding = to_services(cx, namespaces, client, traffic, services, over_bridge);
-                    with_published(cx, namespaces, finding, traffic, services)
+                    let lost = LostTraffic { cx, namespaces, traffic, services };
+                    with_published(lost, to_services(lost, client, over_bridge))
                 })
             }
             TrafficTarget::Database(id) => {
@@ -179,14 +179,17 @@ fn to_load_balancer(
     )
 }
 
-fn to_services(
-    cx: &Context,
-    namespaces: &Namespaces,
-    client: FlowEndpoint,
-    traffic: &Traffic,
-    services: &[ServiceId],
-    over_bridge: bool,
-) -> Diagnostic {
+/// A `traffic-to` entry that reaches none of its services.
+#[derive(Clone, Copy)]
+struct LostTraffic<'a, 'c> {
+    cx: &'a Context<'c>,
+    namespaces: &'a Namespaces,
+    traffic: &'a Traffic,
+    services: &'a [ServiceId],
+}
+
+fn to_services(lost: LostTraffic<'_, '_>, client: FlowEndpoint, over_bridge: bool) -> Diagnostic {
+    let LostTraffic { cx, traffic, services, .. } = lost;
     let topology = cx.topology;
     let open_ports: Vec<Ports> = services.iter().flat_map(|id| listened(topology, *id)).collect();
     let meant = |own: &&Ports| {
@@ -216,21 +219,20 @@ fn to_services(
                     Edit::append(None, ["services", server, "features"], vec![crate::fix::word(feature)]),
                 ]);
             }
-            with_meant_port(topology, namespaces, finding, traffic, services, asked, &open_ports)
+            with_meant_port(lost, finding, asked, &open_ports)
         }
     }
 }
 
 /// Adds the help for a connection to `asked`, which is not among the `open_ports` of the services.
 fn with_meant_port(
-    topology: &Topology,
-    namespaces: &Namespaces,
+    lost: LostTraffic<'_, '_>,
     finding: Diagnostic,
-    traffic: &Traffic,
-    services: &[ServiceId],
     asked: Ports,
     open_ports: &[Ports],
 ) -> Diagnostic {
+    let LostTraffic { cx, namespaces, traffic, services } = lost;
+    let topology = cx.topology;
     let server = &topology[services[0]].name;
     let mapped = node_side(topology, services, asked);
     if let Some((publisher, inside)) = &mapped
@@ -287,13 +289,8 @@ fn closed_feature<'t>(
 }
 
 /// Adds labels for the server's published ports that have no listener, because they have the same cause.
-fn with_published(
-    cx: &Context,
-    namespaces: &Namespaces,
-    finding: Diagnostic,
-    traffic: &Traffic,
-    services: &[ServiceId],
-) -> Diagnostic {
+fn with_published(lost: LostTraffic<'_, '_>, finding: Diagnostic) -> Diagnostic {
+    let LostTraffic { cx, namespaces, traffic, services } = lost;
     let topology = cx.topology;
     let mut owners: Vec<ServiceId> = services.iter().map(|id| topology.namespace_service(*id)).collect();
     owners.sort_unstable();
