@@ -78,6 +78,7 @@ struct Alert {
 }
 
 #[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn after_an_accident_the_promises_hold_again_or_an_alert_names_it() {
     let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
     let mut random = Rng::with_seed(number("ACCIDENTS_SEED", 1));
