@@ -21,8 +21,8 @@ declare -A COMMAND_FOR=() EFFECT_FOR=()
 # The `told` lines of the other reporters with their names, and the ids of their `ended` lines.
 CLAIMS='' ENDED_ELSEWHERE=''
 LOCKED=''
-# By node: the number and the result of the last deployment that has reached it.
-declare -A DEPLOYMENT_OF=() RESULT_OF=()
+# By node: the number and the result of the last deployment that has reached it, and the goal if the cluster is rolled back.
+declare -A DEPLOYMENT_OF=() RESULT_OF=() ROLLBACK_OF=()
 
 own_problems() { timeout -k 5 "$CHECK_SECONDS" bash "$HERE/install.sh" --problems; }
 
@@ -61,18 +61,20 @@ read_notes() {
 
 # A node cannot know by itself that a deployment has passed it by.
 find_skipped_nodes() {
-    local name last=0
+    local name last=0 goal='' command="rancher-gen deploy FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}"
     for name in "${!DEPLOYMENT_OF[@]}"; do
-        if [ "${DEPLOYMENT_OF[$name]}" -gt "$last" ]; then last=${DEPLOYMENT_OF[$name]}; fi
+        if [ "${DEPLOYMENT_OF[$name]}" -gt "$last" ]; then last=${DEPLOYMENT_OF[$name]} goal=${ROLLBACK_OF[$name]-}; fi
     done
+    # After a rollback, the operator's file can still have the release that failed.
+    if [ -n "$goal" ]; then command="${command/deploy/rollback} --to $goal"; fi
     for name in "${!DEPLOYMENT_OF[@]}"; do
         if [ "${DEPLOYMENT_OF[$name]}" = "$last" ]; then
             # Each node records the start, so only the end shows that it is up to date.
             case ${RESULT_OF[$name]} in failed | unfinished) UNDECIDED["$name version -"]=yes ;; esac
             continue
         fi
-        COMMAND_FOR["$name version -"]="rancher-gen deploy FILE${ENVIRONMENT:+ --environment $ENVIRONMENT}" EFFECT_FOR["$name version -"]=repairs
-        SEEN["$name version -"]="$name has missed deployment $last. It can serve an earlier version than the other nodes. To bring it up to date: ${COMMAND_FOR["$name version -"]}"
+        COMMAND_FOR["$name version -"]=$command EFFECT_FOR["$name version -"]=repairs
+        SEEN["$name version -"]="$name has missed deployment $last. It can serve an earlier version than the other nodes. To bring it up to date: $command"
     done
 }
 
@@ -100,12 +102,13 @@ read_note() { # NODE, with its answer on standard input
 }
 
 read_line() { # NODE LINE
-    local word kind name text number result effect command
+    local word kind name text number result goal effect command
     case $2 in
     locked) LOCKED=yes ;;
     deployment*)
-        IFS=$TAB read -r _ number result _ <<<"$2"
+        IFS=$TAB read -r _ number result goal _ <<<"$2"
         if [[ $number =~ ^[1-9][0-9]{0,11}$ ]]; then DEPLOYMENT_OF[$1]=$number RESULT_OF[$1]=$result; fi
+        if [[ $goal =~ ^[1-9][0-9]{0,11}$ ]]; then ROLLBACK_OF[$1]=$goal; fi
         ;;
     problem* | undecided*)
         IFS=$TAB read -r word kind name text _ <<<"$2"

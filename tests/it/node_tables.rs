@@ -105,7 +105,7 @@ fn the_checks_the_watcher_and_the_manual_have_the_problems_of_the_table() {
     check_lines("templates/node/checks/all.sh", "CHECKS=(", ")", &checks);
     let line = format!("PROMISES='{}'\n", promises.join(" "));
     check_lines("templates/alerts/message.sh", "# Generated from", "\n", &line);
-    let promise = "The node [differs from its deployment](promises.md#the-checks). The alert ends with the command that repairs it.";
+    let promise = "The node [differs from its deployment](promises.md#the-checks). The alert ends with the command that repairs it, or that shows the cause.";
     let rows = format!("| --- | --- |\n{alerts}| `{}` | {promise} |\n", promises.join("`, `"));
     check_lines("docs/alerts.md", "| kind | problem |", "\n", &rows);
 }

@@ -478,6 +478,7 @@ judge silent
 trap 'kill -9 $!' EXIT
 await OK; judge new
 mkdir dump.rdb; cli bgsave >/dev/null; await MISCONF; judge broken
+RANCHER_GEN_UNSAVED_CODE=4 bash nodes/box/health.sh db 2>/dev/null; echo "code $?"
 rmdir dump.rdb; cli bgsave >/dev/null; await OK; judge repaired
 "#;
     let text = topology("docker-29", &[]) + "  db: {image: 'redis:8.2.1', placement: box}";
@@ -494,6 +495,7 @@ rmdir dump.rdb; cli bgsave >/dev/null; await OK; judge repaired
         "silent: no objection
 new: no objection
 unhealthy: db (it refuses writes, because it cannot save
+code 4
 repaired: no objection
 "
     );

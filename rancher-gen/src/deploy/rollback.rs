@@ -66,10 +66,12 @@ impl Earlier {
         templates: &Arc<Templates>,
     ) -> Result<Self, Error> {
         // The recorded versions name the addresses of the original.
-        if let Some(moved) = machines.iter().find(|machine| machine.former_address().is_some()) {
+        for machine in machines {
+            let Some(address) = machine.former_address() else { continue };
             let problem = format!(
-                "{} was installed with another address, so a rollback would change the machine there",
-                moved.host.name
+                "{} was installed at {address}, so it is a copy or has a new address. \
+                 A rollback would change the machine at {address}",
+                machine.host.name
             );
             return Err(Error::said(Exit::No, problem).and("to use this machine: rancher-gen deploy FILE"));
         }
@@ -94,7 +96,7 @@ impl Earlier {
             return refuse("another deployment has taken the lock over");
         }
         if copies::take_part(&survey.machines) {
-            return refuse("the earlier version is that of the original machines");
+            return refuse("the earlier version names the original machines");
         }
         if schedule.is_final {
             return refuse("a rollback undoes neither new data nor such a change of Kubernetes");

@@ -1,15 +1,16 @@
 # --- install.sh --record ---------------------------------------------------------------------------------------------
 # Owns the lines that `rancher-gen deploy` sends.
 
-# Lines on standard input: `cluster JSON`, `history JSON`, `rerun JOB`, `forget-data FOLDER`, `build IMAGE BUILD [REGISTRY-DIGEST]`,
-# `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`, `keep-builds BUILDS` and `images NAMES`.
-# The last line can be `unlock`. A first boot sends `expect FOLDER`.
+# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `forget-data FOLDER`,
+# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
+# `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
-    local key value
+    local key value summary=''
     while read -r key value; do
         case $key in
         cluster) write_cluster_record "$value" ;;
-        history) write_history "$value" ;;
+        summary) summary=$value ;;
+        history) write_history "$value" "$summary" ;;
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;

@@ -78,7 +78,8 @@ inspect_all() {
     fi
 }
 
-# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem`, `undecided` and `advise_on`.
+# Prints `locked` during the steps of a deployment, the number, the result and the `rollback-to` of the last `deployment`,
+# and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
@@ -90,7 +91,7 @@ list_problems() {
     report_acme
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
-    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
+    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)$TAB$(last_deployment rollback-to)"; fi
     printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 

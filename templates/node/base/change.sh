@@ -68,6 +68,9 @@ put_setting() { # FILE TEXT
     if [ "$FILE_TEXT" != "$2" ]; then write_file "$1" "$2"; fi
 }
 
+# A list without lines has no file.
+put_list() { if [ -n "$2" ]; then put_setting "$1" "$2"; else remove_for_good "$1"; fi; } # FILE LINES
+
 remove_file() { if [ -e "$1" ]; then change rm -f "$1"; fi; } # FILE
 
 # Unlike `remove_file`, it returns when the removal is on the disk.

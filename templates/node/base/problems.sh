@@ -15,8 +15,6 @@ undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
 # In a reason, the output of other programs follows the first colon.
 service_problem() { # NAME REASON
     local reason=${2%%:*}
-    # A restart is the usual answer to a failed health check.
-    if [[ $2 == *'because it cannot save'* ]]; then reason='it cannot save, and a restart would lose its latest writes'; fi
     problem service "$1" "$1 is not healthy: ${reason%%. *}"
 }
 

@@ -13,10 +13,10 @@ check_firewall() {
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
         *' is allowed until the next deployment')
             report_row problems gap "${line%% *}" \
-                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(operator_command deploy)"
+                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(command_to_install_again)"
             ;;
         # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
-        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
+        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(command_to_install_again)" ;;
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
@@ -27,7 +27,7 @@ check_firewall() {
     # No port was open, so this is no alert. But the author of a ban has to learn that it does not last.
     if [ -n "$has_bans" ]; then
         report_row problems gap bans \
-            "somebody added rules to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
+            "rules were added to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
     fi
     if repaired=$(time_of_firewall_repair); then
         past_event "$((now - repaired))" gap firewall \

@@ -6,5 +6,5 @@ check_maintenance() {
     local site
     while IFS= read -r site; do
         report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
-    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
+    done < <(sites_in_maintenance)
 }

@@ -91,7 +91,7 @@ check_expiry() { # NAME TIME
     fi
 }
 
-# Those of `certificate-secret`.
+# Checks the certificates from `certificate-secret`.
 check_proxy_certificates() {
     local path expiry
     for path in $(listed | grep '/haproxy/certs/.*\.pem$'); do

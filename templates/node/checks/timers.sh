@@ -1,7 +1,7 @@
 # --- timers ----------------------------------------------------------------------------------------------------------
 # Owns the check that they run.
 
-# `check_watcher` has the timer of the alerts, and `check_job` those that a copy of data has paused.
+# `check_watcher` has the timer of the alerts, and `check_job` the timers that a copy of data has paused.
 check_timers() {
     local path timers=() states position name consequence command
     for path in "$UNITS"/rancher-gen-*.timer; do

@@ -47,7 +47,7 @@ exists_here() { # SERVICE
     is_process "$1" || { can_ask_docker && docker_has container "$1"; }
 }
 
-# Sets SERVERS to those that have to run now.
+# Sets SERVERS to the services that have to run now.
 find_servers() { # NAMES in this folder
     local name
     SERVERS=''

@@ -1,5 +1,5 @@
 # --- backups and restores --------------------------------------------------------------------------------------------
-# Owns the records of restores, and reads those of backup.sh.
+# Owns the records of restores, and reads the records of backup.sh.
 
 # A folder for each service. Beside the records of backup.sh, it has these files:
 #   staged      the choice that the scratch copy has
@@ -13,12 +13,9 @@ BACKUPS=$STATE/backups
 # A repeated restore sets the half-restored data aside too. `--undo` needs the data from before the first attempt.
 # shellcheck disable=SC2016 # awk expands it
 record_aside() { # SERVICE FOLDER PATH
-    local file=$BACKUPS/$1/aside.next folder path
-    if [ -e "$file" ]; then
-        while IFS=$TAB read -r folder path _; do
-            if [[ $folder == "$2" && ($path == - || -e $path) ]]; then return; fi
-        done <"$file"
-    fi
+    local file=$BACKUPS/$1/aside.next first
+    first=$(first_aside "$1" "$2")
+    if [[ $first == - || -e $first ]]; then return; fi
     folder=$2 filter_lines "$file" awk -F"$TAB" '$1 != ENVIRON["folder"]'
     append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
 }
@@ -117,9 +114,9 @@ is_known_to_be_current() { file_has_line "$COMPARISONS/$1" current; } # SERVICE
 read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
 
 record_terms() { # SERVICE TERMS
-    if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
     local present_term=${2%% *}
     read_file "$BACKUPS/$1/terms"
+    if [ "$FILE_TEXT" = "$2" ]; then return; fi
     # With the number 0, a snapshot from before the first backup of a term is noticed too.
     if [ "${FILE_TEXT%% *}" != "$present_term" ]; then write_file "$BACKUPS/$1/maker" "${present_term%:*}:0:$NODE:$(machine_in_backups)"; fi
     write_file "$BACKUPS/$1/terms" "$2"

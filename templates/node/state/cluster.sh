@@ -6,7 +6,8 @@
 RECORD=$STATE/record
 # JSON about the whole cluster, for the nodes that cannot report.
 CLUSTER_RECORD=$STATE/cluster.json
-# JSON with the versions and the deployments.
+# Its last line is JSON with the versions and the deployments. The line before it is a summary for these scripts, with words
+# NAME=VALUE: the `number`, `result` and `version` of the last deployment, and `rollback-to` while the cluster is rolled back.
 HISTORY=$STATE/history
 
 keep_record() {
@@ -19,26 +20,36 @@ keep_record() {
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
+# It serves only the moves of version 0.1.2, which left no other record.
 cluster_data() {
     grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$CLUSTER_RECORD" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
 }
 
-# Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
-last_deployment() { # number|result|version|is-rollback
-    local fields
+# Prints a value of the summary, and fails if there is none.
+last_deployment() { # number|result|version|rollback-to
+    local summary
+    IFS= read -r summary 2>/dev/null <"$HISTORY" || return
+    if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
+    [[ " $summary" =~ \ $1=([a-z0-9]+) ]] && echo "${BASH_REMATCH[1]}"
+}
+
+# Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
+summary_of_released_history() {
+    local deployment name summary=''
     # The maps of images can have a service with the name of a field.
-    fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+    deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
+    for name in result version number; do
+        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then summary+=" $name=${BASH_REMATCH[1]}"; fi
+    done
+    if [[ $deployment == *'"is-rollback":true'* && $summary == ' result=done'* ]]; then summary+=" rollback-to=${summary##*=}"; fi
+    echo "$summary"
 }
 
 # After a rollback, the operator's file can still have the release that failed.
 command_to_install_again() {
-    if [ "$(last_deployment is-rollback)/$(last_deployment result)" = true/done ]; then
-        operator_command rollback "--to $(last_deployment number)"
-    else
-        operator_command deploy
-    fi
+    local number
+    if number=$(last_deployment rollback-to); then operator_command rollback "--to $number"; else operator_command deploy; fi
 }
 
 record_is_valid() {
@@ -55,7 +66,7 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 has_history() { [ -e "$HISTORY" ]; }
 
-write_history() { write_private "$HISTORY" "$1"; } # JSON
+write_history() { write_private "$HISTORY" ${2:+"$2"} "$1"; } # JSON [SUMMARY]
 
 report_cluster_record() {
     local lines=() IFS=''

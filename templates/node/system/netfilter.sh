@@ -1,5 +1,5 @@
 # --- netfilter -------------------------------------------------------------------------------------------------------
-# Owns the questions about rules that are not those of firewall.sh, and the NAT rules of stand-ins.
+# Owns the questions about rules that firewall.sh does not load, and the NAT rules of stand-ins.
 
 STAND_IN=rancher-gen-stand-in.
 

@@ -1,5 +1,5 @@
 # --- rendered units --------------------------------------------------------------------------------------------------
-# Owns the questions about the text of units, those of this folder and the installed ones.
+# Owns the questions about the text of the units in this folder, and of the installed units.
 
 units() { # TARGETS on standard input: the names of the units among them
     sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"

@@ -113,6 +113,10 @@ fn a_broken_promise_ends_with_its_command() {
     assert_eq!(hook.texts().len(), 2);
     watchers.run(&ends("done"));
     assert_says(&hook.texts()[2], "RESOLVED. The problem was: n-2 has missed deployment");
+
+    // The operator's file still has the release that the rollback has undone.
+    watchers.run(r"printf 'deployment\t6\tpartial\t3\n' >world/lines-1; pass 5");
+    assert_says(&hook.texts()[3], "Next: rancher-gen rollback FILE --to 3");
 }
 
 #[test]

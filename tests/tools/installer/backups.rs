@@ -70,7 +70,7 @@ fn the_own_backups_come_first_in_the_order_of_their_making() {
             // The disk has gone back to the time before the last backup.
             (
                 r#"node_name() { echo n-2; }; record_maker a:1:9:n-2:m; (refuse_after_takeover "$(list_backups)"); cat comparisons/db"#,
-                "backup.sh: db has backups that are later than its data…rancher-gen deploy FILE\nbehind",
+                "backup.sh: db has backups that are later than its data…rancher-gen status FILE\nbehind",
             ),
             (r#"with 'a:5:- a:4:0'; refuse_after_takeover "$(list_backups)""#, ""),
             (r#"with 'a:4:-'; record_maker a:1:9:n-2:clone; refuse_after_takeover "$(list_backups)""#, ""),

@@ -137,7 +137,7 @@ fn kills_for_memory_are_named() {
         &[
             (
                 "killed 1 MEMCG /system.slice/docker-c0ffee.scope",
-                "problem|memory|web|…web had reached its memory limit…",
+                "problem|memory|web|…web had reached its memory limit…and deploy…there: systemd-cgtop -m -n 1",
             ),
             ("killed 1 NONE /docker/c0ffee", "…the node had no more memory…"),
             ("killed 1 NONE /user.slice", ""),
@@ -178,6 +178,31 @@ fn a_container_has_to_run_the_recorded_build() {
                 "rm $ETC/guard.sh; WITH_RESULT=yes; runs id-1; echo ${RESULT_LISTS[problems]}",
                 "[\"record\"…an earlier release…",
             ),
+        ],
+    );
+}
+
+#[test]
+fn after_a_rollback_the_advice_keeps_that_version() {
+    let released =
+        r#"{"deployments":[{"number":8,"is-rollback":true,"result":"done","version":5},{"number":7}]}"#;
+    let firewall = |line: &str| {
+        format!("write_file $FIREWALL 'echo {line}'; check_firewall; echo ${{RESULT_LISTS[problems]}}")
+    };
+    Node::new().check(
+        "WITH_RESULT=yes",
+        &[
+            ("command_to_install_again", "rancher-gen deploy FILE"),
+            // Version 0.1.4 writes no summary.
+            (&format!("write_history '{released}'; command_to_install_again"), "rancher-gen rollback FILE --to 8"),
+            ("sed -i s/done/failed/ $HISTORY; command_to_install_again", "rancher-gen deploy FILE"),
+            (
+                "printf 'summary number=9 result=partial rollback-to=5\nhistory {}\n' | write_records; command_to_install_again",
+                "rancher-gen rollback FILE --to 5",
+            ),
+            ("last_deployment number; last_deployment version || tail -n1 $HISTORY", "9\n{}"),
+            (&firewall("192.0.2.1 is allowed until the next deployment"), "…exception: rancher-gen rollback FILE --to 5…"),
+            (&firewall("a change waits"), "…To finish it: rancher-gen rollback FILE --to 5…"),
         ],
     );
 }

@@ -337,7 +337,8 @@ impl<'a> Records<'a> {
             // The first version that uses a text takes it.
             *record = record.with_texts(|digest| texts.remove(digest));
         }
-        RecordEntry::History { json: serde_json::to_string(&history).unwrap_or_default() }
+        let json = serde_json::to_string(&history).unwrap_or_default();
+        RecordEntry::History { json, summary: history.summary() }
     }
 }
 

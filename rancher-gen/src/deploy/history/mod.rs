@@ -196,6 +196,26 @@ impl History {
         healthy.find(|deployment| deployment.restores.is_empty()).filter(|deployment| deployment.is_rollback)
     }
 
+    /// Returns the number for `rollback --to` that installs the wanted version again, if the cluster is rolled back.
+    /// A repeated rollback without a number would go back further.
+    pub(super) fn rolled_back_to(&self) -> Option<u64> {
+        let is_rolling_back = self.is_unfinished && self.deployments.first()?.is_rollback;
+        if is_rolling_back {
+            // `started` has put the goal first.
+            return Some(self.versions.first()?.number);
+        }
+        Some(self.last_rollback()?.number)
+    }
+
+    /// Describes the last deployment in one line, for the scripts on a node. They have no parser for JSON.
+    pub(super) fn summary(&self) -> String {
+        let Some(last) = self.deployments.first() else { return String::new() };
+        let mut words = vec![format!("number={}", last.number), format!("result={}", last.result)];
+        words.extend(last.version.map(|number| format!("version={number}")));
+        words.extend(self.rolled_back_to().map(|number| format!("rollback-to={number}")));
+        words.join(" ")
+    }
+
     /// Returns all kept versions that were healthy on the whole cluster.
     pub(super) fn healthy(&self) -> impl Iterator<Item = &Record> {
         self.versions.iter().chain(&self.others)

@@ -123,7 +123,12 @@ impl Request {
         self.restore().map_or(&[], |restore| &restore.services)
     }
 
-    /// Returns the `backup` of each of these services.
+    /// True if the user has said which data a service starts with: a backup, or none.
+    pub(super) fn decides_data_of(&self, service: &str, options: &Options) -> bool {
+        options.leave.iter().chain(self.restored_services()).any(|name| name == service)
+    }
+
+    /// Returns the `backup` of each restored service.
     pub(super) fn restored_backups<'t>(&self, topology: &'t Topology) -> Vec<&'t Backup> {
         let is_restored =
             |backup: &&Backup| self.restored_services().contains(&topology[backup.service].name.to_string());

@@ -99,7 +99,7 @@ impl Options {
         }
     }
 
-    /// Returns the options that a second attempt needs too. It leaves out those that give something up: a refusal names
+    /// Returns the options that a second attempt needs too. It leaves out the options that give something up: a refusal names
     /// them again if the risk still exists.
     pub(in crate::deploy) fn words_to_repeat(&self, brings_secrets: bool) -> Vec<String> {
         let mut words = Vec::new();

@@ -220,7 +220,7 @@ impl Node {
             RecordEntry::Cluster(record) => {
                 self.records.insert("cluster".to_owned(), encode(record).to_string());
             }
-            RecordEntry::History { json } => {
+            RecordEntry::History { json, .. } => {
                 self.records.insert("history".to_owned(), json.clone());
             }
             RecordEntry::Installed => self.record_version()?,

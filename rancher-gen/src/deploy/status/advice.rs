@@ -82,7 +82,7 @@ fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
         for reported in &machine.state.advice {
             let advice = Advice::of_node(&machine.host.name, reported);
             let rank = match reported.kind {
-                // These are only warnings.
+                // Problems of these kinds are only warnings.
                 ProblemKind::Gap | ProblemKind::Memory | ProblemKind::Copy => continue,
                 _ if advice.effect == AdviceEffect::Looks => Rank::Look,
                 _ if matches!(advice.action, AdvisedAction::RunOnNode { .. }) => Rank::OnNode,
@@ -97,7 +97,7 @@ fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
     ranked
 }
 
-/// A deployment that has failed by itself would only fail again, unless it has left something waiting.
+/// A deployment that has failed without an interruption would only fail again, unless it has left something waiting.
 fn is_unfinished(machines: &[Machine], history: &History) -> bool {
     let was_interrupted =
         history.deployments.first().is_some_and(|last| last.result == DeploymentResult::Unfinished);

@@ -15,7 +15,7 @@ use super::history::{Deployment, History};
 use super::locks::holder;
 use super::refusal::Advice;
 use super::report::Certificate;
-use super::survey::{Machine, differences, identify, newest_history};
+use super::survey::{Machine, differences, identify, newest_history, unfinished};
 use crate::remote::protocol::kubernetes::split_cluster;
 use crate::remote::protocol::state::{NodeState, ProblemKind};
 use crate::remote::{Nodes, statuses};
@@ -40,7 +40,8 @@ pub struct Status {
     /// Disks that fill, low memory, certificates that expire, past events such as a kill by the kernel,
     /// and nodes that a reporter of alerts cannot reach.
     pub warnings: Vec<String>,
-    /// The commands for a cluster that is not healthy, the next one first. That one never discards anything.
+    /// The commands for a cluster that is not healthy, or whose last deployment has not finished.
+    /// The next command comes first, and never discards anything.
     pub advice: Vec<Advice>,
     /// The holders of the locks of running deployments.
     pub deployments: BTreeSet<String>,
@@ -77,20 +78,18 @@ impl Status {
     }
 
     /// Adds the nodes that the last deployment has skipped. A node without a history was installed in another way.
-    fn find_skipped_nodes(&mut self, topology: &Topology, machines: &[Machine]) {
+    fn find_skipped_nodes(&mut self, machines: &[Machine], history: &History) {
         // A running deployment may not have recorded its start on all nodes yet.
         let Some(last) = self.last_deployment.as_ref().filter(|_| self.deployments.is_empty()) else {
             return;
         };
-        let environment = topology.environment.as_ref().map(|name| format!(" --environment {name}"));
+        let purpose = "To bring it up to date".to_owned();
+        let advice = Advice { purpose, ..unfinished::installation(history) };
         for machine in machines {
             if machine.history.deployments.first().is_some_and(|newest| newest.number < last.number) {
                 self.problems.push(format!(
-                    "{} has missed deployment {}. It can serve an earlier version than the other nodes. \
-                     To bring it up to date: rancher-gen deploy FILE{}",
-                    machine.host.name,
-                    last.number,
-                    environment.as_deref().unwrap_or_default()
+                    "{} has missed deployment {}. It can serve an earlier version than the other nodes. {advice}",
+                    machine.host.name, last.number
                 ));
             }
         }
@@ -168,7 +167,7 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
             status.add_unreported(topology, node, Absence::Missing);
         }
     }
-    status.find_skipped_nodes(topology, &machines);
+    status.find_skipped_nodes(&machines, &history);
     status.services.sort_by(|instance, next| instance.name.cmp(&next.name));
     status.advice = advice::all(topology, &status, &machines, &history);
     status

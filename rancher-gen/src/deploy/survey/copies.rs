@@ -30,7 +30,7 @@ fn names_a_member(machines: &[Machine]) -> bool {
 /// Returns the obstacle for copies of one machine that the user has not adopted.
 pub(super) fn unadopted(survey: &Survey, reason: String, original: Ipv4Addr, names: &[String]) -> Obstacle {
     let purpose = if survey.left_cluster.is_some() {
-        "To use it with the data that it has, in a cluster of its own"
+        "To use it with the data that it has, in a separate cluster"
     } else {
         "To use it with the data that it has"
     };
@@ -88,7 +88,7 @@ pub(in crate::deploy) fn warning(topology: &Topology, survey: &Survey) -> Option
         return take_part(&survey.machines).then(|| warning.to_owned());
     };
     let mut sentences = vec![
-        "this becomes a cluster of its own, without earlier versions for a rollback. It deletes no backup of the original".to_owned(),
+        "this becomes a separate cluster, without earlier versions for a rollback. It deletes no backup of the original".to_owned(),
     ];
     if !answering.is_empty() {
         sentences.push(format!(

@@ -244,9 +244,8 @@ impl Surveyor<'_> {
         for backup in topology.all_backups() {
             let service = &topology[backup.service];
             let name = service.name.to_string();
-            let is_decided =
-                self.options.leave.contains(&name) || self.request.restored_services().contains(&name);
-            let is_new = !is_decided && survey.starts_anew(topology, backup);
+            let is_new =
+                !self.request.decides_data_of(&name, self.options) && survey.starts_anew(topology, backup);
             // Each search of a silent storage takes a minute, and a rollback is urgent. The next backup finds a reset too.
             let is_precaution = survey.can_be_behind_backups(&name) && survey.unreadable_backups.is_empty();
             let is_due =

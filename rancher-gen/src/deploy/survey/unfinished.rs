@@ -29,10 +29,10 @@ pub(in crate::deploy) fn last_command(machines: &[Machine], history: &History) -
 
 /// Returns the command that brings the present version to a node again.
 pub(in crate::deploy) fn installation(history: &History) -> Advice {
-    match history.last_rollback() {
-        Some(rollback) => {
+    match history.rolled_back_to() {
+        Some(number) => {
             let purpose = "To install the version of the last rollback again";
-            Advice::run(purpose, AdviceEffect::Repairs, "rollback", &["--to", &rollback.number.to_string()])
+            Advice::run(purpose, AdviceEffect::Repairs, "rollback", &["--to", &number.to_string()])
         }
         None => Advice::run("To install this file", AdviceEffect::Repairs, "deploy", &[]),
     }

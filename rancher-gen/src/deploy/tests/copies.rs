@@ -43,7 +43,7 @@ fn adopted_copies_become_a_cluster_that_only_looks_at_its_original() {
     let before = locked(&nodes.0).nodes.clone();
     let spare = shop(&[("1.11", "1.31"), ("1.21", "1.41")]);
     let (outcome, text) = deploy(&nodes, &spare, &adopting(&["n-1", "d"]));
-    assert!(outcome.result == Some(Ok(())) && text.contains("a cluster of its own"), "{text}");
+    assert!(outcome.result == Some(Ok(())) && text.contains("a separate cluster"), "{text}");
     assert_ne!(outcome.history.cluster, original.cluster);
     assert_eq!(outcome.history.healthy().count(), 1);
 

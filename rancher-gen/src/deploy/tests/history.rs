@@ -2,9 +2,11 @@
 
 use super::identity::{address, running, shop};
 use super::{Options, Version, deploy, deploy_request, options, rollback_to, run};
+use crate::deploy::refusal::AdvisedAction;
 use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::simulation::files::image_in;
+use crate::deploy::status;
 use crate::deploy::survey::Survey;
 use crate::remote::locked;
 
@@ -34,6 +36,28 @@ fn install(nodes: &Simulation, earlier: &Earlier) -> String {
         deploy_request(nodes, &earlier.version, &rollback_to(earlier), &Earlier::options(&options()));
     assert_eq!(outcome.result, Some(Ok(())), "{text}");
     images(nodes)
+}
+
+#[test]
+fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
+    let (nodes, file) = (running(&[]), release(2));
+    deploy(&nodes, &file, &options());
+    let Survey { machines, history, .. } = survey(&nodes);
+    assert_eq!(history.summary(), "number=2 result=done version=2");
+    let earlier = Earlier::choose(&file.topology, &machines, &history, None, None, &file.templates).unwrap();
+    // This releases the locks of the survey.
+    deploy(&nodes, &file, &options());
+    let skipping = Options { skip: vec!["n-2".to_owned()], interrupt: vec!["web".to_owned()], ..options() };
+    deploy_request(&nodes, &earlier.version, &rollback_to(&earlier), &skipping);
+    assert_eq!(images(&nodes), "web:1 web:2");
+    assert_eq!(survey(&nodes).history.summary(), "number=3 result=partial rollback-to=1");
+
+    let command = "rancher-gen rollback FILE --to 1";
+    let status = status::ask(&nodes, &file.topology);
+    assert!(status.problems.iter().any(|problem| problem.ends_with(command)), "{:?}", status.problems);
+    assert_eq!(status.advice[0].action, AdvisedAction::Run(command.to_owned()));
+    assert_eq!(roll_back(&nodes, Some(1)), "web:1 web:1");
+    assert_eq!(survey(&nodes).history.summary(), "number=4 result=done version=1 rollback-to=4");
 }
 
 #[test]

@@ -36,16 +36,16 @@ fn a_broken_promise_is_repaired_or_refused() {
 
 #[test]
 fn a_server_that_cannot_save_is_not_stopped() {
-    let unsaved = "it refuses writes, because it cannot save";
-    for (problem, edit, refusal) in [
-        (unsaved, ("17.6", "17.7"), "unsaved-data --accept unsaved-data"),
-        (unsaved, ("web:1", "web:2"), ""),
-        ("it ended", ("17.6", "17.7"), ""),
+    for (unsaved, edit, refusal) in [
+        (json!(["db"]), ("17.6", "17.7"), "unsaved-data --accept unsaved-data"),
+        (json!(["db"]), ("web:1", "web:2"), ""),
+        (json!([]), ("17.6", "17.7"), ""),
     ] {
         let simulation = running(&[]);
         let nodes = Altered(&simulation, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
             if name == "d" {
-                reply["health"] = json!([["db", problem]]);
+                reply["health"] = json!([["db", "it refuses writes"]]);
+                reply["unsaved"] = unsaved.clone();
             }
         });
         let dry_run = Options { dry_run: true, ..options() };

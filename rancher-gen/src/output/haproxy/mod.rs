@@ -8,11 +8,13 @@ pub(crate) mod gates;
 mod listeners;
 mod routes;
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
+use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{ConfigFile, Haproxy, NodeId, RuleSettings};
+use rancher_topology::topology::{ConfigFile, Haproxy, ListenerRule, NodeId, RuleSettings};
 use serde::Serialize;
 
 use self::listeners::Proxy;
@@ -79,6 +81,17 @@ pub(super) fn contents(
     Ok(cx.templates.render(template, &view)?)
 }
 
+/// Returns the hosts and paths of the rules that are in maintenance on a node's proxy.
+pub(super) fn sites_in_maintenance(topology: &Topology, node: NodeId) -> BTreeSet<String> {
+    let closed = rules_on(topology, node).filter(|rule| rule.settings.is_in_maintenance);
+    closed.map(ListenerRule::condition).collect_btree()
+}
+
+fn rules_on(topology: &Topology, node: NodeId) -> impl Iterator<Item = &ListenerRule> {
+    let balancers = topology.haproxies().filter(move |(_, haproxy)| haproxy.nodes.contains(&node));
+    balancers.flat_map(|(id, _)| &topology[id].listeners).flat_map(|listener| &listener.rules)
+}
+
 /// Returns a command that succeeds while a TCP socket listens on `address`.
 ///
 /// - keepalived 2.3 disables a script below a link such as `/bin`. Only `env` is in `/usr/bin` on every system.
@@ -90,10 +103,7 @@ fn listener_check(address: Ipv4Addr) -> String {
 
 /// Returns a fixed size, so that the memory of HAProxy does not depend on the text of a header.
 fn header_room(topology: &Topology, node: NodeId) -> usize {
-    let balancers = topology.haproxies().filter(|(_, haproxy)| haproxy.nodes.contains(&node));
-    let mut rules =
-        balancers.flat_map(|(id, _)| &topology[id].listeners).flat_map(|listener| &listener.rules);
-    if rules.any(|rule| !rule.settings.response_headers.is_empty()) {
+    if rules_on(topology, node).any(|rule| !rule.settings.response_headers.is_empty()) {
         RuleSettings::MOST_HEADER_BYTES
     } else {
         0

@@ -15,7 +15,9 @@ use rancher_topology::document::{OnChange, Quorum};
 use rancher_topology::rollout::planning::KnownFaults;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::scalar::{FileMode, FileOwner, Name};
-use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, ServiceId, Topology};
+use rancher_topology::topology::{
+    EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, Topology,
+};
 
 use crate::output::{Context, RenderError, Rendering, compose, haproxy, secrets, systemd};
 use crate::quote::systemd_variable;
@@ -101,6 +103,11 @@ pub(super) fn render(
     }
     if let Some(user) = &service.user {
         set("user", user);
+    }
+    if service.files.iter().any(|file| file.path == Haproxy::CONFIG) {
+        for site in haproxy::sites_in_maintenance(topology, node) {
+            set("maintenance", &site);
+        }
     }
     // These are sets, so that another order of variables or files restarts nothing.
     let user = service.user.as_deref().unwrap_or_default();

@@ -12,12 +12,14 @@ pub(crate) struct WriteRecords {
     pub(crate) entries: Vec<RecordEntry>,
 }
 
-/// One line for `write_records` in `templates/node/actions/record.sh`.
+/// The input of one record for `write_records` in `templates/node/actions/record.sh`.
 #[derive(Debug, Clone)]
 pub(crate) enum RecordEntry {
     Cluster(ClusterRecord),
     History {
         json: String,
+        /// The facts that the node's scripts need, as `templates/node/state/cluster.sh` reads them.
+        summary: String,
     },
     /// The build that the node has to use for an image, with its name in a registry.
     Pin {
@@ -54,7 +56,7 @@ impl RecordEntry {
     fn line(&self) -> String {
         match self {
             Self::Cluster(record) => format!("cluster {}\n", encode(record)),
-            Self::History { json } => format!("history {json}\n"),
+            Self::History { json, summary } => format!("summary {summary}\nhistory {json}\n"),
             Self::Pin { image, build, digest } => {
                 format!("build {image} {build} {}\n", digest.as_deref().unwrap_or_default())
             }

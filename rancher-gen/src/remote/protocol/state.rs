@@ -43,6 +43,8 @@ pub(crate) struct NodeState {
     pub(crate) history: Option<String>,
 
     pub(crate) health: Health,
+    /// The unhealthy containers that cannot save, and so have data only in their memory.
+    pub(crate) unsaved: Vec<String>,
     /// The alerts come from the same list.
     pub(crate) problems: Vec<NodeProblem>,
     pub(crate) advice: Vec<NodeAdvice>,

@@ -1,5 +1,5 @@
 # --- the removal of containers and networks --------------------------------------------------------------------------
-# Owns it for those that no unit removes.
+# Owns it for the containers that no unit removes.
 
 # Containers that starters started run on without these, and would be open to all without the firewall.
 remove_started() {

@@ -90,7 +90,7 @@ needed() {
     if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
 }
 
-# Sets ABSENT_FILES to those that units or containers need and that only a person can put there.
+# Sets ABSENT_FILES to the files that units or containers need and that only a person can put there.
 find_absent_files() {
     local stack path name absent=()
     for stack in $NEEDED_STACKS; do

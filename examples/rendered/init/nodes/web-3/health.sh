@@ -221,7 +221,13 @@ fi
 unhealthy=0
 for container; do
     TIMED_OUT=''
-    if ! can_save "$container" || ! check "$container"; then
+    if ! can_save "$container"; then
+        echo "unhealthy: $container ($REASON)" >&2
+        # install.sh asks for another exit code, because such a server must not be stopped.
+        unhealthy=${RANCHER_GEN_UNSAVED_CODE:-1}
+        continue
+    fi
+    if ! check "$container"; then
         echo "unhealthy: $container ($REASON)" >&2
         unhealthy=1
         # install.sh asks for another exit code, because it gives a busy server more time.

@@ -17,9 +17,6 @@ use crate::deploy::report::Plan;
 use crate::deploy::step::Change;
 use crate::remote::protocol::state::{ProblemKind, TunnelPeer};
 
-/// The `cannot-save` of a product has these words in its reason.
-const CANNOT_SAVE: &str = "because it cannot save";
-
 pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
     for (_, machine) in input.survey.members() {
         for problem in &machine.state.problems {
@@ -49,7 +46,7 @@ pub(super) fn check_unsaved_data(input: PlanInput<'_>, change: &Change, plan: &m
     let machine = input.survey.of(change.node);
     for (name, problem) in machine.state.health.unhealthy() {
         let mut services = change.services.iter().chain(&change.outdated);
-        if problem.contains(CANNOT_SAVE)
+        if machine.state.unsaved.iter().any(|unsaved| unsaved == name)
             && services.any(|service| service.name == name && service.effect.stops())
         {
             let reason = format!("{name} on {} would stop, but {problem}.", machine.host.name);

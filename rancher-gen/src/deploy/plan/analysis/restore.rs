@@ -71,7 +71,8 @@ impl<'a> Restoration<'a> {
             Source::SetAside => {
                 let Some(folder) = survey.set_aside.get(name).and_then(|folders| folders.first()) else {
                     let reason = format!(
-                        "{name} has no data that a restore has set aside. Either it was removed, or version 0.1.3 ran that restore"
+                        "{name} has no data that a restore has set aside. \
+                         No restore has replaced its data yet, or that copy was removed, or version 0.1.3 ran the restore"
                     );
                     return Some(Obstacle::new(Refusal::BackupChoice, reason));
                 };

@@ -30,7 +30,7 @@ pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
             let nodes = listed(&nodes);
             let Some(version) = version else {
                 plan.notes.push(format!(
-                    "{nodes}: the version of {} is unknown, so it is not compared with those that lose data",
+                    "{nodes}: the version of {} is unknown, so it is not compared with the versions that lose data",
                     service.name
                 ));
                 continue;

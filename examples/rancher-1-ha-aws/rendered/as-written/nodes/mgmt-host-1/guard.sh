@@ -443,7 +443,7 @@ was_without_files() { file_has_line "$WITHOUT_FILES" "$1"; } # FOLDER|VOLUME
 
 folders_without_files() { print_file "$WITHOUT_FILES"; }
 
-write_folders_without_files() { if [ -n "$1" ]; then put_setting "$WITHOUT_FILES" "$1"; else remove_for_good "$WITHOUT_FILES"; fi; } # LINES
+write_folders_without_files() { put_list "$WITHOUT_FILES" "$1"; } # LINES
 
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
@@ -488,7 +488,7 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
-write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
+write_identities() { put_list "$IDENTITIES" "$1"; } # LINES
 
 # For guard.sh, which has no `change`: the folder at a path has files now, and is the data. The first record has to be right before the second changes.
 # shellcheck disable=SC2016 # awk expands it

@@ -490,8 +490,6 @@ undecided() { PROBLEM_LINES+="undecided$TAB$1$TAB$2"$'\n'; } # KIND NAME
 # In a reason, the output of other programs follows the first colon.
 service_problem() { # NAME REASON
     local reason=${2%%:*}
-    # A restart is the usual answer to a failed health check.
-    if [[ $2 == *'because it cannot save'* ]]; then reason='it cannot save, and a restart would lose its latest writes'; fi
     problem service "$1" "$1 is not healthy: ${reason%%. *}"
 }
 
@@ -608,6 +606,9 @@ put_setting() { # FILE TEXT
     read_file "$1"
     if [ "$FILE_TEXT" != "$2" ]; then write_file "$1" "$2"; fi
 }
+
+# A list without lines has no file.
+put_list() { if [ -n "$2" ]; then put_setting "$1" "$2"; else remove_for_good "$1"; fi; } # FILE LINES
 
 remove_file() { if [ -e "$1" ]; then change rm -f "$1"; fi; } # FILE
 
@@ -1262,8 +1263,15 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
     for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
+# Prints the sites that the installed proxy has in maintenance. Version 0.1.4 has them only in comments of its configuration.
+sites_in_maintenance() {
+    is_process haproxy || return 0
+    process_setting "$ETC" haproxy maintenance
+    sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u
+}
+
 # --- rendered units --------------------------------------------------------------------------------------------------
-# Owns the questions about the text of units, those of this folder and the installed ones.
+# Owns the questions about the text of the units in this folder, and of the installed units.
 
 units() { # TARGETS on standard input: the names of the units among them
     sed -n "s|^$UNITS/\([^/]*\)\$|\1|p"
@@ -2038,7 +2046,7 @@ used_networks() {
 }
 
 # --- netfilter -------------------------------------------------------------------------------------------------------
-# Owns the questions about rules that are not those of firewall.sh, and the NAT rules of stand-ins.
+# Owns the questions about rules that firewall.sh does not load, and the NAT rules of stand-ins.
 
 STAND_IN=rancher-gen-stand-in.
 
@@ -2552,7 +2560,7 @@ has_assets() { [ -e "$ASSETS" ]; }
 forget_assets() { change rm -rf "$ASSETS"; }
 
 # --- backups and restores --------------------------------------------------------------------------------------------
-# Owns the records of restores, and reads those of backup.sh.
+# Owns the records of restores, and reads the records of backup.sh.
 
 # A folder for each service. Beside the records of backup.sh, it has these files:
 #   staged      the choice that the scratch copy has
@@ -2566,12 +2574,9 @@ BACKUPS=$STATE/backups
 # A repeated restore sets the half-restored data aside too. `--undo` needs the data from before the first attempt.
 # shellcheck disable=SC2016 # awk expands it
 record_aside() { # SERVICE FOLDER PATH
-    local file=$BACKUPS/$1/aside.next folder path
-    if [ -e "$file" ]; then
-        while IFS=$TAB read -r folder path _; do
-            if [[ $folder == "$2" && ($path == - || -e $path) ]]; then return; fi
-        done <"$file"
-    fi
+    local file=$BACKUPS/$1/aside.next first
+    first=$(first_aside "$1" "$2")
+    if [[ $first == - || -e $first ]]; then return; fi
     folder=$2 filter_lines "$file" awk -F"$TAB" '$1 != ENVIRON["folder"]'
     append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
 }
@@ -2670,9 +2675,9 @@ is_known_to_be_current() { file_has_line "$COMPARISONS/$1" current; } # SERVICE
 read_last_maker() { read_file "$BACKUPS/$1/maker"; } # SERVICE
 
 record_terms() { # SERVICE TERMS
-    if file_has_line "$BACKUPS/$1/terms" "$2"; then return; fi
     local present_term=${2%% *}
     read_file "$BACKUPS/$1/terms"
+    if [ "$FILE_TEXT" = "$2" ]; then return; fi
     # With the number 0, a snapshot from before the first backup of a term is noticed too.
     if [ "${FILE_TEXT%% *}" != "$present_term" ]; then write_file "$BACKUPS/$1/maker" "${present_term%:*}:0:$NODE:$(machine_in_backups)"; fi
     write_file "$BACKUPS/$1/terms" "$2"
@@ -2820,7 +2825,8 @@ forget_left_data() { remove_file "$LEFT_DATA"; }
 RECORD=$STATE/record
 # JSON about the whole cluster, for the nodes that cannot report.
 CLUSTER_RECORD=$STATE/cluster.json
-# JSON with the versions and the deployments.
+# Its last line is JSON with the versions and the deployments. The line before it is a summary for these scripts, with words
+# NAME=VALUE: the `number`, `result` and `version` of the last deployment, and `rollback-to` while the cluster is rolled back.
 HISTORY=$STATE/history
 
 keep_record() {
@@ -2833,26 +2839,36 @@ keep_record() {
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
+# It serves only the moves of version 0.1.2, which left no other record.
 cluster_data() {
     grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$CLUSTER_RECORD" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
 }
 
-# Prints a field of the last deployment. The topologies in the history cannot match, because their quotes are escaped.
-last_deployment() { # number|result|version|is-rollback
-    local fields
+# Prints a value of the summary, and fails if there is none.
+last_deployment() { # number|result|version|rollback-to
+    local summary
+    IFS= read -r summary 2>/dev/null <"$HISTORY" || return
+    if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
+    [[ " $summary" =~ \ $1=([a-z0-9]+) ]] && echo "${BASH_REMATCH[1]}"
+}
+
+# Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
+summary_of_released_history() {
+    local fields name summary=''
     # The maps of images can have a service with the name of a field.
     fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    [[ $fields =~ \"$1\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]] && echo "${BASH_REMATCH[1]}"
+    for name in result version number; do
+        if [[ $fields =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then summary+=" $name=${BASH_REMATCH[1]}"; fi
+    done
+    if [[ $fields == *'"is-rollback":true'* && $summary == ' result=done'* ]]; then summary+=" rollback-to=${summary##*=}"; fi
+    echo "$summary"
 }
 
 # After a rollback, the operator's file can still have the release that failed.
 command_to_install_again() {
-    if [ "$(last_deployment is-rollback)/$(last_deployment result)" = true/done ]; then
-        operator_command rollback "--to $(last_deployment number)"
-    else
-        operator_command deploy
-    fi
+    local number
+    if number=$(last_deployment rollback-to); then operator_command rollback "--to $number"; else operator_command deploy; fi
 }
 
 record_is_valid() {
@@ -2869,7 +2885,7 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 has_history() { [ -e "$HISTORY" ]; }
 
-write_history() { write_private "$HISTORY" "$1"; } # JSON
+write_history() { write_private "$HISTORY" ${2:+"$2"} "$1"; } # JSON [SUMMARY]
 
 report_cluster_record() {
     local lines=() IFS=''
@@ -3165,7 +3181,7 @@ was_without_files() { file_has_line "$WITHOUT_FILES" "$1"; } # FOLDER|VOLUME
 
 folders_without_files() { print_file "$WITHOUT_FILES"; }
 
-write_folders_without_files() { if [ -n "$1" ]; then put_setting "$WITHOUT_FILES" "$1"; else remove_for_good "$WITHOUT_FILES"; fi; } # LINES
+write_folders_without_files() { put_list "$WITHOUT_FILES" "$1"; } # LINES
 
 recorded_identity() { # FOLDER|VOLUME
     local identity folder
@@ -3210,7 +3226,7 @@ has_identities() { [ -e "$IDENTITIES" ]; }
 
 identified_folders() { has_identities && cut -f2 "$IDENTITIES"; }
 
-write_identities() { if [ -n "$1" ]; then put_setting "$IDENTITIES" "$1"; else remove_for_good "$IDENTITIES"; fi; } # LINES
+write_identities() { put_list "$IDENTITIES" "$1"; } # LINES
 
 # For guard.sh, which has no `change`: the folder at a path has files now, and is the data. The first record has to be right before the second changes.
 # shellcheck disable=SC2016 # awk expands it
@@ -4391,6 +4407,8 @@ data_missing_for() { # JOB
 STEADY=5
 # The reason why the service that was checked last is not healthy.
 WHY=''
+# Set if that service refuses writes because it cannot save.
+IS_UNSAVED=''
 
 # Succeeds if a container may end. Containers that a unit supervises have the policy `no` too, and one with a health check is a server.
 is_task() { # CONTAINER POLICY, with its FACT
@@ -4453,10 +4471,10 @@ looked_well() { # CONTAINER
 }
 
 health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
-    local told code status='' pid=$$ timed_out=3
+    local told code status='' pid=$$ timed_out=3 unsaved=4
     if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out exec bash "$ETC/health.sh" "$1" 2>&1)
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out RANCHER_GEN_UNSAVED_CODE=$unsaved exec bash "$ETC/health.sh" "$1" 2>&1)
         code=$?
         case $code in
         0) IS_CHECKED=yes && return 0 ;;
@@ -4464,6 +4482,7 @@ health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
         2) ;;
         *)
             if [ "$code" = "$timed_out" ]; then IS_BUSY=yes; fi
+            if [ "$code" = "$unsaved" ]; then IS_UNSAVED=yes; fi
             # health.sh says: unhealthy: web (port 80 refuses connections)
             WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
             return 1
@@ -4504,7 +4523,7 @@ report_health() {
     if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
     find_installed_servers
     for name in $SERVERS; do
-        WHY=''
+        WHY='' IS_UNSAVED=''
         if is_rebooting; then
             WHY='its node is about to reboot'
         elif [ -n "$stopped" ] && ! is_process "$name"; then
@@ -4523,11 +4542,17 @@ report_health() {
         fi
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
-        service_problem "$name" "$WHY"
+        if [ -n "$IS_UNSAVED" ]; then report_unsaved "$name"; else service_problem "$name" "$WHY"; fi
         if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
+}
+
+# A restart is the usual answer to a failed health check, so the alert warns against it.
+report_unsaved() { # NAME
+    report_text unsaved "$1"
+    service_problem "$1" 'it cannot save, and a restart would lose its latest writes'
 }
 
 advise_on_container() { # NAME, with the WHY of its health
@@ -4670,7 +4695,7 @@ exists_here() { # SERVICE
     is_process "$1" || { can_ask_docker && docker_has container "$1"; }
 }
 
-# Sets SERVERS to those that have to run now.
+# Sets SERVERS to the services that have to run now.
 find_servers() { # NAMES in this folder
     local name
     SERVERS=''
@@ -6026,10 +6051,10 @@ check_firewall() {
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
         *' is allowed until the next deployment')
             report_row problems gap "${line%% *}" \
-                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(operator_command deploy)"
+                "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(command_to_install_again)"
             ;;
         # The installed rules are loaded, or the earlier ones. The user has seen the deployment fail.
-        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(operator_command deploy)" ;;
+        *) report_row problems gap update "a change of the firewall is unfinished. To finish it: $(command_to_install_again)" ;;
         esac
     done < <(bash "$FIREWALL" status 2>/dev/null)
     if [ -n "$fault" ]; then
@@ -6040,7 +6065,7 @@ check_firewall() {
     # No port was open, so this is no alert. But the author of a ban has to learn that it does not last.
     if [ -n "$has_bans" ]; then
         report_row problems gap bans \
-            "somebody added rules to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
+            "rules were added to the chains RANCHER-GEN*, and the guard removes such rules. They opened no port. To ban an address, run there: iptables -t mangle -I PREROUTING -s ADDRESS -j DROP"
     fi
     if repaired=$(time_of_firewall_repair); then
         past_event "$((now - repaired))" gap firewall \
@@ -6079,7 +6104,7 @@ check_maintenance() {
     local site
     while IFS= read -r site; do
         report_row problems maintenance "$site" "$site is in maintenance, so visitors get the status 503"
-    done < <(sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u)
+    done < <(sites_in_maintenance)
 }
 
 # --- memory -------------------------------------------------------------------------------------------------------------
@@ -6087,20 +6112,21 @@ check_maintenance() {
 
 MEMORY_INFO=/proc/meminfo
 LOW_MEMORY_PERCENT=10
+LIST_BY_MEMORY='systemd-cgtop -m -n 1'
 
 check_memory() {
     local percent
     percent=$(awk '$1 == "MemTotal:" { total = $2 } $1 == "MemAvailable:" { print int(100 * $2 / total) }' "$MEMORY_INFO")
     if [ "${percent:-100}" -lt "$LOW_MEMORY_PERCENT" ]; then
         broken_promise memory - "only $percent% of its memory is available. The kernel will kill services when it runs out" \
-            'To find the largest ones, run there' 'systemd-cgtop -m -n 1' looks
+            'To find the largest ones, run there' "$LIST_BY_MEMORY" looks
     fi
     check_memory_kills
 }
 
 # Docker forgets a kill when it restarts the container, so this reads the kernel's log. Linux 4.19 and later name the control group.
 check_memory_kills() {
-    local kills name group last now time cause advice
+    local kills name group last now time cause remedy
     kills=$(dmesg 2>/dev/null | sed -n 's/^\[ *\([0-9]*\).*oom-kill:constraint=\([A-Z_]*\).*task_memcg=\([^,]*\).*/\1 \2 \3/p')
     if [ -z "$kills" ]; then return; fi
     IFS=. read -r now _ </proc/uptime
@@ -6116,13 +6142,14 @@ check_memory_kills() {
         if [ -z "$last" ]; then continue; fi
         read -r time cause _ <<<"$last"
         if [ "$cause" = CONSTRAINT_MEMCG ]; then
-            cause="$name had reached its memory limit" advice='Raise its mem-limit, and run'
+            cause="$name had reached its memory limit" remedy='Raise its mem-limit, and deploy'
         else
-            cause='the node had no more memory' advice='Give the node more memory, or set mem-limit for its services and run'
+            cause='the node had no more memory' remedy='Give the node more memory, or set mem-limit for its services and deploy'
         fi
+        # A deployment helps only after an edit of the file, so the command to paste only looks.
         past_event "$((now - time))" memory "$name" \
-            "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost" \
-            "$advice" "$(operator_command deploy)" repairs
+            "the kernel killed a process of $name $(((now - time) / 60)) min ago, because $cause. Its work at that time was lost. $remedy" \
+            'To see the present use of memory, run there' "$LIST_BY_MEMORY" looks
     done
 }
 
@@ -6219,7 +6246,7 @@ check_expiry() { # NAME TIME
     fi
 }
 
-# Those of `certificate-secret`.
+# Checks the certificates from `certificate-secret`.
 check_proxy_certificates() {
     local path expiry
     for path in $(listed | grep '/haproxy/certs/.*\.pem$'); do
@@ -6231,7 +6258,7 @@ check_proxy_certificates() {
 # --- timers ----------------------------------------------------------------------------------------------------------
 # Owns the check that they run.
 
-# `check_watcher` has the timer of the alerts, and `check_job` those that a copy of data has paused.
+# `check_watcher` has the timer of the alerts, and `check_job` the timers that a copy of data has paused.
 check_timers() {
     local path timers=() states position name consequence command
     for path in "$UNITS"/rancher-gen-*.timer; do
@@ -6972,7 +6999,7 @@ remove_old_networks() {
 }
 
 # --- the removal of containers and networks --------------------------------------------------------------------------
-# Owns it for those that no unit removes.
+# Owns it for the containers that no unit removes.
 
 # Containers that starters started run on without these, and would be open to all without the firewall.
 remove_started() {
@@ -8451,7 +8478,7 @@ needed() {
     if [ -n "$HOLDER" ] && [[ -z $DRY || -z ${RESULT[pull]-} ]]; then change_lock touch "$HERE.checked"; fi
 }
 
-# Sets ABSENT_FILES to those that units or containers need and that only a person can put there.
+# Sets ABSENT_FILES to the files that units or containers need and that only a person can put there.
 find_absent_files() {
     local stack path name absent=()
     for stack in $NEEDED_STACKS; do
@@ -10790,15 +10817,16 @@ prepare_one_off() { # CONTAINER|JOB
 # --- install.sh --record ---------------------------------------------------------------------------------------------
 # Owns the lines that `rancher-gen deploy` sends.
 
-# Lines on standard input: `cluster JSON`, `history JSON`, `rerun JOB`, `forget-data FOLDER`, `build IMAGE BUILD [REGISTRY-DIGEST]`,
-# `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`, `keep-builds BUILDS` and `images NAMES`.
-# The last line can be `unlock`. A first boot sends `expect FOLDER`.
+# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `forget-data FOLDER`,
+# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
+# `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
-    local key value
+    local key value summary=''
     while read -r key value; do
         case $key in
         cluster) write_cluster_record "$value" ;;
-        history) write_history "$value" ;;
+        summary) summary=$value ;;
+        history) write_history "$value" "$summary" ;;
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;
@@ -10901,7 +10929,8 @@ inspect_all() {
     fi
 }
 
-# Prints `locked` during the steps of a deployment, the number and the result of the last `deployment`, and the lines of `problem`, `undecided` and `advise_on`.
+# Prints `locked` during the steps of a deployment, the number, the result and the `rollback-to` of the last `deployment`,
+# and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
     local number
     if ! live; then die "--problems is for the running host, without --root"; fi
@@ -10913,7 +10942,7 @@ list_problems() {
     report_acme
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
-    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)"; fi
+    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)$TAB$(last_deployment rollback-to)"; fi
     printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 

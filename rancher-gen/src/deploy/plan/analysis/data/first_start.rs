@@ -53,8 +53,8 @@ impl Data {
         let mut names = Vec::new();
         for backup in topology.all_backups() {
             let name = topology[backup.service].name.as_str();
-            let mut decided = options.leave.iter().chain(request.restored_services()).chain(&self.moving);
-            if !decided.any(|decided| decided == name) && survey.starts_anew(topology, backup) {
+            let is_moving = self.moving.iter().any(|moving| moving == name);
+            if !is_moving && !request.decides_data_of(name, options) && survey.starts_anew(topology, backup) {
                 names.push(name);
             }
         }
