@@ -73,8 +73,21 @@ find_skipped_nodes() {
             case ${RESULT_OF[$name]} in failed | unfinished) UNDECIDED["$name version -"]=yes ;; esac
             continue
         fi
+        replace_installations "$name" "$command"
         COMMAND_FOR["$name version -"]=$command EFFECT_FOR["$name version -"]=repairs
         SEEN["$name version -"]="$name has missed deployment $last. It can serve an earlier version than the other nodes. To bring it up to date: $command"
+    done
+}
+
+# A skipped node chooses between `deploy` and `rollback` by a history that is out of date. Only the file has a machine's new address.
+replace_installations() { # NODE COMMAND
+    local key advised
+    for key in "${!COMMAND_FOR[@]}"; do
+        advised=${COMMAND_FOR[$key]}
+        if [[ $key != "$1 "* || $key == "$1 machine "* || ${EFFECT_FOR[$key]} != repairs ]]; then continue; fi
+        if [[ $advised != 'rancher-gen deploy '* && $advised != 'rancher-gen rollback '* ]]; then continue; fi
+        if [[ ${SEEN[$key]-} == *"$advised" ]]; then SEEN[$key]=${SEEN[$key]%"$advised"}$2; fi
+        COMMAND_FOR[$key]=$2
     done
 }
 

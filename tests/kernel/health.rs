@@ -473,13 +473,16 @@ PATH=$PWD:$PATH
 cli() { REDISCLI_AUTH='two words' redis-cli -p 7000 "$@" 2>&1; }
 await() { for _ in {1..200}; do cli set key 1 | grep -q "$1" && return; sleep 0.1; done; }
 judge() { bash nodes/box/health.sh db 2>&1 | cut -d. -f1 | grep ^unhealthy || echo "$1: no objection"; }
+ask_as_installer() { RANCHER_GEN_PID=$$ bash nodes/box/health.sh db 2>/dev/null | grep ^saves; }
 judge silent
 (exec -a redis-server redis-check-rdb --port 7000 --requirepass 'two words' >/dev/null) &
 trap 'kill -9 $!' EXIT
 await OK; judge new
 mkdir dump.rdb; cli bgsave >/dev/null; await MISCONF; judge broken
-RANCHER_GEN_UNSAVED_CODE=4 bash nodes/box/health.sh db 2>/dev/null; echo "code $?"
+ask_as_installer
 rmdir dump.rdb; cli bgsave >/dev/null; await OK; judge repaired
+ask_as_installer
+kill -STOP $!; ask_as_installer
 "#;
     let text = topology("docker-29", &[]) + "  db: {image: 'redis:8.2.1', placement: box}";
     shellcheck(&rendered(&text).tree, &["nodes/box/health.sh"]);
@@ -495,8 +498,9 @@ rmdir dump.rdb; cli bgsave >/dev/null; await OK; judge repaired
         "silent: no objection
 new: no objection
 unhealthy: db (it refuses writes, because it cannot save
-code 4
+saves: no
 repaired: no objection
+saves: unknown
 "
     );
 }

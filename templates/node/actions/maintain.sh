@@ -53,7 +53,7 @@ restart_in_turn() { # NAMES of containers and processes
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
-            facts_of "$name" || die "the container $name does not exist. \`rancher-gen deploy\` creates it"
+            facts_of "$name" || die "the container $name does not exist. To create it: $(command_to_install_again)"
             unit=$(supervisor_of "$name")
             remember_addresses
             if [ -z "$unit" ]; then

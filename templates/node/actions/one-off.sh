@@ -58,7 +58,7 @@ find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definitio
         read -r image id <<<"$ANSWER"
     fi
     id=$(id_of_image "${id:-$image}") ||
-        die "the image $image of $1 is not on $NODE. \`rancher-gen deploy\` brings it there"
+        die "the image $image of $1 is not on $NODE. To bring it there: $(command_to_install_again)"
 }
 
 # A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.

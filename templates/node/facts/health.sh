@@ -5,8 +5,8 @@
 STEADY=5
 # The reason why the service that was checked last is not healthy.
 WHY=''
-# Set if that service refuses writes because it cannot save.
-IS_UNSAVED=''
+# `no` if that service refuses writes because it cannot save, and `unknown` if it has not answered that question in time.
+SAVES=''
 
 # Succeeds if a container may end. Containers that a unit supervises have the policy `no` too, and one with a health check is a server.
 is_task() { # CONTAINER POLICY, with its FACT
@@ -69,18 +69,18 @@ looked_well() { # CONTAINER
 }
 
 health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
-    local told code status='' pid=$$ timed_out=3 unsaved=4
+    local told code status='' pid=$$ timed_out=3
     if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out RANCHER_GEN_UNSAVED_CODE=$unsaved exec bash "$ETC/health.sh" "$1" 2>&1)
-        code=$?
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out exec bash "$ETC/health.sh" "$1" 2>&1)
+        code=$? SAVES=''
+        if has_line "$told" 'saves: no'; then SAVES=no; elif has_line "$told" 'saves: unknown'; then SAVES=unknown; fi
         case $code in
         0) IS_CHECKED=yes && return 0 ;;
         # The topology has no check for it; its image can have one.
         2) ;;
         *)
             if [ "$code" = "$timed_out" ]; then IS_BUSY=yes; fi
-            if [ "$code" = "$unsaved" ]; then IS_UNSAVED=yes; fi
             # health.sh says: unhealthy: web (port 80 refuses connections)
             WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
             return 1
@@ -121,7 +121,7 @@ report_health() {
     if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
     find_installed_servers
     for name in $SERVERS; do
-        WHY='' IS_UNSAVED=''
+        WHY='' SAVES=''
         if is_rebooting; then
             WHY='its node is about to reboot'
         elif [ -n "$stopped" ] && ! is_process "$name"; then
@@ -131,6 +131,7 @@ report_health() {
             # shellcheck disable=SC2086
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
             if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
+            if [ -n "$SAVES" ]; then report_text unsaved "$name"; fi
             if [ -z "$WHY" ]; then
                 say "healthy: $name"
                 report_item health "[\"$name\",null]"
@@ -140,17 +141,13 @@ report_health() {
         fi
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
-        if [ -n "$IS_UNSAVED" ]; then report_unsaved "$name"; else service_problem "$name" "$WHY"; fi
+        # A restart is the usual answer to a failed health check.
+        if [ "$SAVES" = no ]; then WHY='it cannot save, and a restart would lose its latest writes'; fi
+        service_problem "$name" "$WHY"
         if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
-}
-
-# A restart is the usual answer to a failed health check, so the alert warns against it.
-report_unsaved() { # NAME
-    report_text unsaved "$1"
-    service_problem "$1" 'it cannot save, and a restart would lose its latest writes'
 }
 
 advise_on_container() { # NAME, with the WHY of its health

@@ -36,14 +36,15 @@ last_deployment() { # number|result|version|rollback-to
 
 # Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
 summary_of_released_history() {
-    local deployment name summary=''
+    local deployment name
+    local -A values=()
     # The maps of images can have a service with the name of a field.
     deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    for name in result version number; do
-        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then summary+=" $name=${BASH_REMATCH[1]}"; fi
+    for name in number result version is-rollback; do
+        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then values[$name]=${BASH_REMATCH[1]}; fi
     done
-    if [[ $deployment == *'"is-rollback":true'* && $summary == ' result=done'* ]]; then summary+=" rollback-to=${summary##*=}"; fi
-    echo "$summary"
+    if [ "${values[is-rollback]-}/${values[result]-}" = true/done ]; then values[rollback-to]=${values[number]-}; fi
+    for name in "${!values[@]}"; do printf '%s=%s ' "$name" "${values[$name]}"; done
 }
 
 # After a rollback, the operator's file can still have the release that failed.

@@ -58,6 +58,8 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
 # Prints the sites that the installed proxy has in maintenance. Version 0.1.4 has them only in comments of its configuration.
 sites_in_maintenance() {
     is_process haproxy || return 0
-    process_setting "$ETC" haproxy maintenance
-    sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u
+    {
+        process_setting "$ETC" haproxy maintenance
+        sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null
+    } | sort -u
 }

@@ -115,8 +115,15 @@ fn a_broken_promise_ends_with_its_command() {
     assert_says(&hook.texts()[2], "RESOLVED. The problem was: n-2 has missed deployment");
 
     // The operator's file still has the release that the rollback has undone.
-    watchers.run(r"printf 'deployment\t6\tpartial\t3\n' >world/lines-1; pass 5");
-    assert_says(&hook.texts()[3], "Next: rancher-gen rollback FILE --to 3");
+    watchers.run(
+        r"printf 'deployment\t6\tpartial\t3\n' >world/lines-1
+        printf 'problem\tfirewall\t-\tit is gone. To load it: rancher-gen deploy FILE\n' >>world/lines-2
+        printf 'advice\tfirewall\t-\trepairs\trancher-gen deploy FILE\n' >>world/lines-2; pass 5",
+    );
+    let text = &hook.texts()[3..].join("\n");
+    assert_says(text, "To load it: rancher-gen rollback FILE --to 3");
+    assert_says(text, "Next: rancher-gen rollback FILE --to 3");
+    assert!(!text.contains("rancher-gen deploy"), "{text}");
 }
 
 #[test]

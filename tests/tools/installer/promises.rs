@@ -174,6 +174,7 @@ fn a_container_has_to_run_the_recorded_build() {
                 "8\ndone\n…rollback FILE --to 5",
             ),
             ("sed -i s/:5/:null/ $STATE/history; runs id-3", "…: rancher-gen deploy FILE"),
+            ("write_history {} 'number=9 result=partial rollback-to=5'; runs id-3", "…: rancher-gen rollback FILE --to 5"),
             (
                 "rm $ETC/guard.sh; WITH_RESULT=yes; runs id-1; echo ${RESULT_LISTS[problems]}",
                 "[\"record\"…an earlier release…",

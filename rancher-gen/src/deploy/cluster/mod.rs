@@ -163,7 +163,9 @@ impl<'t> Cluster<'t> {
             return Ok(report);
         }
         work.check(&running.topology)?;
-        self.progress.notice(&format!("note: this keeps the version that the rollback {number} has installed, which differs from the file"));
+        self.progress.notice(
+            "note: this keeps the version that the rollback has installed, which differs from the file",
+        );
         Ok(self.run(&running, &Secrets::default(), &request, options, &confirm)?.0)
     }
 

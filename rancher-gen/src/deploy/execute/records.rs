@@ -162,6 +162,11 @@ impl<'a> Records<'a> {
             common_entries.push(RecordEntry::KeepImages(self.kept_images()));
         } else if has_steps {
             self.end_deployment(DeploymentResult::Partial);
+        } else if self.request.is_rollback() {
+            // Only the skipped nodes have the release that failed. The advice at their return depends on this record.
+            self.history = self.history.started(Some(&self.version.record));
+            self.add_deployment(Some(&record.builds));
+            self.end_deployment(DeploymentResult::Partial);
         }
 
         let mut records = Vec::new();

@@ -188,23 +188,20 @@ impl History {
         self.deployments.iter().find(|deployment| deployment.number == number)
     }
 
-    /// Returns the rollback that has installed the healthy version, if one has. The file then has the release that it has undone.
-    pub(super) fn last_rollback(&self) -> Option<&Deployment> {
-        let mut healthy =
-            self.deployments.iter().filter(|deployment| deployment.result == DeploymentResult::Done);
-        // A restore keeps the images and the builds.
-        healthy.find(|deployment| deployment.restores.is_empty()).filter(|deployment| deployment.is_rollback)
-    }
-
     /// Returns the number for `rollback --to` that installs the wanted version again, if the cluster is rolled back.
-    /// A repeated rollback without a number would go back further.
+    /// The file then has the release that failed, and a rollback without a number can go back further.
     pub(super) fn rolled_back_to(&self) -> Option<u64> {
-        let is_rolling_back = self.is_unfinished && self.deployments.first()?.is_rollback;
-        if is_rolling_back {
-            // `started` has put the goal first.
-            return Some(self.versions.first()?.number);
+        // A restore keeps the images and the builds.
+        for deployment in self.deployments.iter().filter(|deployment| deployment.restores.is_empty()) {
+            match (deployment.is_rollback, deployment.result) {
+                (true, DeploymentResult::Done) => return Some(deployment.number),
+                // The first version is its goal, or else the last one that was healthy on all nodes.
+                (true, _) => return Some(self.versions.first()?.number),
+                (false, DeploymentResult::Done | DeploymentResult::Partial) => return None,
+                (false, DeploymentResult::Failed | DeploymentResult::Unfinished) => {}
+            }
         }
-        Some(self.last_rollback()?.number)
+        None
     }
 
     /// Describes the last deployment in one line, for the scripts on a node. They have no parser for JSON.
@@ -320,4 +317,27 @@ fn a_rollback_goes_to_the_version_that_was_healthy_last() {
     // A new comment or a new secret is no new version.
     assert_eq!(goal(&healthy.with(&three, true), &[&three, &three]), "1");
     assert_eq!(goal(&healthy.started(None).with(&two, false), &[&two, &two]), "1");
+}
+
+#[test]
+fn a_cluster_is_rolled_back_until_a_later_release_succeeds() {
+    use DeploymentResult::{Done, Failed, Partial};
+    let (deploy, rollback) = (false, true);
+    for (later_deployments, expected) in [
+        (vec![(deploy, Failed)], None),
+        (vec![(deploy, Failed), (rollback, Done)], Some(3)),
+        (vec![(deploy, Failed), (rollback, Partial)], Some(1)),
+        (vec![(deploy, Failed), (rollback, Failed), (deploy, Failed)], Some(1)),
+        (vec![(deploy, Failed), (rollback, Done), (deploy, Failed)], Some(3)),
+        (vec![(deploy, Failed), (rollback, Done), (deploy, Partial)], None),
+        (vec![(deploy, Failed), (rollback, Partial), (deploy, Done)], None),
+    ] {
+        let mut history = History::default();
+        history.add(Deployment { result: Done, ..Deployment::default() });
+        history = history.with(&Record::of("healthy".to_owned()), false);
+        for &(is_rollback, result) in &later_deployments {
+            history.add(Deployment { is_rollback, result, ..Deployment::default() });
+        }
+        assert_eq!(history.rolled_back_to(), expected, "{later_deployments:?}");
+    }
 }

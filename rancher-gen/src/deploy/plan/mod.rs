@@ -29,7 +29,7 @@ pub(super) struct PlanInput<'a> {
 pub(super) fn make(input: PlanInput<'_>) -> Schedule {
     let mut schedule = Schedule::default();
     schedule.plan.last_deployment = input.survey.history.deployments.first().cloned();
-    schedule.plan.last_rollback = input.survey.history.last_rollback().map(|rollback| rollback.number);
+    schedule.plan.last_rollback = input.survey.history.rolled_back_to();
     match input.request {
         Request::Deploy => commands::deploy::plan(input, &mut schedule),
         Request::Rollback(rollback) => commands::rollback::plan(input, rollback, &mut schedule),

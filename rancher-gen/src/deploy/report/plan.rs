@@ -40,7 +40,7 @@ pub struct Plan {
     #[doc(hidden)]
     #[serde(skip)]
     pub outline: Option<rollout::Plan>,
-    /// The number of the rollback that has installed the healthy version. `deploy` would undo that rollback.
+    /// The number for `rollback --to`, if the cluster is rolled back. `deploy` would undo that rollback.
     #[doc(hidden)]
     #[serde(skip)]
     pub last_rollback: Option<u64>,

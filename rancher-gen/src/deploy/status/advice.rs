@@ -76,6 +76,28 @@ pub(super) fn all(
     distinct
 }
 
+/// A node chooses between `deploy` and `rollback` by its own history, which is out of date if a deployment has skipped it.
+pub(super) fn update_skipped_nodes(machines: &mut [Machine], history: &History) {
+    let AdvisedAction::Run(installation) = unfinished::installation(history).action else { return };
+    for machine in machines.iter_mut().filter(|machine| lacks_last_deployment(machine, history)) {
+        for advice in &mut machine.state.advice {
+            let installs = ["rancher-gen deploy ", "rancher-gen rollback "]
+                .iter()
+                .any(|start| advice.command.starts_with(start));
+            // Only the file has the new address of a machine.
+            if !installs || advice.effect != AdviceEffect::Repairs || advice.kind == ProblemKind::Machine {
+                continue;
+            }
+            for problem in &mut machine.state.problems {
+                if (problem.kind, &problem.name) == (advice.kind, &advice.name) {
+                    problem.text = problem.text.replace(&advice.command, &installation);
+                }
+            }
+            advice.command.clone_from(&installation);
+        }
+    }
+}
+
 fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
     let mut ranked = Vec::new();
     for machine in machines {

@@ -143,8 +143,9 @@ impl Status {
 
 /// Asks all nodes. A machine of another cluster is a problem: its history is ignored, and its health is shown.
 pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
-    let (machines, foreign_clusters) = identify(topology, statuses(nodes, topology));
+    let (mut machines, foreign_clusters) = identify(topology, statuses(nodes, topology));
     let history = newest_history(&machines);
+    advice::update_skipped_nodes(&mut machines, &history);
     let commits = commits_by_build(&history);
     let last_deployment = history.deployments.first().cloned();
     let was_restore = last_deployment.as_ref().is_some_and(|last| !last.restores.is_empty());

@@ -31,7 +31,7 @@ pub(in crate::deploy) fn last_command(machines: &[Machine], history: &History) -
 pub(in crate::deploy) fn installation(history: &History) -> Advice {
     match history.rolled_back_to() {
         Some(number) => {
-            let purpose = "To install the version of the last rollback again";
+            let purpose = "To install the last healthy version again";
             Advice::run(purpose, AdviceEffect::Repairs, "rollback", &["--to", &number.to_string()])
         }
         None => Advice::run("To install this file", AdviceEffect::Repairs, "deploy", &[]),

@@ -1,5 +1,8 @@
 //! The recorded deployments, and the versions that rollbacks choose.
 
+use serde_json::{Value, json};
+
+use super::builds::Altered;
 use super::identity::{address, running, shop};
 use super::{Options, Version, deploy, deploy_request, options, rollback_to, run};
 use crate::deploy::refusal::AdvisedAction;
@@ -9,6 +12,7 @@ use crate::deploy::simulation::files::image_in;
 use crate::deploy::status;
 use crate::deploy::survey::Survey;
 use crate::remote::locked;
+use crate::remote::protocol::NodeRequest;
 
 fn release(number: u64) -> Version {
     shop(&[("web:1", &format!("web:{number}"))])
@@ -53,11 +57,32 @@ fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
     assert_eq!(survey(&nodes).history.summary(), "number=3 result=partial rollback-to=1");
 
     let command = "rancher-gen rollback FILE --to 1";
-    let status = status::ask(&nodes, &file.topology);
-    assert!(status.problems.iter().any(|problem| problem.ends_with(command)), "{:?}", status.problems);
+    let with_problem = Altered(&nodes, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
+        if name == "n-2" {
+            reply["problems"] = json!([["firewall", "-", "it is gone. To load it: rancher-gen deploy FILE"]]);
+            reply["advice"] = json!([["firewall", "-", "To load it", "rancher-gen deploy FILE", "repairs"]]);
+        }
+    });
+    let status = status::ask(&with_problem, &file.topology);
+    let advising = status.problems.iter().filter(|problem| problem.ends_with(command));
+    assert_eq!(advising.count(), 2, "{:?}", status.problems);
     assert_eq!(status.advice[0].action, AdvisedAction::Run(command.to_owned()));
     assert_eq!(roll_back(&nodes, Some(1)), "web:1 web:1");
     assert_eq!(survey(&nodes).history.summary(), "number=4 result=done version=1 rollback-to=4");
+}
+
+#[test]
+fn a_rollback_that_skips_all_its_work_is_recorded() {
+    let (nodes, file) = (running(&[]), release(2));
+    deploy(&nodes, &file, &options());
+    let Survey { machines, history, .. } = survey(&nodes);
+    let earlier = Earlier::choose(&file.topology, &machines, &history, None, None, &file.templates).unwrap();
+    // This releases the locks of the survey.
+    deploy(&nodes, &file, &options());
+    let skipping = Options { skip: vec!["n-1".to_owned(), "n-2".to_owned()], ..options() };
+    let (outcome, text) = deploy_request(&nodes, &earlier.version, &rollback_to(&earlier), &skipping);
+    assert!(!outcome.schedule.plan.changes_nodes(), "{text}");
+    assert_eq!(survey(&nodes).history.summary(), "number=3 result=partial rollback-to=1");
 }
 
 #[test]

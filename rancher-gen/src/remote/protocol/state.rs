@@ -43,7 +43,7 @@ pub(crate) struct NodeState {
     pub(crate) history: Option<String>,
 
     pub(crate) health: Health,
-    /// The unhealthy containers that cannot save, and so have data only in their memory.
+    /// The containers that cannot save, or that have not answered this question in time.
     pub(crate) unsaved: Vec<String>,
     /// The alerts come from the same list.
     pub(crate) problems: Vec<NodeProblem>,

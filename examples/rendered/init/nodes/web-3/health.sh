@@ -149,12 +149,23 @@ cli ping 2>&1 | grep -q MISCONF &&
 ' ;;
     *) return 0 ;;
     esac
-    arguments=$(timeout -k 1 5 docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$1" 2>/dev/null) || return 0
     # The arguments can have a password, so they stay out of the command line. Only the inner `timeout` ends the script.
-    answer=$(ARGUMENTS=$arguments timeout -k 1 5 docker exec -e ARGUMENTS "$1" timeout 3 sh -c "$script" 2>/dev/null) || return 0
+    arguments=$(timeout -k 1 5 docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$1" 2>/dev/null) &&
+        answer=$(ARGUMENTS=$arguments timeout -k 1 5 docker exec -e ARGUMENTS "$1" timeout 3 sh -c "$script" 2>/dev/null)
+    case $? in
+    0) ;;
+    # The `timeout` of BusyBox ends with the signal of its command.
+    124 | 137 | 143) tell_installer 'saves: unknown' && return 0 ;;
+    *) return 0 ;;
+    esac
+    if [ -z "$answer" ]; then return 0; fi
     REASON=$answer
-    [ -z "$answer" ]
+    tell_installer 'saves: no'
+    return 1
 }
+
+# A deployment must not stop a server whose data can be only in its memory.
+tell_installer() { if [ -n "${RANCHER_GEN_PID-}" ]; then echo "$1"; fi; } # LINE
 
 check() { # CONTAINER
     case ${1#rancher-gen-stand-in.} in
@@ -221,13 +232,7 @@ fi
 unhealthy=0
 for container; do
     TIMED_OUT=''
-    if ! can_save "$container"; then
-        echo "unhealthy: $container ($REASON)" >&2
-        # install.sh asks for another exit code, because such a server must not be stopped.
-        unhealthy=${RANCHER_GEN_UNSAVED_CODE:-1}
-        continue
-    fi
-    if ! check "$container"; then
+    if ! can_save "$container" || ! check "$container"; then
         echo "unhealthy: $container ($REASON)" >&2
         unhealthy=1
         # install.sh asks for another exit code, because it gives a busy server more time.

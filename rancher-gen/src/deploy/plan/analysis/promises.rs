@@ -41,17 +41,20 @@ pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
     check_tunnels(input, plan);
 }
 
-/// Refuses to stop a server that has data only in its memory. Any other unhealthy service may stop.
+/// Refuses to stop a server that can have data only in its memory. Any other unhealthy service may stop.
 pub(super) fn check_unsaved_data(input: PlanInput<'_>, change: &Change, plan: &mut Plan) {
     let machine = input.survey.of(change.node);
-    for (name, problem) in machine.state.health.unhealthy() {
+    for name in &machine.state.unsaved {
         let mut services = change.services.iter().chain(&change.outdated);
-        if machine.state.unsaved.iter().any(|unsaved| unsaved == name)
-            && services.any(|service| service.name == name && service.effect.stops())
-        {
-            let reason = format!("{name} on {} would stop, but {problem}.", machine.host.name);
-            refuse(input, plan, Obstacle::new(Refusal::UnsavedData, reason).advising(Advice::look_first()));
+        if !services.any(|service| service.name == *name && service.effect.stops()) {
+            continue;
         }
+        let problem = match machine.state.health.unhealthy().find(|(unhealthy, _)| unhealthy == name) {
+            Some((_, problem)) => problem,
+            None => "it has not answered in time whether it can save",
+        };
+        let reason = format!("{name} on {} would stop, but {problem}.", machine.host.name);
+        refuse(input, plan, Obstacle::new(Refusal::UnsavedData, reason).advising(Advice::look_first()));
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rancher_topology::failure::Thing;
 use rancher_topology::rollout::Reason;
-use rancher_topology::topology::{NodeId, ServiceKind, Topology};
+use rancher_topology::topology::{NodeId, ServiceKind};
 
 use super::availability;
 use super::order::{self, Order};
@@ -12,8 +12,8 @@ use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Consent, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::{Change, ServiceChange};
-use crate::deploy::survey::Machine;
 use crate::deploy::survey::risk::{Down, at_risk, refusal};
+use crate::deploy::survey::{Machine, unfinished};
 use crate::remote::service_of;
 
 pub(in crate::deploy::plan) struct Turns<'a> {
@@ -50,7 +50,7 @@ impl<'a> Turns<'a> {
             plan.obstacles.push(refusal(&[&machine.host.name], &risks, options));
         }
         if !options.accepts(Refusal::OtherBuild) {
-            plan.obstacles.extend(names.iter().find_map(|name| moved_tag(topology, machine, name)));
+            plan.obstacles.extend(names.iter().find_map(|name| moved_tag(self.input, machine, name)));
         }
         let mut balancers = topology.services.iter().filter(|service| service.kind == ServiceKind::Balancer);
         if balancers.any(|service| names.contains(&service.name.as_str())) {
@@ -83,7 +83,7 @@ impl<'a> Turns<'a> {
 
 /// Outside a deployment, Compose starts the build that a tag names.
 fn moved_tag(
-    topology: &Topology,
+    PlanInput { topology, survey, .. }: PlanInput<'_>,
     Machine { host, state, .. }: &Machine,
     container: &str,
 ) -> Option<Obstacle> {
@@ -93,8 +93,9 @@ fn moved_tag(
         return None;
     }
     let reason = format!(
-        "The tag {image} has moved on {}, so {container} can start with another build, and without its jobs.\nRun `rancher-gen deploy` first.",
+        "The tag {image} has moved on {}, so {container} can start with another build, and without its jobs.",
         host.name
     );
-    Some(Obstacle::new(Refusal::OtherBuild, reason).unless_accepted(IN_SPITE_OF_THIS))
+    let installation = unfinished::installation(&survey.history);
+    Some(Obstacle::new(Refusal::OtherBuild, reason).advising(installation).unless_accepted(IN_SPITE_OF_THIS))
 }

@@ -1266,8 +1266,10 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
 # Prints the sites that the installed proxy has in maintenance. Version 0.1.4 has them only in comments of its configuration.
 sites_in_maintenance() {
     is_process haproxy || return 0
-    process_setting "$ETC" haproxy maintenance
-    sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null | sort -u
+    {
+        process_setting "$ETC" haproxy maintenance
+        sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null
+    } | sort -u
 }
 
 # --- rendered units --------------------------------------------------------------------------------------------------
@@ -2855,14 +2857,15 @@ last_deployment() { # number|result|version|rollback-to
 
 # Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
 summary_of_released_history() {
-    local fields name summary=''
+    local deployment name
+    local -A values=()
     # The maps of images can have a service with the name of a field.
-    fields=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    for name in result version number; do
-        if [[ $fields =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then summary+=" $name=${BASH_REMATCH[1]}"; fi
+    deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
+    for name in number result version is-rollback; do
+        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then values[$name]=${BASH_REMATCH[1]}; fi
     done
-    if [[ $fields == *'"is-rollback":true'* && $summary == ' result=done'* ]]; then summary+=" rollback-to=${summary##*=}"; fi
-    echo "$summary"
+    if [ "${values[is-rollback]-}/${values[result]-}" = true/done ]; then values[rollback-to]=${values[number]-}; fi
+    for name in "${!values[@]}"; do printf '%s=%s ' "$name" "${values[$name]}"; done
 }
 
 # After a rollback, the operator's file can still have the release that failed.
@@ -4407,8 +4410,8 @@ data_missing_for() { # JOB
 STEADY=5
 # The reason why the service that was checked last is not healthy.
 WHY=''
-# Set if that service refuses writes because it cannot save.
-IS_UNSAVED=''
+# `no` if that service refuses writes because it cannot save, and `unknown` if it has not answered that question in time.
+SAVES=''
 
 # Succeeds if a container may end. Containers that a unit supervises have the policy `no` too, and one with a health check is a server.
 is_task() { # CONTAINER POLICY, with its FACT
@@ -4471,18 +4474,18 @@ looked_well() { # CONTAINER
 }
 
 health_of() { # CONTAINER: sets IS_CHECKED if it has a health check
-    local told code status='' pid=$$ timed_out=3 unsaved=4
+    local told code status='' pid=$$ timed_out=3
     if ! is_process "$1"; then pid=${FACT[pid]} status=${FACT[health]}; fi
     if [ -e "$ETC/health.sh" ]; then
-        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out RANCHER_GEN_UNSAVED_CODE=$unsaved exec bash "$ETC/health.sh" "$1" 2>&1)
-        code=$?
+        told=$(RANCHER_GEN_PID=$pid RANCHER_GEN_TIMEOUT_CODE=$timed_out exec bash "$ETC/health.sh" "$1" 2>&1)
+        code=$? SAVES=''
+        if has_line "$told" 'saves: no'; then SAVES=no; elif has_line "$told" 'saves: unknown'; then SAVES=unknown; fi
         case $code in
         0) IS_CHECKED=yes && return 0 ;;
         # The topology has no check for it; its image can have one.
         2) ;;
         *)
             if [ "$code" = "$timed_out" ]; then IS_BUSY=yes; fi
-            if [ "$code" = "$unsaved" ]; then IS_UNSAVED=yes; fi
             # health.sh says: unhealthy: web (port 80 refuses connections)
             WHY="its health check fails: $(printf '%s\n' "$told" | tail -n1 | sed 's/^unhealthy: [^ ]* (\(.*\))$/\1/' | without_secrets)"
             return 1
@@ -4523,7 +4526,7 @@ report_health() {
     if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
     find_installed_servers
     for name in $SERVERS; do
-        WHY='' IS_UNSAVED=''
+        WHY='' SAVES=''
         if is_rebooting; then
             WHY='its node is about to reboot'
         elif [ -n "$stopped" ] && ! is_process "$name"; then
@@ -4533,6 +4536,7 @@ report_health() {
             # shellcheck disable=SC2086
             until looked_well "$name" && WHY='' || [ "$pauses" = 0 ]; do pauses=$((pauses - 1)) && sleep 3 && look_at $names; done
             if [ "$ACTION" = health ] && [ -n "$HOLDER" ]; then wait_until_settled "$name"; fi
+            if [ -n "$SAVES" ]; then report_text unsaved "$name"; fi
             if [ -z "$WHY" ]; then
                 say "healthy: $name"
                 report_item health "[\"$name\",null]"
@@ -4542,17 +4546,13 @@ report_health() {
         fi
         say "not healthy: $name: $WHY"
         report_row health "$name" "$WHY"
-        if [ -n "$IS_UNSAVED" ]; then report_unsaved "$name"; else service_problem "$name" "$WHY"; fi
+        # A restart is the usual answer to a failed health check.
+        if [ "$SAVES" = no ]; then WHY='it cannot save, and a restart would lose its latest writes'; fi
+        service_problem "$name" "$WHY"
         if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
-}
-
-# A restart is the usual answer to a failed health check, so the alert warns against it.
-report_unsaved() { # NAME
-    report_text unsaved "$1"
-    service_problem "$1" 'it cannot save, and a restart would lose its latest writes'
 }
 
 advise_on_container() { # NAME, with the WHY of its health
@@ -5878,7 +5878,7 @@ check_backups() {
 check_builds() {
     local name id build version command
     if [ ! -e "$ETC/guard.sh" ]; then
-        report_row problems record - "an earlier release has installed it, so its builds are not recorded, and nothing guards its firewall and its data. To change that: $(operator_command deploy)"
+        report_row problems record - "an earlier release has installed it, so its builds are not recorded, and nothing guards its firewall and its data. To change that: $(command_to_install_again)"
     fi
     if ! has_running_builds || docker_is_stopped || ! can_ask_docker; then return; fi
     while read -r name id build; do
@@ -5886,7 +5886,7 @@ check_builds() {
         # A build can have several ids.
         read_images "${FACT[image_id]}"
         if [ "${BUILD_OF[${FACT[image_id]}]-}" = "$build" ]; then continue; fi
-        command=$(operator_command deploy)
+        command=$(command_to_install_again)
         # After a deployment that failed or skipped a node, a rollback would take all nodes back.
         if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
         broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
@@ -10520,7 +10520,7 @@ restart_in_turn() { # NAMES of containers and processes
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
-            facts_of "$name" || die "the container $name does not exist. \`rancher-gen deploy\` creates it"
+            facts_of "$name" || die "the container $name does not exist. To create it: $(command_to_install_again)"
             unit=$(supervisor_of "$name")
             remember_addresses
             if [ -z "$unit" ]; then
@@ -10733,7 +10733,7 @@ find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definitio
         read -r image id <<<"$ANSWER"
     fi
     id=$(id_of_image "${id:-$image}") ||
-        die "the image $image of $1 is not on $NODE. \`rancher-gen deploy\` brings it there"
+        die "the image $image of $1 is not on $NODE. To bring it there: $(command_to_install_again)"
 }
 
 # A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.
