@@ -285,6 +285,24 @@ fn the_notes_of_a_restore_keep_their_lines_and_an_old_restic_is_refused() {
 }
 
 #[test]
+fn a_repeated_restore_keeps_and_names_the_data_from_before_its_first_attempt() {
+    Node::new().check(
+        "set_aside() { mkdir $1; record_aside db /srv/db ~/$1; note_aside db /srv/db ~/$1; }",
+        &[
+            ("set_aside first", "…the earlier data of db is in ~/first, until you remove it…brings it back"),
+            (
+                "set_aside second",
+                "…the earlier data of db is in ~/first…since the interrupted restore is in ~/second…",
+            ),
+            (
+                "rmdir first; set_aside third",
+                "…the earlier data of db is in ~/third, until you remove it…brings it back",
+            ),
+        ],
+    );
+}
+
+#[test]
 fn only_a_repository_that_does_not_exist_counts_as_empty() {
     Node::new().check(
         r#"judge() { lacks_repository "Fatal: unable to open config file: $1" && echo empty; }"#,

@@ -210,7 +210,7 @@ pub(super) fn summary(kind: Kind, report: &Report, seconds: u64) -> String {
         (End::Unchanged, _) if report.plan.tasks.iter().any(|task| task.state == State::Planned) => {
             DRY_RUN.to_owned()
         }
-        (End::Unchanged, _) if !report.certificates.is_empty() => {
+        (End::Unchanged, _) if !report.certificates.is_empty() || report.plan.resumes_backups => {
             format!("{removed}no service has changed: {}\n", healthy(report))
         }
         (End::Unchanged, _) => format!("{removed}nothing to do: {}\n", healthy(report)),

@@ -289,7 +289,7 @@ refusals! {
     },
     UnsavedData {
         id: "unsaved-data",
-        cause: "A deployment would stop a Redis or Valkey that cannot save, or that does not answer this question in time.",
+        cause: "A deployment, a restart or a reboot would stop a Redis or Valkey that cannot save, or that does not answer this question in time.",
         acceptance: Acceptance::Planner("the keys since its last save are lost")
     },
 }

@@ -44,6 +44,10 @@ pub struct Plan {
     #[doc(hidden)]
     #[serde(skip)]
     pub last_rollback: Option<u64>,
+    /// True if a service gets backups again after a reset to a snapshot. That needs no step.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub resumes_backups: bool,
     #[serde(skip)]
     pub(in crate::deploy) changes_nodes: bool,
 }

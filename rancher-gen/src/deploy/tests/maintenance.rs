@@ -69,6 +69,7 @@ impl Nodes for Watched {
                 reply["tags"] = json!([["app:1", "new"]]);
                 reply["running-builds"] = json!([["app", "old"]]);
             }
+            "unsaved" => reply["unsaved"] = json!(["app"]),
             "off" => return Err(Problem::Unreachable(String::new())),
             _ => {}
         }
@@ -118,6 +119,9 @@ fn the_steps_and_the_refusals_follow_from_the_state() {
         ("unfinished", "reboot", "undeployed"),
         ("emptied", "restart app", "undeployed"),
         ("retagged", "reboot", "other-build --accept other-build"),
+        ("unsaved", "reboot", "unsaved-data --accept unsaved-data"),
+        ("unsaved", "restart app", "unsaved-data --accept unsaved-data"),
+        ("unsaved", "restart queue", "out, n-1 restart=queue, in"),
         ("off", "uninstall", "unreachable --skip n-2"),
         ("", "restart queue", "out, n-1 restart=queue, in"),
         ("active", "restart store", "n-3 restart=store, out, n-1 restart=store, in, n-2 restart=store"),

@@ -89,6 +89,7 @@ fn a_copy_that_retires_its_original_finds_the_later_backups() {
     let retiring = Options { retire: vec![address(21)], ..options() };
     let plan = run(&nodes, &shop(&[WITH_BACKUPS, &[("1.21", "1.22")]].concat()), &retiring).0.schedule.plan;
     assert!(plan.warnings.concat().contains("older than its backup 1-2"), "{}", text(&plan));
+    assert!(plan.resumes_backups);
 }
 
 #[test]
@@ -115,6 +116,27 @@ fn a_colleague_gets_the_whole_interrupted_command() {
             assert_ne!(advice[0].effect, AdviceEffect::Discards);
         }
     }
+}
+
+#[test]
+fn a_healthy_cluster_gets_its_interrupted_deployment_with_the_secrets() {
+    // These simulated nodes report no jobs.
+    let without_job = [("  migrate:", "  # migrate:"), (", after: migrate", "")];
+    let (simulation, version) = (Simulation::default(), shop(&without_job));
+    let secrets_files = vec!["live.env".into(), "/dev/fd/63".into()];
+    deploy(&simulation, &version, &Options { secrets_files, ..options() });
+    let nodes = Altered(&simulation, |_: &str, _: &dyn NodeRequest, reply: &mut Value| {
+        let mut history: Value = serde_json::from_str(reply["history"].as_str().unwrap()).unwrap();
+        history["is_unfinished"] = json!(true);
+        history["deployments"][0]["result"] = json!("unfinished");
+        reply["history"] = json!(history.to_string());
+    });
+    let status = status::ask(&nodes, &version.topology);
+    assert!(status.is_healthy(), "{status:#?}");
+    assert_eq!(
+        status.advice[0].to_string(),
+        "To finish the last deployment: rancher-gen deploy FILE --secrets live.env --secrets SECRETS"
+    );
 }
 
 #[test]

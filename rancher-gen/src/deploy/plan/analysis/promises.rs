@@ -14,7 +14,7 @@ use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Advice, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
-use crate::deploy::step::Change;
+use crate::deploy::step::ServiceChange;
 use crate::remote::protocol::state::{ProblemKind, TunnelPeer};
 
 pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
@@ -42,11 +42,15 @@ pub(super) fn check(input: PlanInput<'_>, plan: &mut Plan) {
 }
 
 /// Refuses to stop a server that can have data only in its memory. Any other unhealthy service may stop.
-pub(super) fn check_unsaved_data(input: PlanInput<'_>, change: &Change, plan: &mut Plan) {
-    let machine = input.survey.of(change.node);
+pub(super) fn check_unsaved_data(
+    input: PlanInput<'_>,
+    node: NodeId,
+    services: &[ServiceChange],
+    plan: &mut Plan,
+) {
+    let machine = input.survey.of(node);
     for name in &machine.state.unsaved {
-        let mut services = change.services.iter().chain(&change.outdated);
-        if !services.any(|service| service.name == *name && service.effect.stops()) {
+        if !services.iter().any(|service| service.name == *name && service.effect.stops()) {
             continue;
         }
         let problem = match machine.state.health.unhealthy().find(|(unhealthy, _)| unhealthy == name) {

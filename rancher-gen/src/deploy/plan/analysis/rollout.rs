@@ -57,7 +57,8 @@ impl<'a> Rollout<'a> {
         // The order depends on the services that stop, so the changes are complete before it.
         let mut changes = changes::all(input, &schedule.builds);
         for change in changes.values() {
-            promises::check_unsaved_data(input, change, &mut schedule.plan);
+            let services = [&change.services[..], &change.outdated].concat();
+            promises::check_unsaved_data(input, change.node, &services, &mut schedule.plan);
         }
         if let Some(cluster) = &kubernetes {
             cluster.complete_changes(&mut changes);

@@ -6,8 +6,8 @@ use rancher_topology::failure::Thing;
 use rancher_topology::rollout::Reason;
 use rancher_topology::topology::{NodeId, ServiceKind};
 
-use super::availability;
 use super::order::{self, Order};
+use super::{availability, promises};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Consent, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
@@ -49,6 +49,7 @@ impl<'a> Turns<'a> {
         if !risks.is_empty() {
             plan.obstacles.push(refusal(&[&machine.host.name], &risks, options));
         }
+        promises::check_unsaved_data(self.input, node, services, plan);
         if !options.accepts(Refusal::OtherBuild) {
             plan.obstacles.extend(names.iter().find_map(|name| moved_tag(self.input, machine, name)));
         }
