@@ -91,24 +91,7 @@ pub(super) fn render(
     let mut set = |key: &str, value: &str| {
         let _ = writeln!(settings, "{key}\t{value}");
     };
-    set("unit", &process.unit);
-    for package in &process.packages {
-        set("package", package);
-    }
-    if let Some(faults) = KnownFaults::of(topology, id) {
-        set("version-of", &format!("{}\t{}", faults.program(), faults.package().unwrap_or("-")));
-    }
-    for data in stored_data(topology, id) {
-        set("data", data);
-    }
-    if let Some(user) = &service.user {
-        set("user", user);
-    }
-    if service.files.iter().any(|file| file.path == Haproxy::CONFIG) {
-        for site in haproxy::sites_in_maintenance(topology, node) {
-            set("maintenance", &site);
-        }
-    }
+    set_facts(topology, instance, process, &mut set);
     // These are sets, so that another order of variables or files restarts nothing.
     let user = service.user.as_deref().unwrap_or_default();
     let mut definition = BTreeSet::from([format!("{} {user} {}", process.unit, service.command.join("\0"))]);
@@ -189,6 +172,30 @@ pub(super) fn render(
         set(key, &digest(parts.as_bytes()));
     }
     out.file(&format!("{folder}/settings"), settings, Mode::Plain)
+}
+
+/// Sets the keys that describe a process to the checks of `install.sh`.
+fn set_facts(topology: &Topology, instance: InstanceId, process: &Process, set: &mut impl FnMut(&str, &str)) {
+    let (id, node) = (topology[instance].service, topology[instance].node);
+    let service = &topology[id];
+    set("unit", &process.unit);
+    for package in &process.packages {
+        set("package", package);
+    }
+    if let Some(faults) = KnownFaults::of(topology, id) {
+        set("version-of", &format!("{}\t{}", faults.program(), faults.package().unwrap_or("-")));
+    }
+    for data in stored_data(topology, id) {
+        set("data", data);
+    }
+    if let Some(user) = &service.user {
+        set("user", user);
+    }
+    if service.files.iter().any(|file| file.path == Haproxy::CONFIG) {
+        for site in haproxy::sites_in_maintenance(topology, node) {
+            set("maintenance", &site);
+        }
+    }
 }
 
 /// Returns the service of an instance, and all that start before it on its node.
