@@ -37,14 +37,14 @@ last_deployment() { # number|result|version|rollback-to
 # Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
 summary_of_released_history() {
     local deployment name
-    local -A values=()
+    local -A value_of=()
     # The maps of images can have a service with the name of a field.
     deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
     for name in number result version is-rollback; do
-        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then values[$name]=${BASH_REMATCH[1]}; fi
+        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then value_of[$name]=${BASH_REMATCH[1]}; fi
     done
-    if [ "${values[is-rollback]-}/${values[result]-}" = true/done ]; then values[rollback-to]=${values[number]-}; fi
-    for name in "${!values[@]}"; do printf '%s=%s ' "$name" "${values[$name]}"; done
+    if [ "${value_of[is-rollback]-}/${value_of[result]-}" = true/done ]; then value_of[rollback-to]=${value_of[number]-}; fi
+    for name in "${!value_of[@]}"; do printf '%s=%s ' "$name" "${value_of[$name]}"; done
 }
 
 # After a rollback, the operator's file can still have the release that failed.
