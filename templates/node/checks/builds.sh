@@ -12,9 +12,8 @@ check_builds() {
         # A build can have several ids.
         read_images "${FACT[image_id]}"
         if [ "${BUILD_OF[${FACT[image_id]}]-}" = "$build" ]; then continue; fi
-        command=$(command_to_install_again)
         # After a deployment that failed or skipped a node, a rollback would take all nodes back.
-        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
+        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); else command=$(command_to_install_again); fi
         broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
             'To bring the nodes to one known version' "$command" repairs
     done < <(running_builds)

@@ -78,4 +78,4 @@ has_running_builds() { [ -e "$RUNNING_BUILDS" ]; }
 
 running_builds() { print_file "$RUNNING_BUILDS"; }
 
-write_running_builds() { if [ -n "$1" ]; then put_setting "$RUNNING_BUILDS" "$1"; else forget_running_builds; fi; } # LINES
+write_running_builds() { put_list "$RUNNING_BUILDS" "$1"; } # LINES

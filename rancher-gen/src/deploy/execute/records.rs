@@ -52,7 +52,7 @@ impl<'a> Records<'a> {
         let mut history = survey.history.clone();
         history.cluster.get_or_insert_with(random_id);
         // The new serial also brings these terms to the nodes of a deployment without steps.
-        for service in survey.backups.keys().filter(|service| !survey.later_backups(service).is_empty()) {
+        for service in survey.services_with_later_backups() {
             history.backup_terms.insert(service.clone(), survey.backup_terms(service));
             history.serial = survey.unused_term();
         }

@@ -74,6 +74,11 @@ impl Survey {
             })
     }
 
+    /// Returns the services whose storage has backups that are later than their data.
+    pub(in crate::deploy) fn services_with_later_backups(&self) -> impl Iterator<Item = &String> {
+        self.backups.keys().filter(|service| !self.later_backups(service).is_empty())
+    }
+
     /// Before the first record, the backups of a service name no cluster.
     fn recorded_terms(&self, service: &str) -> Terms {
         if let Some(terms) = self.history.backup_terms.get(service) {

@@ -42,8 +42,8 @@ fn install(nodes: &Simulation, earlier: &Earlier) -> String {
     images(nodes)
 }
 
-#[test]
-fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
+/// Returns the nodes, the release that they run, and the goal of a rollback.
+fn after_second_release() -> (Simulation, Version, Earlier) {
     let (nodes, file) = (running(&[]), release(2));
     deploy(&nodes, &file, &options());
     let Survey { machines, history, .. } = survey(&nodes);
@@ -51,6 +51,12 @@ fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
     let earlier = Earlier::choose(&file.topology, &machines, &history, None, None, &file.templates).unwrap();
     // This releases the locks of the survey.
     deploy(&nodes, &file, &options());
+    (nodes, file, earlier)
+}
+
+#[test]
+fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
+    let (nodes, file, earlier) = after_second_release();
     let skipping = Options { skip: vec!["n-2".to_owned()], interrupt: vec!["web".to_owned()], ..options() };
     deploy_request(&nodes, &earlier.version, &rollback_to(&earlier), &skipping);
     assert_eq!(images(&nodes), "web:1 web:2");
@@ -73,12 +79,7 @@ fn a_node_that_a_rollback_has_skipped_gets_the_same_version_from_the_advice() {
 
 #[test]
 fn a_rollback_that_skips_all_its_work_is_recorded() {
-    let (nodes, file) = (running(&[]), release(2));
-    deploy(&nodes, &file, &options());
-    let Survey { machines, history, .. } = survey(&nodes);
-    let earlier = Earlier::choose(&file.topology, &machines, &history, None, None, &file.templates).unwrap();
-    // This releases the locks of the survey.
-    deploy(&nodes, &file, &options());
+    let (nodes, _, earlier) = after_second_release();
     let skipping = Options { skip: vec!["n-1".to_owned(), "n-2".to_owned()], ..options() };
     let (outcome, text) = deploy_request(&nodes, &earlier.version, &rollback_to(&earlier), &skipping);
     assert!(!outcome.schedule.plan.changes_nodes(), "{text}");

@@ -39,8 +39,7 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     plan.notes.extend(backups::first_backups(input));
     plan.warnings.extend(backups::abandoned_backups(input));
     plan.warnings.extend(backups::later_backups(input));
-    plan.resumes_backups =
-        input.survey.backups.keys().any(|name| !input.survey.later_backups(name).is_empty());
+    plan.resumes_backups = input.survey.services_with_later_backups().next().is_some();
     plan.warnings.extend(copies::warning(input.topology, input.survey));
     plan.notes.extend(dump_notes);
     plan.notes.extend(stand_in_notes);

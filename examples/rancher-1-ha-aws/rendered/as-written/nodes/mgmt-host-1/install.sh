@@ -2771,7 +2771,7 @@ has_running_builds() { [ -e "$RUNNING_BUILDS" ]; }
 
 running_builds() { print_file "$RUNNING_BUILDS"; }
 
-write_running_builds() { if [ -n "$1" ]; then put_setting "$RUNNING_BUILDS" "$1"; else forget_running_builds; fi; } # LINES
+write_running_builds() { put_list "$RUNNING_BUILDS" "$1"; } # LINES
 
 # --- installed certificates ------------------------------------------------------------------------------------------
 # Owns their folder.
@@ -5886,9 +5886,8 @@ check_builds() {
         # A build can have several ids.
         read_images "${FACT[image_id]}"
         if [ "${BUILD_OF[${FACT[image_id]}]-}" = "$build" ]; then continue; fi
-        command=$(command_to_install_again)
         # After a deployment that failed or skipped a node, a rollback would take all nodes back.
-        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); fi
+        if version=$(last_deployment version); then command=$(operator_command rollback "--to $version"); else command=$(command_to_install_again); fi
         broken_promise version "$name" "$name runs another build of ${FACT[image]} than the deployed ${build:0:12}. Its clients get a version that no deployment has checked" \
             'To bring the nodes to one known version' "$command" repairs
     done < <(running_builds)
