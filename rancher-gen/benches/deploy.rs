@@ -1,5 +1,5 @@
-//! Times `deploy` beside a loop of `ssh` with `docker compose up --wait`, on three machines of the test lab. It needs root,
-//! and `tests/install labs`.
+//! Times `deploy` and `rollback` beside a loop of `ssh` with `docker compose up --wait`, on machines of the test lab. It needs root,
+//! and `tests/install labs`. Numbers among its arguments choose the sizes of the cluster, and `ROUNDS` sets the repetitions.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::print_stdout, missing_docs)]
 #![allow(clippy::case_sensitive_file_extension_comparisons)]
@@ -12,91 +12,136 @@ mod support {
     pub mod cost;
     pub mod examples;
     pub mod netns;
+    pub mod site;
     pub mod tools;
     pub mod tree;
     pub mod wait;
 }
 
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
-use support::cluster::{Cluster, People, on_machines};
+use support::cluster::System;
 use support::cost::Cost;
+use support::site::Site;
 use support::tools::{feed, run};
 
-const MACHINES: [(&str, &str); 3] =
-    [("n-1", "10.50.1.11/24"), ("n-2", "10.50.1.12/24"), ("n-3", "10.50.1.13/24")];
-
-/// A web server that starts and stops at once, with a health check every second.
-const TOPOLOGY: &str = "
-name: bench
-network: {name: rack, cidr: 10.50.0.0/16, subnets: {lan: {cidr: 10.50.1.0/24}}}
-endpoints: {operator: {addresses: 10.50.1.70, traffic-to: ['n:22', web]}}
-nodes: {n: {count: 3, first-address: 10.50.1.11, os: debian-12, engine: docker-20.10.24, interfaces: eth0}}
-services:
-  web:
-    image: lab/web:TAG
-    command: [/busybox, httpd, -f]
-    stop-signal: SIGKILL
-    publish: ['8080:80']
+/// The keys of the service without a proxy. It has the health check of the loop.
+const PUBLISHED: &str = "publish: ['8080:80']
     health: {probe: {command: [/busybox, wget, -qO-, 'http://127.0.0.1/']}, interval: 1s}
 ";
 
-/// The same for the loop.
+/// The same server for the loop.
 const COMPOSE: &str = "
 services:
   web:
     image: lab/web:${TAG}
-    command: [/busybox, httpd, -f]
     stop_signal: SIGKILL
     ports: ['8081:80']
     healthcheck: {test: [CMD, /busybox, wget, -qO-, 'http://127.0.0.1/'], interval: 1s}
 ";
 
-const ROUNDS: usize = 7;
+/// The seconds for which a new version runs before it gets a request.
+const OBSERVATION: f64 = 5.0;
 
 fn main() {
-    let cluster = Cluster::new(&People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" }, &MACHINES);
-    let prepare = format!(
-        "cat >/root/compose.yaml && mkdir /tmp/image && cd /tmp/image && cp {}/bin/busybox . && for tag in $(seq 0 $(({ROUNDS} + 1))); do \
-         echo $tag >index.html && tar --mtime=@1 --sort=name -c . | docker import - lab/web:$tag; done",
-        on_machines("docker")
-    );
-    for (node, _) in MACHINES {
-        feed(&mut cluster.machines[node].command(&prepare), COMPOSE);
+    let rounds = std::env::var("ROUNDS").map_or(7, |text| text.parse().unwrap());
+    let mut sizes: Vec<usize> = std::env::args().filter_map(|word| word.parse().ok()).collect();
+    if sizes.is_empty() {
+        sizes = vec![1, 3, 12];
     }
-    let with_loop = |tag: usize| {
-        for (_, address) in MACHINES {
-            let (address, up) =
-                (address.trim_end_matches("/24"), format!("TAG={tag} docker compose up --wait"));
-            run(cluster
-                .operator
-                .command("ssh")
-                .args(["-F", "ssh_config", address, &up])
-                .current_dir(cluster.desk()));
+    println!("| nodes | change | the loop | ours | ratio |\n| ---: | --- | ---: | ---: | ---: |");
+    let mut costs = Vec::new();
+    for nodes in sizes {
+        let site = Site::new(System::Debian12, nodes, &format!("slow $(seq 0 {})", 2 * rounds + 1));
+        for machine in site.cluster.machines.values() {
+            feed(&mut machine.command("cat >/root/compose.yaml"), COMPOSE);
         }
+        with_loop(&site, 0);
+        if nodes > 1 {
+            costs.push((nodes, without_proxy(&site, rounds)));
+        }
+        behind_proxy(&site, rounds);
+    }
+    for (nodes, Cost { processes, docker_calls, sent_kilobytes }) in costs {
+        println!(
+            "\nA new tag on {nodes} nodes: {processes} processes, {docker_calls} calls of `docker`, {sent_kilobytes} kB sent"
+        );
+    }
+}
+
+fn without_proxy(site: &Site, rounds: usize) -> Cost {
+    let deploy = |tag: usize| {
+        let file = site.file(&tag.to_string()).replace("'n:22'", "['n:22', web]");
+        site.cluster.deploy(&[file.split_once("domain:").unwrap().0, PUBLISHED].concat(), "");
     };
-    let with_deploy = |tag: usize| drop(cluster.deploy(&TOPOLOGY.replace("TAG", &tag.to_string()), ""));
-    let tools: [&dyn Fn(usize); 2] = [&with_loop, &with_deploy];
-    // For a new tag and for the same one, the times of each tool. The first round installs.
-    let mut times: [[Vec<f64>; 2]; 2] = Default::default();
-    for tag in 0..=ROUNDS {
-        for (tool, seconds) in times.iter_mut().flat_map(|case| tools.iter().zip(case)) {
-            let start = Instant::now();
-            tool(tag);
-            seconds.extend((tag > 0).then(|| start.elapsed().as_secs_f64()));
+    deploy(0);
+    let [mut new_tag, mut no_change] = [Times::default(), Times::default()];
+    for tag in 1..=rounds {
+        for times in [&mut new_tag, &mut no_change] {
+            times.add(with_loop(site, tag), seconds_of(|| deploy(tag)));
         }
     }
-    println!("| change | the loop | `deploy` | ratio |\n| --- | ---: | ---: | ---: |");
-    for (name, case) in ["a new tag", "none"].into_iter().zip(times) {
-        let [peer, deploy] = case.map(|mut seconds| {
-            seconds.sort_by(f64::total_cmp);
-            seconds[ROUNDS / 2]
-        });
-        println!("| {name} | {peer:.1} s | {deploy:.1} s | {:.2} |", deploy / peer);
-    }
+    new_tag.print(site, "a new tag without a proxy");
+    no_change.print(site, "none");
     // Tracing slows the machines down, so this has a round of its own. The nodes have never run this tag.
-    let Cost { processes, docker_calls, sent_kilobytes } = Cost::of(&cluster, || with_deploy(ROUNDS + 1));
-    println!(
-        "\nA new tag: {processes} processes, {docker_calls} calls of `docker`, {sent_kilobytes} kB sent"
-    );
+    Cost::of(&site.cluster, || deploy(rounds + 1))
+}
+
+fn behind_proxy(site: &Site, rounds: usize) {
+    let deploy = |version: &str| drop(site.cluster.deploy(&site.file(version), "--interrupt web"));
+    deploy("0");
+    let [mut release, mut rollback, mut slow_boot] = [(); 3].map(|()| Times::default());
+    for tag in rounds + 2..=2 * rounds + 1 {
+        let visitors = site.visitors("GET", 2, &site.addresses);
+        let peer = with_loop(site, tag);
+        release.add(peer, seconds_of(|| deploy(&tag.to_string())) - OBSERVATION);
+        let start = SystemTime::now();
+        site.cluster.ends_with(0, "rollback --yes");
+        let visits = visitors.finish();
+        assert_eq!(visits.answers, ["0", &tag.to_string()]);
+        rollback.add(peer, visits.last_change.duration_since(start).unwrap().as_secs_f64());
+    }
+    slow_boot.add(with_loop(site, 0), seconds_of(|| deploy("slow")) - 10.0);
+    release.print(site, "a release of a site, less 5 s of observation");
+    slow_boot.print(site, "one release that boots in 10 s, less these");
+    rollback.print(site, "a rollback, until all requests get the earlier version");
+}
+
+/// Returns the seconds of the loop.
+fn with_loop(site: &Site, tag: usize) -> f64 {
+    let up = format!("TAG={tag} docker compose up --wait");
+    seconds_of(|| {
+        for address in &site.addresses {
+            let mut ssh = site.cluster.operator.command("ssh");
+            run(ssh.args(["-F", "ssh_config", address, &up]).current_dir(site.cluster.desk()));
+        }
+    })
+}
+
+fn seconds_of(work: impl FnOnce()) -> f64 {
+    let start = Instant::now();
+    work();
+    start.elapsed().as_secs_f64()
+}
+
+/// The seconds of each round.
+#[derive(Default)]
+struct Times {
+    peer: Vec<f64>,
+    ours: Vec<f64>,
+}
+
+impl Times {
+    fn add(&mut self, peer: f64, ours: f64) {
+        self.peer.push(peer);
+        self.ours.push(ours);
+    }
+
+    fn print(self, site: &Site, change: &str) {
+        let [peer, ours] = [self.peer, self.ours].map(|mut seconds| {
+            seconds.sort_by(f64::total_cmp);
+            seconds[seconds.len() / 2]
+        });
+        println!("| {} | {change} | {peer:.1} s | {ours:.1} s | {:.2} |", site.addresses.len(), ours / peer);
+    }
 }

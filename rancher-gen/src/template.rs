@@ -253,6 +253,12 @@ impl Templates {
         all
     }
 
+    /// True if the user has overridden a template, and the copy lacks some text.
+    pub(crate) fn is_overridden_without(&self, name: &str, text: &str) -> bool {
+        self.user_files.contains_key(name)
+            && self.environment.get_template(name).is_ok_and(|template| !template.source().contains(text))
+    }
+
     /// Renders a fragment for another template of the same format, which prints it without quoting it again.
     ///
     /// # Errors

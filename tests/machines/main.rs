@@ -17,6 +17,7 @@ mod support {
     pub mod netns;
     pub mod packets;
     pub mod registry;
+    pub mod site;
     pub mod terraform;
     pub mod terraform_state;
     pub mod tools;
@@ -64,6 +65,7 @@ mod shop;
 mod shop_example;
 mod simulated;
 mod source;
+mod switches;
 mod trial;
 mod volumes;
 mod without_ansible;

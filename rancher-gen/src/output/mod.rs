@@ -24,6 +24,7 @@ pub(crate) mod jobs;
 pub mod map;
 pub mod probe;
 pub mod rancher;
+pub(crate) mod second_ports;
 mod secrets;
 pub mod ssh;
 pub mod systemd;

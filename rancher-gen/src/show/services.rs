@@ -118,6 +118,8 @@ fn published_ports(service: &Service, own: &mut Fields) {
             }
         }),
     );
+    let reason = Origin::Assumed("the proxies reach its new version there during a release");
+    own.maybe("second-port", service.second_port.map(|second| from(reason, number(&second.port))));
 }
 
 fn container_options(service: &Service, own: &mut Fields) {

@@ -150,7 +150,13 @@ pub fn containers_with_exits(
         }
         found.extend(options::differences(topology, node, service, own));
         let Some(published) = &own.published else { continue };
-        let expected = service.publish.iter().flat_map(|publish| {
+        let entries = match service.second_port {
+            Some(second) if second.alternates && published.iter().any(|live| live.host == second.port) => {
+                vec![second.publish()]
+            }
+            _ => service.publish.clone(),
+        };
+        let expected = entries.iter().flat_map(|publish| {
             let ports = publish.host.first()..=publish.host.last();
             ports.filter_map(|host| {
                 let address = publish.address.filter(|address| !address.is_unspecified());

@@ -105,7 +105,7 @@ pub(crate) fn services_at(
                 }
             }
         }
-        for publish in &service.publish {
+        for publish in service.publish_with_second_port() {
             let host = Ports { protocol: publish.protocol, range: publish.host };
             let Some(range) = shared(host, ports) else { continue };
             if publish.is_on_loopback() || !open_here() {

@@ -120,7 +120,8 @@ impl FlowGraph {
                 });
             }
             for group in &listener.target_groups {
-                for socket in group.forward.sockets() {
+                let second_port = topology.second_port_behind(group).map(|second| tcp(second.port));
+                for socket in group.forward.sockets().chain(second_port) {
                     self.towards_targets(
                         topology,
                         id,

@@ -86,6 +86,11 @@ pub enum Expected {
 /// Returns whether the server of a flow listens on its port only at times.
 fn is_transient(topology: &Topology, flow: &Flow) -> bool {
     let FlowEndpoint::Service(id) = flow.server else { return false };
+    if let (Some(second), Route::Published(range)) = (topology[id].second_port, &flow.route)
+        && range.contains(second.port)
+    {
+        return true;
+    }
     let mut ports = product::named_or_recognised(topology, id).into_iter().flat_map(|own| &own.ports);
     ports.any(|port| port.transient && port.ports() == Some(flow.ports))
 }

@@ -198,7 +198,7 @@ impl Reach<'_> {
     /// Returns a refusal if `ports` are the published host ports of a listener of the service.
     fn host_port_asked(&self, service: ServiceId, ports: Ports) -> Option<Refusal> {
         let topology = self.topology;
-        let published = topology[topology.namespace_service(service)].publish.iter();
+        let published = topology[topology.namespace_service(service)].publish_with_second_port();
         let inside = published.filter(|own| own.protocol == ports.protocol).find_map(|own| {
             let first = own.container_port_of(ports.range.first())?;
             let last = own.container_port_of(ports.range.last())?;
@@ -265,7 +265,8 @@ impl Reach<'_> {
         if topology[owner].network == ServiceNetwork::Host {
             ways.extend(self.to_port_of(question, node, ports, &Behind::Host(name)));
         } else {
-            let published = topology[owner].publish.iter().filter(|_| !topology.is_isolated(owner));
+            let published =
+                topology[owner].publish_with_second_port().filter(|_| !topology.is_isolated(owner));
             for publish in published.filter(|own| own.protocol == ports.protocol) {
                 let bounds =
                     (publish.host_port_of(ports.range.first()), publish.host_port_of(ports.range.last()));

@@ -56,7 +56,7 @@ pub fn needs_deploy(topology: &Topology) -> Option<String> {
         if service.runs_once() {
             return Some(format!("the job {name} has to run"));
         }
-        if service.starts_first() {
+        if service.starts_first() && !service.may_also_stop_first() {
             return Some(format!("the new version of {name} has to start first"));
         }
         service.update_delay.map(|_| format!("the `update-delay` of {name} has to pass"))

@@ -229,7 +229,7 @@ pub fn stages<K: Clone + Default>(
 }
 
 /// Takes the `held` services out of a change, and returns the later change for them if there are any.
-fn hold_back<K: Clone + Default>(change: &mut Change<K>, held: Vec<String>) -> Option<Change<K>> {
+pub fn hold_back<K: Clone + Default>(change: &mut Change<K>, held: Vec<String>) -> Option<Change<K>> {
     if held.is_empty() {
         return None;
     }

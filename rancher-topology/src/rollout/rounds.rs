@@ -48,11 +48,10 @@ impl<K: Clone + Default> Change<K> {
             let (id, name) = (topology[instance].service, topology.container_name(instance));
             let has_servers =
                 has_rounds(topology, node) || self.changing_servers(topology, id, &name).is_empty();
-            let changes = self
-                .services
-                .iter_mut()
-                .filter(|one| has_servers && is_replaced(one))
-                .chain(&mut self.outdated);
+            // A restart keeps its container, so a stand-in would only add a start.
+            let restarts = if topology[id].may_also_stop_first() { &mut [] } else { &mut self.outdated[..] };
+            let changes =
+                self.services.iter_mut().filter(|one| has_servers && is_replaced(one)).chain(restarts);
             for one in changes.filter(|one| one.name == name.as_str()) {
                 one.starts_first = can_have_one(&name);
             }

@@ -37,7 +37,7 @@ pub fn volumes_that_stop_first(service: &Service) -> Vec<&str> {
     written_volumes(service).map(|(source, _)| source).collect()
 }
 
-/// Returns whether a load balancer opens a connection to a service for each request.
+/// Returns whether a load balancer leads the requests of its open connections to the stand-in too.
 fn follows(topology: &Topology, id: LoadBalancerId, service: &Service) -> bool {
     let mut groups = topology[id].target_groups().filter(|own| is_switched(service, own)).peekable();
     topology[id].haproxy.is_some()

@@ -40,6 +40,7 @@ mod rancher;
 pub(crate) mod references;
 mod resolve;
 mod rule_settings;
+mod second_port;
 mod services;
 mod stop_first;
 mod target_group;
@@ -86,6 +87,7 @@ pub use references::Segment;
 pub(crate) use resolve::{PUBLIC_TRAFFIC, secret, ssh_entry};
 pub use resolve::{Resolution, resolve};
 pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
+pub use second_port::SecondPort;
 pub use services::{
     Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,
     ServiceNetwork, StartedBy, Starter, Traffic, TrafficTarget, TunnelEnd, TunnelMode,

@@ -78,6 +78,8 @@ pub struct Service {
     pub update: Option<Known<Update>>,
     /// Why `update` is `stop-first`, if that is its default.
     pub(crate) stop_first_reason: Option<super::StopFirstReason>,
+    /// The host port for the new version of a site that starts first.
+    pub second_port: Option<super::SecondPort>,
     /// The time between the start of one instance and the stop of the next one during a deployment.
     pub update_delay: Option<Duration>,
     /// The entries of `publish` that follow from `domain` or from a client's `traffic-to`, with the location of that key.
@@ -134,6 +136,13 @@ impl Service {
     #[must_use]
     pub fn starts_first(&self) -> bool {
         self.update.as_deref() == Some(&Update::StartFirst)
+    }
+
+    /// Returns whether the service starts first only to save time: its replicas could also stop one after another.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn may_also_stop_first(&self) -> bool {
+        self.placement.len() > 1 && self.update.as_ref().is_some_and(Known::is_assumed)
     }
 
     /// The number of instances that must be up for the service to work.

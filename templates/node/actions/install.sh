@@ -8,10 +8,14 @@ install_all() {
     local firewall='' names before
     # Jobs come first, because a service must not get its new version before its job has succeeded.
     run_due_jobs
+    # The proxies have left these containers a moment ago. Their last requests end during the next steps.
+    close_replaced_containers
     # Whatever can refuse comes before the first change of a file or a service.
     prepare
     hold_waiting
     refuse_wrong_data
+    # A version that fails with its first clients is never installed.
+    confirm_stand_ins
     announce_installation
     # Nothing else changes before somebody has seen that the new rules let them in.
     if stops_for_confirmation; then return 0; fi

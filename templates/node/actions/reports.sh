@@ -60,6 +60,8 @@ inspect_all() {
     report_reboot_need
     report_acme
     report_state
+    report_second_ports
+    report_memory_for_stand_ins
     report_empty_data
     report_tunnel
     report_versions

@@ -31,6 +31,7 @@ uninstall_all() {
     for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done
     if live && has_engine; then
         end_stand_ins
+        forget_site_ports
         remove_one_offs
         remove_started
         remove_network

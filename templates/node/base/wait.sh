@@ -14,3 +14,9 @@ waiting_for() { # SUBJECT REMEDY|'' COMMAND...
     } 9> >(exec 4>&- 5>&- 8>&- && read -rt "${SILENCE:-3}" || [ "$?" -le 128 ] || { announce_wait "$1" "$2" && read -r; })
     return "$outcome"
 }
+
+# Like `sleep`, without a process for each call. Nobody writes to the pipe.
+pause() { # SECONDS
+    if [ -z "${SILENT_PIPE-}" ]; then exec {SILENT_PIPE}<> <(:); fi
+    read -rt "$1" -u "$SILENT_PIPE" || true
+}

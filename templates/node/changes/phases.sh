@@ -95,6 +95,8 @@ provide_for_services() {
 
 change_services() {
     if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
+    settle_successors
+    leave_former_second_ports
     # shellcheck disable=SC2086
     if [ -z "$DRY" ]; then
         correct_listed_states $names

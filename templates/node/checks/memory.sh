@@ -43,3 +43,12 @@ check_memory_kills() {
             'To see the present use of memory, run there' "$LIST_BY_MEMORY" looks
     done
 }
+
+report_memory_for_stand_ins() {
+    local name
+    for name in $INSTALLED_CONTAINERS; do
+        [[ -e $HERE/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
+        if facts_of "$name" && find_used_memory "${FACT[pid]}"; then report_item used-memory "[\"$name\",$KIBIBYTES]"; fi
+    done
+    if [ -d "$HERE/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
+}

@@ -54,23 +54,42 @@ find_running() { # IMAGE BUILD
 }
 
 # Sets IMAGE_ID. A build can have several ids, and Compose compares ids, so that of a container comes first.
+# A stand-in has the id behind our own tag.
 find_pinned() { # IMAGE BUILD
-    find_running "$1" "$2" || { find_image "$1" && [ "${BUILD_OF[$IMAGE_ID]}" = "$2" ]; } || find_build "$2"
+    local name
+    if find_running "$1" "$2"; then return 0; fi
+    find_repository "$1"
+    for name in "$1" "$REPOSITORY_NAME:rancher-gen-$2"; do
+        if find_image "$name" && [ "${BUILD_OF[$IMAGE_ID]}" = "$2" ]; then return 0; fi
+    done
+    find_build "$2"
 }
 
 runs_other_build() { facts_of "$1" && [ "${BUILD_OF[${FACT[image_id]:-none}]-}" != "$2" ]; } # CONTAINER BUILD
 
-# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
-next_image_of() { # CONTAINER
-    local row stack name image build
+# Sets IMAGE_NAME. Fails if the container does not run in this mode.
+find_image_name() { # CONTAINER
+    local row stack name
     for row in "${CONTAINERS[@]}"; do # never empty
-        read -r stack name image <<<"$row"
-        if [ "$name" != "$1" ] || ! has_line "$NEEDED_STACKS" "$stack"; then continue; fi
-        # The tag can still name the running build.
-        build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
-        if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
-        id_of_image "$image"
-        return
+        read -r stack name IMAGE_NAME <<<"$row"
+        if [ "$name" = "$1" ] && has_line "$NEEDED_STACKS" "$stack"; then return 0; fi
     done
     return 1
+}
+
+# Sets PINNED_TAG to our name for the build that a container is about to get. Its own tag can still name the running build.
+find_pinned_tag() { # CONTAINER
+    local row name image build
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r _ name image build _ <<<"$row"
+        if [ "$name" = "$1" ]; then find_repository "$image" && PINNED_TAG=$REPOSITORY_NAME:rancher-gen-$build && return; fi
+    done
+    return 1
+}
+
+# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
+next_image_of() { # CONTAINER
+    find_image_name "$1" || return
+    if find_pinned_tag "$1"; then id_of_image "$PINNED_TAG"; else id_of_image "$IMAGE_NAME"; fi
 }

@@ -7,7 +7,7 @@ DRAINED=/run/rancher-gen-drained
 drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
 
 count_sessions() { # ADDRESS
-    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
+    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } { sub(/:second$/, "", $2) } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
 }
 
 # Prints the process id of HAProxy if it has drained targets.

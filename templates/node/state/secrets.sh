@@ -79,3 +79,10 @@ remove_secret_files() {
 }
 
 provide_filled_files() { [ -n "$FILLED_FILES" ] || FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; }
+
+# The files with secrets that the unit of compose.yaml has written.
+SECRETS_OF_CONTAINERS=$STATE/secrets/person
+
+find_encoded_secrets() { ENCODED_SECRETS=$SECRETS_OF_CONTAINERS/encoded.env; }
+
+has_secret_file() { [ -f "$SECRETS_OF_CONTAINERS/$1" ] && [ "$(digest "$SECRETS_OF_CONTAINERS/$1")" = "$(digest "$2")" ]; } # NAME, a FILE with its contents

@@ -1,7 +1,21 @@
 # --- stand-ins -------------------------------------------------------------------------------------------------------
 # Owns their folders.
 
-# A folder for each container that has a stand-in, from before its start until after its removal.
+# A folder for each container that has a stand-in, from before its start until after its removal. Its `settings` have these keys:
+#
+#   drain, stop      the seconds for open requests, and for the end of the container
+#   port             a host port, the container's port, and perhaps an address
+#   second           the second host port of a site
+#   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
+#   aliases          is set if the container has further names in its networks
+#
+# A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
+#
+#   ports            the host port of the regular container, and its own
+#   holder           the deployment that has started it
+#   stays            it can become the regular container, with the restart policy in this file
+#   serves           it can get clients. The file has the id of its process, and every kind of stand-in gets it
+#   alone            the port of the regular container was closed
 STAND_INS=$STATE/stand-ins
 
 find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
@@ -12,9 +26,32 @@ find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
     done
 }
 
-stand_in_setting() { sed -n "s/^$2 //p" "$STAND_INS/$1/settings" 2>/dev/null; } # CONTAINER KEY
+find_stand_in_setting() { # CONTAINER KEY: sets SETTING to its values, and fails if it has none
+    local key value
+    SETTING=''
+    [ -e "$STAND_INS/$1/settings" ] || return 1
+    while read -r key value; do
+        if [ "$key" = "$2" ]; then SETTING+=${SETTING:+$'\n'}$value; fi
+    done <"$STAND_INS/$1/settings"
+    [ -n "$SETTING" ]
+}
 
-folder_of_stand_in() { echo "$STAND_INS/$1"; } # CONTAINER
+stand_in_setting() { find_stand_in_setting "$@" && echo "$SETTING"; } # CONTAINER KEY
+
+# Only a stand-in that can stay matters after a power loss.
+save_stand_in_marks() { change sync "$STAND_INS/$1"/{settings,ports,stays,} "$STAND_INS" "$STATE" || cannot_write "$STAND_INS/$1/stays"; } # CONTAINER
+
+mark_stand_in() { change create_file 077 "$STAND_INS/$1/$2" "${3-}" || cannot_write "$STAND_INS/$1/$2"; } # CONTAINER MARK [TEXT]
+
+unmark_stand_in() { remove_file "$STAND_INS/$1/$2"; } # CONTAINER MARK
+
+stand_in_has() { [ -e "$STAND_INS/$1/$2" ] && read_file "$STAND_INS/$1/$2"; } # CONTAINER MARK: sets FILE_TEXT
+
+find_stand_in_ports() { stand_in_has "$1" ports && read -r OLD_PORT NEW_PORT <<<"$FILE_TEXT" && [ -n "$NEW_PORT" ]; } # CONTAINER
+
+is_own_stand_in() { stand_in_has "$1" holder && [ "$FILE_TEXT" = "$HOLDER" ]; } # CONTAINER
+
+find_stand_in_folder() { STAND_IN_FOLDER=$STAND_INS/$1; } # CONTAINER
 
 has_stand_in() { [ -e "$STAND_INS/$1" ]; } # CONTAINER
 
@@ -24,13 +61,10 @@ forget_stand_in() { # CONTAINER
 }
 
 copy_stand_in_files() { # CONTAINER
-    local folder=$STAND_INS/$1 mode owner path image build
+    local folder=$STAND_INS/$1 mode owner path
     mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
     printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
     while IFS=$TAB read -r mode owner path; do
         install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
     done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
-    # The tag stays with the running build, because a reboot would follow it.
-    read -r _ _ image build _ < <(pinned_containers | awk -v name="$1" '$2 == name') || return 0
-    replace_image "$folder/compose.yaml" "$(repository_of "$image"):rancher-gen-$build"
 }

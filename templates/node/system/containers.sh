@@ -90,7 +90,24 @@ container_log() { docker logs --tail 12 "$1" 2>&1; } # CONTAINER
 
 run_in_container() { timeout -k 1 "$1" docker exec "${@:2}"; } # SECONDS CONTAINER COMMAND...
 
-wait_for_end_of() { docker wait "$1"; } # CONTAINER
+process_runs() { [ -e "/proc/$1" ]; } # PID
+
+# Sets KIBIBYTES to the memory of a container without caches. If the kernel does not count that, its first process stands for it.
+find_used_memory() { # PID
+    local controllers group key value
+    while IFS=: read -r _ controllers group; do
+        [[ $controllers =~ ^(memory)?$ && -e /sys/fs/cgroup/$controllers$group/memory.stat ]] || continue
+        while read -r key value; do
+            if [[ $key == anon || $key == total_rss ]]; then KIBIBYTES=$((value / 1024)) && return; fi
+        done <"/sys/fs/cgroup/$controllers$group/memory.stat"
+    done 2>/dev/null <"/proc/$1/cgroup"
+    find_kibibytes RssAnon "/proc/$1/status"
+}
+
+find_kibibytes() { # KEY FILE in /proc: sets KIBIBYTES
+    read_file "$2"
+    [[ $FILE_TEXT =~ $1:[[:space:]]*([0-9]+) ]] && KIBIBYTES=${BASH_REMATCH[1]}
+}
 
 # Docker asks at intervals, the first time after the first interval. This asks at once, and prints the output.
 run_check_of_image() { # CONTAINER

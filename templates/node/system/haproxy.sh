@@ -6,15 +6,45 @@
 HAPROXY_CONFIG=/etc/haproxy/haproxy.cfg
 
 # Prints BACKEND/SERVER and the address of each target, then `in` if it gets new clients, and else `out`.
+# The server for the second port of a site counts as a part of the first one.
 haproxy_targets() {
-    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 { print $2 "/" $4, $5, ($6 == 2 && $7 == 0 ? "in" : "out") }'
+    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 {
+            sub(/:second$/, "", $4); target = $2 "/" $4 " " $5
+            if (!(target in state)) { order[++count] = target; state[target] = "out" }
+            if ($6 == 2 && $7 == 0) state[target] = "in"
+        }
+        END { for (i = 1; i <= count; i++) print order[i], state[order[i]] }'
+}
+
+# Anticipates the next health checks, which also undo it if it is wrong. The old port can be `-`.
+# Returns 1 if HAProxy does not answer, and 2 if it has a server for an old port and none for the new one.
+switch_servers() { # ADDRESS:OLD-PORT:NEW-PORT of each target
+    local servers switch address old new backend server host state port up down
+    servers=$(ask_haproxy 'show servers state') || return 1
+    for switch; do
+        IFS=: read -r address old new <<<"$switch"
+        up='' down=''
+        while read -r _ backend _ server host _ state _ _ _ _ _ _ _ _ _ _ _ port _; do
+            server="set server $backend/$server"
+            if [ "$host:$port" = "$address:$new" ]; then up+="$server health up;"; fi
+            if [ "$host:$port" != "$address:$old" ]; then continue; fi
+            # The way through `maint` closes the idle connections. It would also end a drain.
+            if [ "$state" = 0 ]; then down+="$server state maint;$server state ready;"; fi
+            down+="$server health down;"
+        done <<<"$servers"
+        if [[ -n $down && -z $up ]]; then return 2; fi
+        if [ -n "$up" ]; then up+=$down && ask_haproxy "${up%;}" >/dev/null || return 1; fi
+    done
 }
 
 set_target() { # BACKEND/SERVER drain|ready
     local answer state=$2
     # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
     if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
-    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
+    answer=$(change ask_haproxy "set server $1 state $state;set server $1:second state $state") || return
+    # Most targets have no second server.
+    answer=${answer/No such server./}
+    [ -z "${answer//$'\n'/}" ]
 }
 
 is_sticky() { # BACKEND

@@ -80,6 +80,8 @@ entry_of() { # ID: the word that names a container in `takes-over`
     echo "${PROJECT_OF[$1]:-${NAME_OF[$1]%.taken-over}}"
 }
 
+publishes_port() { [[ " ${THEIR_PORTS[*]-} " =~ \ $1${US}tcp${US}[^\ ]*$US$2\  ]]; } # ID PORT
+
 container_with_port() { # PROTOCOL PORT: prints the id of the running container that publishes it
     local row id protocol ports
     for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do

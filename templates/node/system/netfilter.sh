@@ -1,5 +1,5 @@
 # --- netfilter -------------------------------------------------------------------------------------------------------
-# Owns the questions about rules that firewall.sh does not load, and the NAT rules of stand-ins.
+# Owns the questions about rules that firewall.sh does not load, and the rules of stand-ins.
 
 STAND_IN=rancher-gen-stand-in.
 
@@ -10,9 +10,34 @@ switch_rules() { # CONTAINER/[ID]
     grep -F -- "$STAND_IN$1" <<<"$rules"
 }
 
+remove_switch_of_other_ports() { # CONTAINER/ PORT that stays
+    switch_rules "$1" | grep -vF -- " --dport $2 " | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
+}
+
 remove_switch() { # CONTAINER/[ID]
     switch_rules "$1" | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
     ! switch_rules "$1" >/dev/null
+}
+
+# The rule comes before Docker's translation, and leaves open connections alone.
+port_rule() { # -A|-C|-D CHAIN PORT
+    iptables -w -t mangle "$1" "$2" -p tcp --syn --dport "$3" -m addrtype --dst-type LOCAL -m comment --comment "${STAND_IN}closed" -j DROP
+}
+
+# A refusal would use up the retries of a proxy at once. Without an answer, it tries another server after a second.
+close_port() { # PORT
+    local chain
+    for chain in PREROUTING OUTPUT; do port_rule -C "$chain" "$1" 2>/dev/null || port_rule -A "$chain" "$1" || return; done
+}
+
+open_ports() { # PORTS
+    local port chain rules rule
+    rules=$(iptables -w -t mangle -S) || return
+    while read -r _ chain rule; do
+        for port; do
+            if [[ $rule == *" --dport $port "*"${STAND_IN}closed"* ]]; then port_rule -D "$chain" "$port" || return; fi
+        done
+    done <<<"$rules"
 }
 
 ufw_blocks() {

@@ -38,3 +38,6 @@ has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
     done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
     return 1
 }
+
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+accepts_connections() { timeout 5 bash -c ': 3<>"/dev/tcp/$1/$2"' - "$1" "$2" 2>/dev/null; } # ADDRESS PORT

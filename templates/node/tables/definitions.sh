@@ -103,6 +103,9 @@ search_compose_file() { # KIND COMPOSE-FILE
 # Only for the copy of a file with one container, which is never installed.
 replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
 
+# The same for the port of a stand-in, which Docker would choose otherwise.
+replace_host_port() { sed -i "s|\"127.0.0.1::|\"$2:|" "$1"; } # COMPOSE-FILE PORT
+
 # Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
 remove_mount() { # COMPOSE-FILE SOURCE
     local text

@@ -52,7 +52,7 @@ pub(super) fn operate_with(
         pull,
         rollback_on_failure,
         retire: Vec::new(),
-        at_once: 1,
+        at_once: None,
         mode,
         open_firewalls,
         common,

@@ -63,9 +63,10 @@ pub(in crate::cli) struct Args {
     /// If a step fails, restore the earlier images, files and firewalls. The exit code is still 1
     #[arg(long)]
     pub(super) rollback_on_failure: bool,
-    /// Install this many nodes at the same time, for example to start a new quorum on them
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=64))]
-    pub(super) at_once: u8,
+    /// Install this many nodes at the same time, for example to start a new quorum on them. Default: one node first,
+    /// then batches that keep two thirds of each service
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=64))]
+    pub(super) at_once: Option<u8>,
     /// Choose the mode of nodes that have two
     #[arg(long, value_parser = ["managed", "static"])]
     pub(super) mode: Option<String>,
@@ -138,7 +139,7 @@ impl Args {
         let mut options = self.common.options();
         (options.moves, options.leave, options.pull) =
             (self.moves.clone(), self.leave.clone(), self.pull.clone());
-        (options.mode, options.at_once) = (self.mode.clone(), self.at_once.into());
+        (options.mode, options.at_once) = (self.mode.clone(), self.at_once.unwrap_or_default().into());
         if !self.upgrade.is_empty() {
             (options.restore, options.source) = (self.upgrade.clone(), Source::LastDump);
         }

@@ -66,6 +66,14 @@ pub(in crate::deploy) struct Haproxies<'a> {
     drained: Mutex<BTreeSet<Ipv4Addr>>,
 }
 
+/// The nodes of a batch that are behind one proxy.
+struct Share<'h> {
+    proxy: Proxy,
+    targets: Vec<Ipv4Addr>,
+    /// The output of the proxy is shown as the progress of this node.
+    first: &'h Host,
+}
+
 /// The wait for the health checks of a target that returns.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wait {
@@ -92,27 +100,50 @@ impl<'a> Haproxies<'a> {
         Some(Self { nodes, topology, survey, options, progress, drained: Mutex::new(drained.collect()) })
     }
 
-    fn drain_on(&self, proxy: Proxy, target: &Host) -> Result<(), String> {
-        let request = DrainTarget { target: target.address, seconds: proxy.drain_seconds };
-        self.ask(proxy, &request, target).map(drop)
+    /// Returns one share of these nodes for each proxy, so that a batch needs no more requests than a single node.
+    fn shares<'h>(&self, hosts: &[&'h Host]) -> Vec<Share<'h>> {
+        let mut shares: Vec<Share<'h>> = Vec::new();
+        for &host in hosts {
+            for proxy in proxies_in_front_of(self.topology, self.survey, host.address) {
+                if let Some(share) = shares.iter_mut().find(|share| share.proxy.node == proxy.node) {
+                    share.proxy.drain_seconds = share.proxy.drain_seconds.max(proxy.drain_seconds);
+                    share.targets.push(host.address);
+                } else {
+                    shares.push(Share { proxy, targets: vec![host.address], first: host });
+                }
+            }
+        }
+        shares
     }
 
-    /// Returns a node that is out. The result has the listeners whose check it should pass, and does not.
-    fn undrain(&self, target: &Host, wait: Wait) -> Result<BTreeSet<String>, String> {
-        if !locked(&self.drained).remove(&target.address) {
-            return Ok(BTreeSet::new());
-        }
-        let proxies = proxies_in_front_of(self.topology, self.survey, target.address);
+    fn drain_on(&self, share: &Share<'_>) -> Result<(), String> {
+        let request = DrainTarget { targets: share.targets.clone(), seconds: share.proxy.drain_seconds };
+        self.ask(share, &request).map(drop)
+    }
+
+    /// Returns the nodes that are out. It fails if one should pass a check, and does not.
+    fn undrain(&self, hosts: &[&Host], wait: Wait) -> Result<(), String> {
+        let mut hosts = hosts.to_vec();
+        hosts.retain(|host| locked(&self.drained).remove(&host.address));
         let mut failing_listeners = BTreeSet::new();
-        for result in on_all(&proxies, |proxy| self.undrain_on(*proxy, target, wait)) {
+        for result in on_all(&self.shares(&hosts), |share| self.undrain_on(share, wait)) {
             failing_listeners.extend(result?);
         }
-        Ok(failing_listeners)
+        if failing_listeners.is_empty() {
+            return Ok(());
+        }
+        let names: Vec<&str> = hosts.iter().map(|host| host.name.as_str()).collect();
+        Err(format!(
+            "{} no longer passes the health check of {}.\n\
+             `journalctl -u haproxy` on the load balancer's nodes shows why",
+            names.join(" or "),
+            Vec::from_iter(failing_listeners).join(", ")
+        ))
     }
 
-    fn undrain_on(&self, proxy: Proxy, target: &Host, mut wait: Wait) -> Result<Vec<String>, String> {
+    fn undrain_on(&self, share: &Share<'_>, mut wait: Wait) -> Result<Vec<String>, String> {
         // A node whose own files change can still have the earlier ports and health checks.
-        if wait == Wait::UntilHealthy && !self.survey.of(proxy.node).pending.reloads.is_empty() {
+        if wait == Wait::UntilHealthy && !self.survey.of(share.proxy.node).pending.reloads.is_empty() {
             wait = Wait::Briefly;
         }
         let seconds = match wait {
@@ -120,7 +151,7 @@ impl<'a> Haproxies<'a> {
             Wait::Briefly => SHORT_RETURN_TIME,
             Wait::UntilHealthy => RETURN_TIME,
         };
-        let returned = self.ask(proxy, &ReturnTarget { target: target.address, seconds }, target)?;
+        let returned = self.ask(share, &ReturnTarget { targets: share.targets.clone(), seconds })?;
         Ok(if wait == Wait::UntilHealthy { returned.failing_listeners } else { Vec::new() })
     }
 
@@ -141,40 +172,28 @@ impl<'a> Haproxies<'a> {
         can_be_passive || self.options.interrupt.iter().any(|name| name == service.name.as_str())
     }
 
-    /// Asks a proxy, and shows its output as the progress of the target.
-    fn ask<R: NodeRequest>(&self, proxy: Proxy, request: &R, target: &Host) -> Result<R::Reply, String> {
-        let host = &self.survey.of(proxy.node).host;
-        self.progress.ask(self.nodes, host, request, &target.name).map_err(|problem| problem.of(&host.name))
+    fn ask<R: NodeRequest>(&self, share: &Share<'_>, request: &R) -> Result<R::Reply, String> {
+        let host = &self.survey.of(share.proxy.node).host;
+        self.progress
+            .ask(self.nodes, host, request, &share.first.name)
+            .map_err(|problem| problem.of(&host.name))
     }
 }
 
 impl Balancer for Haproxies<'_> {
-    fn leave(&self, host: &Host) -> Result<(), String> {
-        locked(&self.drained).insert(host.address);
-        let proxies = proxies_in_front_of(self.topology, self.survey, host.address);
-        on_all(&proxies, |proxy| self.drain_on(*proxy, host)).into_iter().collect()
+    fn leave(&self, hosts: &[&Host]) -> Result<(), String> {
+        locked(&self.drained).extend(hosts.iter().map(|host| host.address));
+        on_all(&self.shares(hosts), |share| self.drain_on(share)).into_iter().collect()
     }
 
     fn enter(&self, hosts: &[&Host]) -> Result<(), String> {
-        for host in hosts {
-            let wait = if self.has_to_pass(host) { Wait::UntilHealthy } else { Wait::Briefly };
-            let failing_listeners: Vec<String> = self.undrain(host, wait)?.into_iter().collect();
-            if !failing_listeners.is_empty() {
-                return Err(format!(
-                    "{} no longer passes the health check of {}.\n\
-                     `journalctl -u haproxy` on the load balancer's nodes shows why",
-                    host.name,
-                    failing_listeners.join(", ")
-                ));
-            }
-        }
-        Ok(())
+        let (passing, others): (Vec<&Host>, Vec<&Host>) =
+            hosts.iter().partition(|host| self.has_to_pass(host));
+        self.undrain(&others, Wait::Briefly)?;
+        self.undrain(&passing, Wait::UntilHealthy)
     }
 
     fn restore(&self, hosts: &[&Host]) -> Result<(), String> {
-        for host in hosts {
-            self.undrain(host, Wait::Never)?;
-        }
-        Ok(())
+        self.undrain(hosts, Wait::Never)
     }
 }

@@ -2,14 +2,14 @@
 
 mod haproxy;
 
-use crate::remote::{AwsBalancers, Host, MustPass};
+use crate::remote::{AwsBalancers, Host, MustPass, on_all};
 
 pub(super) use haproxy::{Haproxies, proxies_in_front_of};
 
 /// The load balancers of one kind. Each call ignores the nodes that are in none of them.
 pub(super) trait Balancer: Sync {
-    /// Stops new requests to a node, and waits until it has answered the others.
-    fn leave(&self, host: &Host) -> Result<(), String>;
+    /// Stops new requests to these nodes, and waits until they have answered the others.
+    fn leave(&self, hosts: &[&Host]) -> Result<(), String>;
 
     /// Puts these nodes back if they are out, and waits until all of them get requests.
     fn enter(&self, hosts: &[&Host]) -> Result<(), String>;
@@ -49,8 +49,8 @@ impl Balancers {
 }
 
 impl Balancer for AwsBalancers {
-    fn leave(&self, host: &Host) -> Result<(), String> {
-        self.deregister(host)
+    fn leave(&self, hosts: &[&Host]) -> Result<(), String> {
+        on_all(hosts, |host| self.deregister(host)).into_iter().collect()
     }
 
     fn enter(&self, hosts: &[&Host]) -> Result<(), String> {

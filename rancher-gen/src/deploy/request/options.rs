@@ -42,7 +42,7 @@ pub struct Options {
     pub accept: Vec<String>,
     /// The services whose tags are fetched again from their registries. With `build`, the base images are.
     pub pull: Vec<String>,
-    /// The number of nodes that are installed at the same time. 0 counts as 1.
+    /// The number of nodes that are installed at the same time. With 0, the planner chooses batches that keep the services available.
     pub at_once: usize,
     /// `managed` or `static`, for nodes that have both modes.
     pub mode: Option<String>,
@@ -111,7 +111,7 @@ impl Options {
         if let Some(mode) = &self.mode {
             words.extend(["--mode".to_owned(), mode.clone()]);
         }
-        if self.at_once > 1 {
+        if self.at_once > 0 {
             words.extend(["--at-once".to_owned(), self.at_once.to_string()]);
         }
         if brings_secrets {

@@ -12,7 +12,8 @@ use super::files::{below, definitions, image_in, image_of_job, rows};
 use super::node::{Container, Node};
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{
-    AddGates, ConfirmFirewall, Install, Installed, Next, RemoveGates, RestartOutdated, Uninstall,
+    AddGates, BesideStep, ConfirmFirewall, Install, Installed, Next, OpenedPorts, RemoveGates,
+    RestartOutdated, RunBeside, Uninstall,
 };
 use crate::remote::protocol::jobs::RunNewJob;
 use crate::remote::protocol::lock::Unlock;
@@ -131,6 +132,9 @@ impl Cluster {
         if let Some(install) = request.downcast::<Install>() {
             return Ok(encode(&self.install(host, install)?));
         }
+        if let Some(beside) = request.downcast() {
+            return Ok(encode(&self.run_beside(host, beside)?));
+        }
         if request.is::<ConfirmFirewall>() {
             return Ok(encode(&self.install_services(host)?));
         }
@@ -150,6 +154,24 @@ impl Cluster {
             self.uninstall(host);
         }
         Ok(encode(&Done {}))
+    }
+
+    /// A stand-in leaves no state here. The installation then replaces the container.
+    fn run_beside(&mut self, host: &Host, request: &RunBeside) -> Result<OpenedPorts, Problem> {
+        let mut opened = OpenedPorts::default();
+        for (name, definition) in definitions(&self.node(host).wanted_files()) {
+            if !request.containers.contains(&name) {
+                continue;
+            }
+            let image = image_in(&definition);
+            if request.steps.contains(&BesideStep::Start) && self.broken_images.contains(&image) {
+                return Err(Problem::failed(format!("{name} is not healthy: its image {image} is broken")));
+            }
+            if request.steps.contains(&BesideStep::Serve) {
+                opened.switches.push(format!("{}:OLD:NEW", host.address));
+            }
+        }
+        Ok(opened)
     }
 
     fn install(&mut self, host: &Host, install: &Install) -> Result<Installed, Problem> {

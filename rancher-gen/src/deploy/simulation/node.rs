@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::files::{Files, below, definitions, image_in, rows};
+use crate::output::second_ports;
 use crate::remote::protocol::changes::{ComposeFile, InstalledPath, PendingChanges};
 use crate::remote::protocol::encode;
 use crate::remote::protocol::failure::Problem;
@@ -96,7 +97,10 @@ impl Node {
 
     /// Returns the files of the new folder that the containers and the firewall depend on.
     pub(super) fn wanted_files(&self) -> Files {
-        ["compose", "files/", "iptables/"].iter().flat_map(|prefix| below(&self.new, prefix)).collect()
+        ["compose", "files/", "iptables/", second_ports::FOLDER]
+            .iter()
+            .flat_map(|prefix| below(&self.new, prefix))
+            .collect()
     }
 
     pub(super) fn state(&self) -> NodeState {
@@ -140,6 +144,7 @@ impl Node {
             firewall: self.has_new_rules(),
             interrupted: self.is_unfinished,
             outdated: self.outdated(),
+            second_ports: second_ports::in_folder(wanted.keys().map(String::as_str)),
             ..PendingChanges::default()
         };
         for (path, text) in &wanted {

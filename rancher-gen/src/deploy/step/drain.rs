@@ -3,7 +3,7 @@
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
-use super::{Errors, ServiceChange, StepContext, StepEffect};
+use super::{Errors, ServiceChange, StepContext, StepEffect, at_once};
 use crate::deploy::balancers::proxies_in_front_of;
 use crate::deploy::report::Task;
 use crate::deploy::survey::Survey;
@@ -44,9 +44,11 @@ impl Drain {
         node: NodeId,
         changes: &[ServiceChange],
     ) -> Self {
-        // The only replica keeps its clients through a stand-in. With several, the others can take them anyway.
+        // A stand-in keeps the clients. But without a second port, the other replicas are the safer way.
         let stops_serving = changes.iter().any(|change| {
-            change.effect.stops() && (!change.starts_first || has_replicas(topology, &change.name))
+            let has_own_port = survey.alternating_port(topology, node, &change.name).is_some();
+            let is_served = change.starts_first && (has_own_port || !has_replicas(topology, &change.name));
+            change.effect.stops() && !is_served
         });
         Self { stops_serving, ..Self::of_machine(topology, survey, &survey.of(node).host) }
     }
@@ -69,24 +71,20 @@ impl Drain {
         self.server.and(Some(StepEffect::EvictsPods))
     }
 
-    /// The load balancers come first, so that no client arrives while the pods stop.
     pub(super) fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
-        context.task(number, ACTION, &self.host.name, || {
-            // Each kind of load balancer is asked, because Terraform can have registered a node that the file does not.
-            if self.stops_serving {
-                // AWS knows nothing of the locks, so the node has to confirm that no other deployment has taken them.
-                if context.survey.leaves_aws_balancers
-                    && let Err(problem) = context.nodes.ask(&self.host, &RenewLock { is_planning: false })
-                    && problem.lock().is_some()
-                {
-                    return Err(vec![problem.of(&self.host.name)]);
-                }
-                context.each_balancer(|balancer| {
-                    context.progress.detail(&self.host.name, "leaving its load balancers");
-                    balancer.leave(&self.host)
-                })?;
-            }
-            self.ask_server(context, &KubernetesAction::Drain { node: self.host.name.clone() })
+        Self::run_all(&[self], context, number)
+    }
+
+    /// The load balancers come first, so that no client arrives while the pods stop.
+    pub(super) fn run_all(drains: &[&Self], context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
+        let names: Vec<&str> = drains.iter().map(|drain| drain.host.name.as_str()).collect();
+        let leaving: Vec<&Host> =
+            drains.iter().filter(|drain| drain.stops_serving).map(|drain| &drain.host).collect();
+        context.progress.task(number, ACTION, &names, || {
+            leave_balancers(context, &leaving)?;
+            at_once(drains, |drain| {
+                drain.ask_server(context, &KubernetesAction::Drain { node: drain.host.name.clone() })
+            })
         })
     }
 
@@ -111,6 +109,22 @@ impl Drain {
         let server = context.host(server);
         context.ask_for(&self.host.name, server, action).map(drop)
     }
+}
+
+/// Each kind of load balancer is asked, because Terraform can have registered a node that the file does not.
+fn leave_balancers(context: &StepContext<'_>, hosts: &[&Host]) -> Result<(), Errors> {
+    let Some(first) = hosts.first() else { return Ok(()) };
+    // AWS knows nothing of the locks, so the nodes have to confirm that no other deployment has taken them.
+    if context.survey.leaves_aws_balancers {
+        at_once(hosts, |host| match context.nodes.ask(host, &RenewLock { is_planning: false }) {
+            Err(problem) if problem.lock().is_some() => Err(vec![problem.of(&host.name)]),
+            _ => Ok(()),
+        })?;
+    }
+    context.each_balancer(|balancer| {
+        context.progress.detail(&first.name, "leaving its load balancers");
+        balancer.leave(hosts)
+    })
 }
 
 fn has_replicas(topology: &Topology, container: &str) -> bool {

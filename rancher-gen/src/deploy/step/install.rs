@@ -1,11 +1,13 @@
 //! Installs the new version on some nodes at the same time.
 
+use std::sync::Mutex;
+
 use rancher_topology::Topology;
 
 use super::drain::{Drain, Readiness};
 use super::move_data::{DataMove, MoveData};
 use super::service_text::{self, VersionsOnNode};
-use super::stand_in::StandIns;
+use super::stand_in::{EarlyStarts, StandIns};
 use super::{Change, Errors, Step, StepContext, StepEffect, at_once, peers};
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
@@ -13,7 +15,7 @@ use crate::deploy::survey::Survey;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{ConfirmFirewall, Install, Installed, Next, RevertFirewall};
 use crate::remote::protocol::kubernetes::ServerStart;
-use crate::remote::{Host, locked};
+use crate::remote::{Host, locked, on_all};
 
 const ACTION: &str = "install";
 
@@ -38,12 +40,13 @@ impl InstallNodes {
         changes: Vec<Change>,
         moves: Vec<DataMove>,
         succeeded_jobs: Option<Vec<String>>,
+        early_starts: &EarlyStarts,
     ) -> Self {
         let hosts: Vec<&Host> = changes.iter().map(|change| &survey.of(change.node).host).collect();
         let move_data = MoveData::new(topology, moves, &hosts);
         let mut turns = Vec::new();
         for change in changes {
-            let stand_ins = StandIns::for_changes(&survey.of(change.node).host, &change.services);
+            let stand_ins = StandIns::for_installation(topology, survey, &change, early_starts);
             let drain = Drain::for_changes(topology, survey, change.node, &change.services);
             turns.push(NodeTurn {
                 stand_ins,
@@ -80,23 +83,57 @@ impl Step for InstallNodes {
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         // No node starts before all have passed the check, because each one is a peer of the others.
-        at_once(&self.turns, |turn| peers::check(context, turn.change.node, &turn.change.services))?;
+        let changes: Vec<_> =
+            self.turns.iter().map(|turn| (turn.change.node, &turn.change.services[..])).collect();
+        peers::check_batch(context, &changes)?;
         // Both nodes of a move can be in this step, so all of them wait for the copies.
         self.move_data.run(context, number)?;
-        at_once(&self.turns, |turn| {
-            turn.stand_ins.run(context, number)?;
-            turn.drain.run(context, number)?;
-            context.task(number, ACTION, &context.host(turn.change.node).name, || self.install(context, turn))
-        })
+        if let Err(errors) = self.lead_clients_away(context, number) {
+            on_all(&self.turns, |turn| turn.stand_ins.withdraw(context));
+            return Err(errors);
+        }
+        self.install_and_rejoin(context, number)
     }
 }
 
 impl InstallNodes {
+    fn lead_clients_away(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
+        let stand_ins: Vec<&StandIns> = self.turns.iter().map(|turn| &turn.stand_ins).collect();
+        let drains: Vec<&Drain> = self.turns.iter().map(|turn| &turn.drain).collect();
+        at_once(&stand_ins, |stand_ins| stand_ins.run(context, number))?;
+        Drain::run_all(&drains, context, number)?;
+        // This comes last, because a health check brings an old port back until the installation has closed it.
+        StandIns::tell_proxies(&stand_ins, context)
+    }
+
+    /// The nodes of a batch return to their load balancers together, also if another one has failed.
+    fn install_and_rejoin(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
+        let returning = Mutex::new(Vec::new());
+        let installed = at_once(&self.turns, |turn| {
+            let host = context.host(turn.change.node);
+            context.task(number, ACTION, &host.name, || {
+                match self.install(context, turn)? {
+                    Some(Readiness::Complete) if self.turns.len() > 1 => locked(&returning).push(host),
+                    Some(readiness) => turn.drain.rejoin(context, readiness)?,
+                    None => {}
+                }
+                Ok(())
+            })
+        });
+        let mut hosts = locked(&returning).clone();
+        if hosts.is_empty() {
+            return installed;
+        }
+        hosts.sort_by_key(|host| host.address);
+        installed.and(context.each_balancer(|balancer| balancer.enter(&hosts)))
+    }
+
+    /// Returns `None` if the node does not return to its load balancers now.
     fn install(
         &self,
         context: &StepContext<'_>,
         NodeTurn { drain, change, .. }: &NodeTurn,
-    ) -> Result<(), Errors> {
+    ) -> Result<Option<Readiness>, Errors> {
         let host = context.host(change.node);
         let request = Install {
             succeeded_jobs: self.succeeded_jobs.clone(),
@@ -115,18 +152,18 @@ impl InstallNodes {
         // Until a node has all that it waits for, it can fail the health checks. The end of the run returns it then.
         if installed.next == Some(Next::Quorum) {
             locked(&context.results).awaiting_quorum.insert(change.node);
-            return Ok(());
+            return Ok(None);
         }
         if context.survey.is_new() {
-            return Ok(());
+            return Ok(None);
         }
         if installed.next != Some(Next::Restart) && change.held.is_empty() {
-            return drain.rejoin(context, Readiness::Complete);
+            return Ok(Some(Readiness::Complete));
         }
         if drain.stops_serving {
-            return drain.rejoin(context, Readiness::Partial);
+            return Ok(Some(Readiness::Partial));
         }
-        Ok(())
+        Ok(None)
     }
 }
 

@@ -2,11 +2,12 @@
 //!
 //! The planner has checked this with the survey, but a node can have failed since.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use rancher_topology::topology::NodeId;
 
-use super::{Errors, ServiceChange, StepContext};
+use super::{Errors, ServiceChange, StepContext, at_once};
 use crate::deploy::survey::risk::{Down, at_risk, down_on, refusal};
 use crate::remote::{on_all, service_of};
 
@@ -15,13 +16,38 @@ pub(super) fn check(
     node: NodeId,
     changes: &[ServiceChange],
 ) -> Result<(), Errors> {
+    check_batch(context, &[(node, changes)])
+}
+
+/// The services that are down on each node. The nodes of a batch share their peers, and each peer is asked once.
+type PeerReports = BTreeMap<NodeId, OnceLock<Vec<Down>>>;
+
+pub(super) fn check_batch(
+    context: &StepContext<'_>,
+    batch: &[(NodeId, &[ServiceChange])],
+) -> Result<(), Errors> {
+    let mut reports: PeerReports = context.topology.node_ids().map(|node| (node, OnceLock::new())).collect();
+    // If nothing stops before its stand-in is healthy, the nodes of the batch do not depend on each other.
+    let mut services = batch.iter().flat_map(|(_, changes)| *changes);
+    if services.all(|service| service.starts_first || !service.effect.stops()) {
+        reports.extend(batch.iter().map(|(node, _)| (*node, OnceLock::from(Vec::new()))));
+    }
+    at_once(batch, |(node, changes)| check_node(context, *node, changes, &reports))
+}
+
+fn check_node(
+    context: &StepContext<'_>,
+    node: NodeId,
+    changes: &[ServiceChange],
+    reports: &PeerReports,
+) -> Result<(), Errors> {
     let stopping = changes.iter().filter(|change| change.effect.stops());
     let stopping: Vec<&str> = stopping.map(|change| change.name.as_str()).collect();
     if context.survey.is_new() || stopping.is_empty() {
         return Ok(());
     }
     let services: BTreeSet<&str> = stopping.iter().map(|name| service_of(name)).collect();
-    let down = down_elsewhere(context, node, &services);
+    let down = down_elsewhere(context, node, &services, reports);
     if down.is_empty() {
         return Ok(());
     }
@@ -38,7 +64,12 @@ pub(super) fn check(
 }
 
 /// Asks the other nodes of some services, and returns where these services are down.
-fn down_elsewhere(context: &StepContext<'_>, node: NodeId, services: &BTreeSet<&str>) -> Vec<Down> {
+fn down_elsewhere(
+    context: &StepContext<'_>,
+    node: NodeId,
+    services: &BTreeSet<&str>,
+    reports: &PeerReports,
+) -> Vec<Down> {
     let StepContext { topology, survey, .. } = context;
     let mut candidates = context.peers.get(&node).cloned().unwrap_or_default();
     // A node can still have a service that the new version places elsewhere.
@@ -47,11 +78,11 @@ fn down_elsewhere(context: &StepContext<'_>, node: NodeId, services: &BTreeSet<&
     let peers: Vec<NodeId> =
         candidates.into_iter().filter(|peer| has_any(context, *peer, services)).collect();
 
-    let mut down = on_all(&peers, |peer| {
-        let report = context.health(*peer).ok();
-        down_on(topology, *peer, report.as_ref(), survey.is_recorded(survey.of(*peer)))
-    })
-    .concat();
+    let ask = |peer: NodeId| {
+        let report = context.health(peer).ok();
+        down_on(topology, peer, report.as_ref(), survey.is_recorded(survey.of(peer)))
+    };
+    let mut down = on_all(&peers, |peer| reports[peer].get_or_init(|| ask(*peer)).clone()).concat();
     // A service whose data has moved is stopped on its old node on purpose.
     down.retain(|down| {
         services.contains(down.service.as_str())

@@ -16,7 +16,7 @@ use rancher_topology::topology::{NodeId, Topology};
 use super::kubernetes::{process, release};
 use super::{Machine, Survey, folders, identity, recorded};
 use crate::deploy::history::{Record, Version};
-use crate::output::jobs;
+use crate::output::{jobs, second_ports};
 use crate::remote::Host;
 use crate::remote::protocol::backups::Retention;
 use crate::remote::protocol::changes::{ComposeFile, InstalledPath, PendingChanges};
@@ -175,6 +175,7 @@ impl HealthyCluster<'_> {
             pull: !has_downloads || differing.contains("disk.sh"),
             due_jobs: Vec::from_iter(jobs::due(folders.old_text(jobs::LIST), folders.new_text(jobs::LIST))),
             empty_data: self.empty_data(node, &state),
+            second_ports: second_ports::in_folder(folders.new.keys().copied()),
             ..PendingChanges::default()
         };
         add_changed_files(&mut pending, &folders, &differing);

@@ -16,6 +16,7 @@ mod recorded;
 mod recreated;
 pub(super) mod risk;
 pub(super) mod saved;
+mod second_ports;
 mod take;
 pub(super) mod unfinished;
 

@@ -35,13 +35,17 @@ struct Watched {
     edit: fn(&str, &mut Value),
 }
 
+fn last_octets(addresses: &[std::net::Ipv4Addr]) -> String {
+    addresses.iter().map(|address| address.octets()[3].to_string()).collect::<Vec<_>>().join("+")
+}
+
 impl Nodes for Watched {
     fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
         locked(&self.calls).extend(match (request.downcast(), request.downcast(), host.name.as_str()) {
-            (Some(DrainTarget { target, seconds }), _, "lb-1") => {
-                Some(format!("out {} {seconds}s", target.octets()[3]))
+            (Some(DrainTarget { targets, seconds }), _, "lb-1") => {
+                Some(format!("out {} {seconds}s", last_octets(targets)))
             }
-            (_, Some(ReturnTarget { target, .. }), "lb-1") => Some(format!("in {}", target.octets()[3])),
+            (_, Some(ReturnTarget { targets, .. }), "lb-1") => Some(format!("in {}", last_octets(targets))),
             (.., name) if request.is::<Install>() => Some(name.to_owned()),
             (.., name) if request.is::<Uninstall>() => Some(format!("remove {name}")),
             (.., name) if request.is::<ExportAccountKey>() => Some(format!("key from {name}")),

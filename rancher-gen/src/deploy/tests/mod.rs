@@ -218,7 +218,7 @@ fn percent() -> u64 {
 }
 
 fn options() -> Options {
-    Options { at_once: 1, ..Options::default() }
+    Options::default()
 }
 
 /// Adds the options that the obstacles propose, with a copy where one is offered. Returns false if they propose none.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rancher_topology::topology::{InstanceId, NodeId, Topology};
 
 use super::{files, stacks};
+use crate::output::second_ports::at_first_port;
 use crate::tree::Tree;
 
 /// Containers that are briefly interrupted on a group of nodes.
@@ -74,10 +75,18 @@ fn redefined(
         let Some(new) = tree.get(&path) else { continue };
         let Some(old) = old(&path).filter(|old| **old != *new.contents) else { continue };
         let (before, after) = (services(&old), services(&new.contents));
-        let changed = after.iter().filter(|(name, lines)| before.get(*name).is_some_and(|old| old != *lines));
+        let changed = after
+            .iter()
+            .filter(|(name, lines)| before.get(*name).is_some_and(|old| !is_same_definition(old, lines)));
         containers.extend(changed.map(|(name, _)| (*name).to_owned()));
     }
     containers
+}
+
+/// A port that becomes a variable keeps its value. In the other direction, the container can have either port.
+fn is_same_definition(old: &[&str], new: &[&str]) -> bool {
+    let is_same = |(old, new): (&&str, &&str)| old == new || at_first_port(new).as_deref() == Some(*old);
+    old.len() == new.len() && old.iter().zip(new).all(is_same)
 }
 
 /// The lines of each service in a rendered compose file.

@@ -5,10 +5,10 @@
 use std::fmt::Write as _;
 
 use rancher_topology::rollout::planning::{is_switched, switched_ports};
-use rancher_topology::topology::{NodeId, Service, Topology};
+use rancher_topology::topology::{InstanceId, NodeId, Service, Topology};
 
-use super::{Dialect, Stack, Twin, grace_seconds, prepare, view};
-use crate::output::{Context, RenderError, Rendering};
+use super::{Dialect, Stack, Twin, grace_seconds, network, prepare, view};
+use crate::output::{Context, RenderError, Rendering, second_ports};
 use crate::tree::Mode;
 
 /// The seconds for open connections, if no load balancer sets them.
@@ -31,7 +31,8 @@ pub(super) fn render(
         prepare::render(cx, &format!("{folder}/prepare.sh"), &stack, out)?;
         out.file(
             &format!("{folder}/settings"),
-            settings(topology, &topology[topology[instance].service]),
+            settings(topology, &topology[topology[instance].service])
+                + &second_port_settings(topology, instance),
             Mode::Plain,
         )?;
     }
@@ -50,6 +51,20 @@ fn settings(topology: &Topology, service: &Service) -> String {
         let address =
             own.address.filter(|own| !own.is_unspecified()).map(|own| format!(" {own}")).unwrap_or_default();
         let _ = writeln!(text, "port {} {}{address}", own.host.first(), own.container.first());
+    }
+    text
+}
+
+/// `templates/node/state/stand-ins.sh` describes the keys.
+fn second_port_settings(topology: &Topology, instance: InstanceId) -> String {
+    let service = &topology[topology[instance].service];
+    let (Some(second), Some(health)) = (service.second_port, &service.health) else { return String::new() };
+    let mut text = format!("second {}\n", second.port);
+    if second_ports::proxies_of(topology, second).iter().any(|proxy| *proxy != topology[instance].node) {
+        let _ = writeln!(text, "remote-checks {}", health.interval.milliseconds.div_ceil(1_000));
+    }
+    if !network::aliases(topology, instance).is_empty() {
+        text.push_str("aliases yes\n");
     }
     text
 }

@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::twin::Twin;
 use super::{Dialect, Stack, assets, files, health, network, options, prepare, start, words};
+use crate::output::second_ports;
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
@@ -63,7 +64,7 @@ struct Service {
     aliases: Vec<String>,
     /// All networks, if the container is in an entry of `bridges`.
     networks: Vec<network::Attachment>,
-    ports: Vec<String>,
+    ports: Vec<Raw>,
     expose: Vec<String>,
     depends_on: Vec<String>,
     environment: Vec<Variable>,
@@ -191,7 +192,7 @@ pub(super) fn stand_in(
     let ports: std::collections::BTreeSet<String> = ports.collect();
     for service in &mut file.services {
         service.key = Raw::word("rancher-gen-stand-in");
-        service.ports = ports.iter().cloned().collect();
+        service.ports = ports.iter().map(|entry| plain(entry)).collect::<Result<_, _>>()?;
         service.restart = restart(Restart::No, None, false);
         (service.aliases, service.labels) = Default::default();
     }
@@ -256,7 +257,7 @@ fn service(
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
         networks: network::attachments(topology, service),
-        ports: if shares { Vec::new() } else { service.publish.iter().map(ToString::to_string).collect() },
+        ports: if shares { Vec::new() } else { ports(service)? },
         expose: if shares { Vec::new() } else { service.expose.iter().map(ToString::to_string).collect() },
         depends_on: depends_on(topology, stack, id),
         environment: service
@@ -307,6 +308,16 @@ fn service(
             _ => None,
         },
     })
+}
+
+fn ports(service: &topology::Service) -> Result<Vec<Raw>, Unquotable> {
+    if let Some(second) = service.second_port.filter(|second| second.alternates) {
+        return Ok(vec![Raw::quoted(
+            Format::Compose,
+            &[Piece::Checked(&second_ports::variable_entry(second))],
+        )?]);
+    }
+    service.publish.iter().map(|publish| plain(&publish.to_string())).collect()
 }
 
 /// Quotes a label. `value` has all references expanded, except for secrets.

@@ -23,9 +23,10 @@ pub(super) struct Backend {
     id: Raw,
     /// True if a target gets clients only after its first check.
     starts_down: bool,
-    /// True if a stand-in can take the place of a target. Users' templates of 0.1.3 read it.
+    /// True if a stand-in can take the place of a target.
     starts_first: bool,
     forward: u16,
+    second_port: Option<SecondServer>,
     check_port: u16,
     check_path: String,
     check_host: String,
@@ -43,6 +44,13 @@ pub(super) struct Backend {
     compresses: bool,
     error_page: Option<String>,
     targets: Vec<Target>,
+}
+
+/// The second port of a site, which is another server on each target.
+#[derive(Clone, Serialize)]
+struct SecondServer {
+    port: u16,
+    alternates: bool,
 }
 
 #[derive(Clone, Serialize)]
@@ -105,6 +113,9 @@ pub(super) fn backend(
         starts_down: !is_http(listener) || has_standby(topology, group),
         starts_first: topology.services.iter().any(|own| is_switched(own, group)),
         forward: port,
+        second_port: topology
+            .second_port_behind(group)
+            .map(|second| SecondServer { port: second.port, alternates: second.alternates }),
         check_port: check.port,
         check_path: check.path.clone(),
         check_host: host

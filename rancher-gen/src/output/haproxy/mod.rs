@@ -32,6 +32,7 @@ struct Node {
     proxies: Vec<Proxy>,
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
+    uses_second_ports: bool,
     kubernetes: Option<Server>,
 }
 
@@ -70,7 +71,7 @@ pub(super) fn contents(
         Haproxy::KEEPALIVED_CHECK => "keepalived/ready.sh.j2",
         other => return acme::contents(cx, node, other),
     };
-    let view = view(cx.topology, node)?;
+    let view = view(cx, node)?;
     let listeners = cx.topology.haproxies().flat_map(|(id, _)| &cx.topology[id].listeners);
     for name in listeners.filter(|own| !own.certificate_is_secret).flat_map(|own| &own.certificate) {
         let path = Haproxy::certificate_path(name);
@@ -110,7 +111,8 @@ fn header_room(topology: &Topology, node: NodeId) -> usize {
     }
 }
 
-fn view(topology: &Topology, node: NodeId) -> Result<Node, RenderError> {
+fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
+    let topology = cx.topology;
     let (mut routers, mut proxies, mut nodes) = (Vec::new(), Vec::new(), &[][..]);
     for (id, own) in topology.haproxies().filter(|(_, own)| own.nodes.contains(&node)) {
         let balancer = &topology[id];
@@ -138,6 +140,7 @@ fn view(topology: &Topology, node: NodeId) -> Result<Node, RenderError> {
         priority: 200 - nodes.iter().take_while(|peer| **peer != node).count().min(199),
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
         header_room: header_room(topology, node),
+        uses_second_ports: super::second_ports::are_known_to(cx.templates),
         routers,
         proxies,
         kubernetes: topology.kubernetes_on(node).filter(|_| is_direct).map(|cluster| Server {

@@ -59,8 +59,7 @@ impl Claims {
         self.names.push(names.map(rancher_topology::scalar::Name::as_str).collect::<Vec<_>>().join(" "));
 
         let published = service
-            .publish
-            .iter()
+            .publish_with_second_port()
             .map(|own| (Ports { protocol: own.protocol, range: own.host }, own.address));
         let is_on_host = matches!(topology.namespace_of(instance), Namespace::Node(_));
         let listened = service.listen.iter().filter(|own| is_on_host && own.protocol != Protocol::Ip);

@@ -173,6 +173,7 @@ impl Output for Install {
             stack.secrets(topology).into_iter().map(|name| format!("{} {name}", stack.name))
         });
         super::charts::render(cx, node, out)?;
+        super::second_ports::render(cx, node, out)?;
         let mut processes = Vec::new();
         for (instance, own) in topology.processes_on(node) {
             process::render(cx, instance, own, out)?;

@@ -80,7 +80,7 @@ fn claims(topology: &Topology, instance: InstanceId) -> Vec<PortClaim> {
             }
         }
     } else {
-        for publish in &service.publish {
+        for publish in service.publish_with_second_port() {
             let ports = Ports { protocol: publish.protocol, range: publish.host };
             claims.push(PortClaim { ports, binding: bound_to(publish.address) });
         }

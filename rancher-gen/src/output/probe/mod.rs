@@ -19,6 +19,7 @@ struct Script {
     most_declared: usize,
     most_blocked: usize,
     has_engine: bool,
+    has_second_ports: bool,
     nodes: Vec<Node>,
 }
 
@@ -36,6 +37,8 @@ struct Row {
     node: Raw,
     address: Raw,
     port: u16,
+    /// The server can have this port instead.
+    second_port: Option<u16>,
     server: String,
     clients: String,
     ask: String,
@@ -80,6 +83,7 @@ fn script_of(topology: &Topology, flows: &FlowGraph, probes: &Probes, nodes: &[N
     };
     Script {
         has_engine: nodes.iter().any(|node| topology.pool_of(*node).has_docker()),
+        has_second_ports: topology.services.iter().any(|service| service.second_port.is_some()),
         most_declared: MOST_DECLARED,
         most_blocked: MOST_BLOCKED,
         nodes: nodes.iter().map(node).collect(),
@@ -94,7 +98,11 @@ fn row(topology: &Topology, attempt: Attempt) -> Row {
     };
     let (ask, answer) = question.map(|question| (question.ask, question.answer)).unwrap_or_default();
     let balancer = attempt.balancer.and_then(|id| topology[id].haproxy.as_ref());
+    let instances = topology.containers_on(attempt.node);
+    let mut second_ports = instances.filter_map(|instance| topology[topology[instance].service].second_port);
+    let second = second_ports.find(|second| second.alternates && second.first.host.contains(attempt.port));
     Row {
+        second_port: second.map(|second| second.port),
         expected: Raw::word(expected),
         node: balancer
             .map_or_else(|| Raw::name(&topology[attempt.node].name), |_| Raw::word("'its virtual address'")),

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Invocation, NodeRequest, Remarks};
 
-/// Takes a target out, and waits for the end of its sessions.
+/// Takes targets out, and waits for the end of their sessions.
 #[derive(Debug)]
 pub(crate) struct DrainTarget {
-    pub(crate) target: Ipv4Addr,
+    pub(crate) targets: Vec<Ipv4Addr>,
     /// The longest wait.
     pub(crate) seconds: u64,
 }
@@ -18,14 +18,14 @@ impl NodeRequest for DrainTarget {
     type Reply = Remarks;
 
     fn invocation(&self) -> Invocation<'_> {
-        Invocation::locked(&["--drain", &self.target.to_string(), &self.seconds.to_string()])
+        Invocation::locked(&["--drain", &joined(&self.targets), &self.seconds.to_string()])
     }
 }
 
-/// Puts a target back, and waits until it passes its health checks.
+/// Puts targets back, and waits until they pass their health checks.
 #[derive(Debug)]
 pub(crate) struct ReturnTarget {
-    pub(crate) target: Ipv4Addr,
+    pub(crate) targets: Vec<Ipv4Addr>,
     /// The longest wait.
     pub(crate) seconds: u64,
 }
@@ -33,7 +33,7 @@ pub(crate) struct ReturnTarget {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub(crate) struct ReturnedTarget {
-    /// The listeners whose health check it does not pass.
+    /// The listeners whose health check one of them does not pass.
     pub(crate) failing_listeners: Vec<String>,
 }
 
@@ -41,6 +41,25 @@ impl NodeRequest for ReturnTarget {
     type Reply = ReturnedTarget;
 
     fn invocation(&self) -> Invocation<'_> {
-        Invocation::locked(&["--undrain", &self.target.to_string(), &self.seconds.to_string()])
+        Invocation::locked(&["--undrain", &joined(&self.targets), &self.seconds.to_string()])
     }
+}
+
+/// Sends the requests for some containers to their stand-ins now, and not only after the next health checks.
+#[derive(Debug)]
+pub(crate) struct FollowSwitches {
+    /// The switches as the nodes have reported them.
+    pub(crate) switches: Vec<String>,
+}
+
+impl NodeRequest for FollowSwitches {
+    type Reply = Remarks;
+
+    fn invocation(&self) -> Invocation<'_> {
+        Invocation::locked(&["--follow", &self.switches.join(",")])
+    }
+}
+
+fn joined(addresses: &[Ipv4Addr]) -> String {
+    addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }

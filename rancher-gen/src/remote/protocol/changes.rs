@@ -33,6 +33,16 @@ pub(crate) struct PendingChanges {
     pub(crate) reverted_secrets: Vec<String>,
     /// The data folders of the new version that are missing or have no files.
     pub(crate) empty_data: Vec<String>,
+    /// The second ports of sites that the new folder has, for its own containers or for its proxy.
+    pub(crate) second_ports: Vec<u16>,
+}
+
+impl PendingChanges {
+    /// True if the node can use a second port only after its installation.
+    pub(crate) fn learns_second_port(&self, port: u16) -> bool {
+        let lacks_reload = self.interrupted && !self.reloads.is_empty() && self.second_ports.contains(&port);
+        lacks_reload || self.put.contains(&InstalledPath(format!("/etc/rancher-gen/second-ports/{port}")))
+    }
 }
 
 /// The path of a file on a node. The installer derives it from the name of the file's owner.

@@ -57,6 +57,46 @@ impl NodeRequest for StartStandIn {
     }
 }
 
+/// Works on stand-ins at the other port of their sites. The next installation lets them stay if it can.
+#[derive(Debug)]
+pub(crate) struct RunBeside {
+    pub(crate) steps: Vec<BesideStep>,
+    pub(crate) containers: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BesideStep {
+    /// Starts them behind a closed port.
+    Start,
+    /// Waits until they pass their health checks, and have run for some seconds.
+    Observe,
+    /// Opens their ports as soon as they pass their health checks.
+    Serve,
+    /// Removes the ones whose old containers can still get clients.
+    Withdraw,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct OpenedPorts {
+    /// `ADDRESS:OLD-PORT:NEW-PORT` for each stand-in that serves.
+    pub(crate) switches: Vec<String>,
+}
+
+impl NodeRequest for RunBeside {
+    type Reply = OpenedPorts;
+
+    fn invocation(&self) -> Invocation<'_> {
+        let words = self.steps.iter().map(|step| match step {
+            BesideStep::Start => "start",
+            BesideStep::Observe => "observe",
+            BesideStep::Serve => "serve",
+            BesideStep::Withdraw => "withdraw",
+        });
+        Invocation::locked(&["--beside", &words.collect::<Vec<_>>().join(","), &self.containers.join(",")])
+    }
+}
+
 /// Installs the new files. A new firewall stops it until `ConfirmFirewall`.
 #[derive(Debug)]
 pub(crate) struct Install {

@@ -62,6 +62,10 @@ pub(crate) struct NodeState {
     pub(crate) has_gates: bool,
     /// The containers with `start-first` whose data a stand-in would lack.
     pub(crate) with_anonymous_volumes: Vec<String>,
+    /// The memory that each container with `start-first` uses.
+    pub(crate) used_memory: Vec<UsedMemory>,
+    /// The KiB that further containers can get. It is reported together with `used_memory`.
+    pub(crate) available_memory: Option<u64>,
     pub(crate) kubernetes: Member,
     /// Only an inspection reports it, for the host processes whose product has versions that lose data.
     pub(crate) versions: Vec<ProcessVersion>,
@@ -96,6 +100,12 @@ pub(crate) struct NodeState {
     pub(crate) domains: Vec<DomainState>,
     /// The thumbprint of the key of the ACME account.
     pub(crate) acme_account: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct UsedMemory {
+    pub(crate) container: String,
+    pub(crate) kibibytes: u64,
 }
 
 impl NodeState {

@@ -197,6 +197,7 @@ fn process(
         active_passive: Known::stated(true),
         update: None,
         stop_first_reason: None,
+        second_port: None,
         update_delay: None,
         derived_ports: Vec::new(),
         requires: Vec::new(),

@@ -43,6 +43,7 @@ mod rancher;
 mod remote_names;
 mod renamed;
 mod rule_settings;
+mod second_ports;
 pub(crate) mod secret;
 mod service_network;
 mod services;
@@ -200,8 +201,8 @@ impl<'d> Resolver<'d> {
             sites::publish(document, &mut topology);
             products::needs::apply(document, &mut topology);
         }
-        self.updates(&mut topology);
         topology.alerts = self.alerts(&topology);
+        self.updates(&mut topology);
         self.vpc(&topology);
         self.distinct_domains(&topology);
         self.placement_of_data(&topology);

@@ -152,6 +152,7 @@ impl Resolver<'_> {
                 active_passive: active_passive(spec.active_passive),
                 update: None,
                 stop_first_reason: None,
+                second_port: None,
                 update_delay: spec.update_delay,
                 derived_ports: Vec::new(),
                 requires: Vec::new(),

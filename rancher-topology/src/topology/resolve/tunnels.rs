@@ -170,6 +170,7 @@ impl Resolver<'_> {
                 active_passive: active_passive(None),
                 update: None,
                 stop_first_reason: None,
+                second_port: None,
                 update_delay: None,
                 derived_ports: Vec::new(),
                 requires: Vec::new(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Resolver;
+use super::{Resolver, second_ports};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{Provider, Quorum, Update};
@@ -18,13 +18,20 @@ impl Resolver<'_> {
         let owners: BTreeSet<ServiceId> = owners.collect_btree();
         for (id, spec) in topology.service_ids().zip(self.document.services.values()) {
             let conflict = || conflict(topology, id, owners.contains(&id));
+            // After an error, the placements and the ports can be incomplete.
+            let is_site = !spec.domain.is_empty() && self.diagnostics.is_empty();
+            let second_port = if is_site { second_ports::of(topology, id) } else { None };
             let update = match &spec.update {
                 None if spec.domain.is_empty() => continue,
                 None => {
-                    let reason = conflict().or_else(|| reason_to_stop_first(topology, id));
+                    let reason =
+                        conflict().or_else(|| reason_to_stop_first(topology, id, second_port.is_some()));
                     topology.services[id.position()].stop_first_reason = reason;
                     match reason {
                         Some(reason) => Known::assumed(Update::StopFirst, reason.text()),
+                        None if topology[id].placement.len() > 1 => {
+                            Known::assumed(Update::StartFirst, "it has a domain, and no writable volume")
+                        }
                         None => {
                             Known::assumed(Update::StartFirst, "it is the only instance behind its domain")
                         }
@@ -41,7 +48,11 @@ impl Resolver<'_> {
                     Known::stated(update.value)
                 }
             };
-            topology.services[id.position()].update = Some(update);
+            let service = &mut topology.services[id.position()];
+            service.update = Some(update);
+            if service.starts_first() {
+                service.second_port = second_port;
+            }
         }
     }
 }
@@ -76,14 +87,19 @@ fn conflict(topology: &Topology, id: ServiceId, shares_network: bool) -> Option<
     None
 }
 
-fn reason_to_stop_first(topology: &Topology, id: ServiceId) -> Option<StopFirstReason> {
-    if topology[id].placement.len() > 1 {
+fn reason_to_stop_first(
+    topology: &Topology,
+    id: ServiceId,
+    has_second_port: bool,
+) -> Option<StopFirstReason> {
+    let writes = written_volumes(&topology[id]).next().is_some();
+    if topology[id].placement.len() > 1 && (writes || !has_second_port) {
         return Some(StopFirstReason::OtherInstancesServe);
     }
     if *topology.network.provider == Provider::Aws {
         return Some(StopFirstReason::AwsKeepsConnections);
     }
-    if written_volumes(&topology[id]).next().is_some() {
+    if writes {
         return Some(StopFirstReason::WritableVolume);
     }
     None

@@ -30,7 +30,7 @@ loses_container() {
     local stack name
     for stack in $STARTED_STACKS; do
         for name in $(print_from_docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
-            has_line "$(containers_of "$stack")" "$name" || is_held "$name" || return 0
+            has_line "$(containers_of "$stack")" "${name#"$STAND_IN"}" || is_held "$name" || return 0
         done
     done
     return 1

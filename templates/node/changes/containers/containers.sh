@@ -36,7 +36,7 @@ remove_others() { # STACK
         if [[ $wanted == *" $id"* ]]; then continue; fi
         # An interrupted start can have left it under another name, which its unit corrects.
         name=$(name_of "$id" | sed 's/^[0-9a-f]\{12\}_//')
-        if is_held "$name" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
+        if is_held "${name#"$STAND_IN"}" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
         # `docker compose run` made it for a person.
         if ask_docker inspect -f '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$id" && [ "$ANSWER" = True ]; then continue; fi
         remove_container "$id"

@@ -19,7 +19,7 @@ keeps_networks() {
 keeps_containers() {
     local id
     for id in ${OWN[@]+"${OWN[@]}"}; do
-        [[ " ${CONTAINERS[*]-}" == *" ${PROJECT_OF[$id]#rancher-gen-} ${NAME_OF[$id]} "* ]] || return
+        [[ ${NAME_OF[$id]} == "$STAND_IN"* || " ${CONTAINERS[*]-}" == *" ${PROJECT_OF[$id]#rancher-gen-} ${NAME_OF[$id]} "* ]] || return
     done
     [ -n "${OWN[*]-}" ]
 }
@@ -152,8 +152,9 @@ check_neighbours() {
     if docker_is_stopped; then return 1; fi
     # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
     if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
+        find_stand_ins
         # shellcheck disable=SC2086
-        read_containers ${HOLDER:+$PRESENT_CONTAINERS} || return 1
+        read_containers ${HOLDER:+$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}} || return 1
     fi
     PROBLEMS=()
     find_conflicts

@@ -1,7 +1,7 @@
 # --- the targets of HAProxy ------------------------------------------------------------------------------------------
 # Owns their drain and their return.
 
-# Stops new clients from reaching a node, and waits until its sessions have ended. A listener keeps its last healthy target.
+# Stops new clients from reaching a node. A listener keeps its last healthy target.
 drain_node() { # ADDRESS SECONDS
     local targets target drained=()
     targets=$(haproxy_targets)
@@ -23,7 +23,6 @@ drain_node() { # ADDRESS SECONDS
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
-    wait_for_sessions "$1" "$2"
 }
 
 wait_for_sessions() { waiting_for "the open sessions of $1 to end, for $2 s at most" '' poll_sessions "$@"; } # ADDRESS SECONDS
@@ -66,21 +65,29 @@ keep_drains() { # PROCESS ID before a reload or restart
 
 # Runs in the background. It keeps the target out during the deployment, and returns it if the deployment fails or loses its connection.
 undrain_after_deployment() { # ADDRESS
+    local process drained_process=''
     trap '' HUP
     while [ "$(holder_of_drain "$1")" = "$HOLDER" ]; do
-        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1 && with_drains_locked drain_again "$1"; else undrain_node "$1" 0 && return; fi
+        if ! read_lock || [ "$LOCK_HOLDER" != "$HOLDER" ]; then undrain_nodes 0 "$1" && return; fi
+        pause 1
+        process=$(haproxy_process)
+        if [ "$process" != "$drained_process" ] && with_drains_locked drain_again "$1"; then drained_process=$process; fi
     done
 }
 
 # Returns the targets that this script has drained, and waits until they pass their health check. Targets that an administrator
 # has drained stay out. A reload of HAProxy can remove targets.
-undrain_node() { # ADDRESS SECONDS
-    local targets
-    if ! is_drained "$1" || [ -n "$DRY" ]; then return; fi
-    targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$1")")
-    with_drains_locked return_targets "$1" "$targets"
-    report changed true
-    waiting_for "$1 to pass the health checks of HAProxy, for $2 s at most" '' poll_targets "$targets" "$2"
+undrain_nodes() { # SECONDS ADDRESSES
+    local address targets returned=''
+    for address in "${@:2}"; do
+        if ! is_drained "$address" || [ -n "$DRY" ]; then continue; fi
+        targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$address")")
+        with_drains_locked return_targets "$address" "$targets"
+        report changed true
+        returned+=$targets$'\n'
+    done
+    if [ -z "$returned" ]; then return; fi
+    waiting_for "${*:2} to pass the health checks of HAProxy, for $1 s at most" '' poll_targets "$returned" "$1"
 }
 
 return_targets() { # ADDRESS TARGETS

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::Topology;
 use rancher_topology::topology::{InstanceId, NodeId, Service, ServiceNetwork};
 
+use super::stand_ins;
 use crate::deploy::builds::Builds;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::step::{Change, Effect, ServiceChange};
@@ -18,30 +19,12 @@ pub(in crate::deploy::plan) fn all(input: PlanInput<'_>, builds: &Builds) -> BTr
     let mut changes = BTreeMap::new();
     for (node, machine) in input.survey.members() {
         let mut change = NodeComparison::new(input.topology, node, machine, builds).change();
-        change.add_stand_ins(input.topology, &|container| can_start_first(machine, container));
+        stand_ins::add(input, &mut change);
         if change.installs || !change.outdated.is_empty() {
             changes.insert(node, change);
         }
     }
     changes
-}
-
-/// True if the state of a node allows a stand-in for a container.
-pub(in crate::deploy::plan) fn can_start_first(machine: &Machine, container: &str) -> bool {
-    machine.state.health.is_healthy(container) && why_no_stand_in(machine, container).is_none()
-}
-
-/// Returns the reason why a container cannot start first on a node.
-pub(super) fn why_no_stand_in(machine: &Machine, container: &str) -> Option<&'static str> {
-    if machine.state.with_anonymous_volumes.iter().any(|name| name == container) {
-        return Some(
-            "its image has an anonymous volume. To share it, name it in `volumes`, and write `update: start-first`",
-        );
-    }
-    if machine.pending.put.iter().any(InstalledPath::is_network_unit) {
-        return Some("the unit that creates its node's Docker networks changes");
-    }
-    None
 }
 
 /// The things that a node runs, and those that it should run.

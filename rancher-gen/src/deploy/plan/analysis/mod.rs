@@ -3,6 +3,7 @@
 pub(super) mod availability;
 mod backup_choice;
 pub(super) mod backups;
+pub(super) mod batches;
 pub(super) mod certificates;
 pub(super) mod changes;
 pub(super) mod chosen_backup;
@@ -18,5 +19,6 @@ mod promises;
 pub(super) mod restore;
 pub(super) mod rollout;
 pub(super) mod sites;
+pub(super) mod stand_ins;
 pub(super) mod turns;
 mod versions;

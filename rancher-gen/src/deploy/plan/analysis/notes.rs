@@ -4,12 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
 use rancher_topology::rollout::initial_secrets;
-use rancher_topology::rollout::planning::installed_on;
 use rancher_topology::topology::Service;
 
 use super::certificates;
-use super::changes::why_no_stand_in;
-use super::{backups, jobs, sites};
+use super::{backups, jobs, sites, stand_ins};
 use crate::answers::failure::words::listed;
 use crate::deploy::history::{Deployment, History, Record, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -22,7 +20,7 @@ use crate::remote::service_of;
 /// Adds the remarks of a deployment. The user reads them in this order.
 pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule) {
     let removal_note = jobs::early_removals(input.topology, schedule);
-    let stand_in_notes = stand_ins(input, schedule);
+    let stand_in_notes = stand_ins::notes(input, schedule);
     let dump_notes = backups::running_dumps(input, schedule);
     let plan = &mut schedule.plan;
     plan.notes.extend(removal_note);
@@ -115,30 +113,6 @@ fn secrets_left_on(survey: &Survey, machine: &Machine) -> Option<String> {
             format!("{note}. After a boot it would call {heartbeat}, and so hide a failure of this cluster");
     }
     Some(note)
-}
-
-/// Describes the stand-ins that end, and those that cannot start.
-fn stand_ins(input: PlanInput<'_>, schedule: &Schedule) -> BTreeSet<String> {
-    let mut notes = BTreeSet::new();
-    for change in schedule.installations() {
-        let node = &input.topology[change.node].name;
-        let machine = input.survey.of(change.node);
-        for name in &machine.state.stand_ins {
-            notes
-                .insert(format!("{node}: the stand-in of an earlier deployment ends when {name} is healthy"));
-        }
-        for (name, service) in installed_on(input.topology, change.node) {
-            let stops =
-                change.services.iter().any(|changed| changed.name == name.as_str() && changed.effect.stops());
-            if service.starts_first()
-                && stops
-                && let Some(reason) = why_no_stand_in(machine, &name)
-            {
-                notes.insert(format!("{node}: {name} cannot start first, because {reason}"));
-            }
-        }
-    }
-    notes
 }
 
 /// Describes alerts that begin, end or get other reporters.

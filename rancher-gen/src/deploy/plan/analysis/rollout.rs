@@ -12,6 +12,7 @@ use super::{availability, backups, changes, indexes, jobs, notes, preflight, pro
 use crate::deploy::builds::Builds;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::step::Change;
+use crate::deploy::step::stand_in::EarlyStarts;
 
 /// The changes that bring a version to the nodes. The phases turn them into steps.
 pub(in crate::deploy::plan) struct Rollout<'a> {
@@ -24,6 +25,8 @@ pub(in crate::deploy::plan) struct Rollout<'a> {
     /// The changes that need an installation, in their order.
     pub(in crate::deploy::plan) installations: Vec<Change>,
     pub(in crate::deploy::plan) due_jobs: BTreeMap<ServiceId, Vec<NodeId>>,
+    /// The stand-ins that the steps so far have started before the turns of their nodes.
+    pub(in crate::deploy::plan) early_starts: EarlyStarts,
     /// The place of these two pieces of work depends on the installations, so several phases offer one.
     pub(in crate::deploy::plan) has_deleted_stale_nodes: bool,
     pub(in crate::deploy::plan) has_removed_former_members: bool,
@@ -81,6 +84,7 @@ impl<'a> Rollout<'a> {
             order,
             installations,
             due_jobs: jobs::due(topology, survey, &schedule.reruns),
+            early_starts: EarlyStarts::new(),
             has_deleted_stale_nodes: false,
             has_removed_former_members: false,
         })

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::topology::{NodeId, Topology};
 
-use crate::deploy::plan::analysis::changes::can_start_first;
 use crate::deploy::plan::analysis::turns::Turns;
-use crate::deploy::plan::analysis::{notes, preflight};
+use crate::deploy::plan::analysis::{notes, preflight, stand_ins};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::step::restart::{Restart, RestartCause};
@@ -38,10 +37,8 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, service: &str, schedul
     notes::of_nodes(input, &mut schedule.plan);
 }
 
-fn restarts_by_node(
-    PlanInput { topology, survey, .. }: PlanInput<'_>,
-    service: &str,
-) -> BTreeMap<NodeId, Change> {
+fn restarts_by_node(input: PlanInput<'_>, service: &str) -> BTreeMap<NodeId, Change> {
+    let PlanInput { topology, survey, .. } = input;
     let mut changes = BTreeMap::new();
     for (node, machine) in survey.members() {
         let names = restarting_together(topology, node, service);
@@ -51,7 +48,7 @@ fn restarts_by_node(
             continue;
         }
         let mut change = Change { outdated, ..Change::without_effects(node) };
-        change.add_stand_ins(topology, &|name| can_start_first(machine, name));
+        stand_ins::add(input, &mut change);
         changes.insert(node, change);
     }
     changes

@@ -7,14 +7,15 @@ use rancher_topology::topology::{NodeId, Service, ServiceId};
 
 use super::firewalls::replaces_rules;
 use super::kubernetes;
-use crate::deploy::plan::analysis::jobs;
 use crate::deploy::plan::analysis::rollout::Rollout;
+use crate::deploy::plan::analysis::{batches, jobs, stand_ins};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::step::Change;
 use crate::deploy::step::install::InstallNodes;
 use crate::deploy::step::move_data::DataMove;
 use crate::deploy::step::restart::{Restart, RestartCause};
 use crate::deploy::step::run_job::RunJob;
+use crate::deploy::step::stand_in::StartStandIns;
 use crate::deploy::survey::Survey;
 use crate::remote::service_of;
 
@@ -27,6 +28,9 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
     // The members of a new quorum become healthy only together.
     let batch_size = if input.survey.is_new() { changes.len() } else { input.options.at_once }.max(1);
     let mut moves = rollout.data.moves.clone();
+    // While data moves or is restored, more is down than the changes show.
+    let keeps_data = moves.is_empty() && input.request.restored_backups(input.topology).is_empty();
+    let chooses_batches = input.options.at_once == 0 && !input.survey.is_new() && keeps_data;
     let stages = stages(input.topology, changes, rollout.due_jobs.clone(), input.survey.is_new(), &|node| {
         brings_data_for_job(input, &moves, node)
     });
@@ -34,15 +38,19 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
     for (position, (changes, job_run)) in stages.iter().enumerate() {
         let later_runs = stages[position..].iter().filter_map(|(_, job_run)| *job_run);
         let pending_jobs: BTreeSet<ServiceId> = later_runs.map(|(job, _)| job).collect();
+        let changes = stand_ins::after_proxies(input, changes, schedule);
         let batches = match &rollout.kubernetes {
-            Some(cluster) => cluster.batches(changes, batch_size),
+            Some(cluster) => cluster.batches(&changes, batch_size),
+            None if chooses_batches => batches::choose(input, &changes),
             None => changes.chunks(batch_size).collect(),
         };
-        for batch in batches {
-            for round in rounds(input, batch) {
-                let moves_now = take_moves(input.survey, &round, &mut moves);
-                install(rollout, round, moves_now, &pending_jobs, schedule);
+        let steps: Vec<Vec<Change>> = batches.into_iter().flat_map(|batch| rounds(input, batch)).collect();
+        for (position, round) in steps.iter().enumerate() {
+            if chooses_batches {
+                start_stand_ins(rollout, &steps[position..], schedule);
             }
+            let moves_now = take_moves(input.survey, round, &mut moves);
+            install(rollout, round.clone(), moves_now, &pending_jobs, schedule);
         }
         if let Some((job, node)) = *job_run {
             let succeeded_jobs = succeeded_jobs(input, &pending_jobs).unwrap_or_default();
@@ -57,6 +65,17 @@ pub(in crate::deploy::plan) fn restart_for_new_files(rollout: &Rollout<'_>, sche
         let services = change.with_clients(topology).outdated;
         schedule
             .append(topology, Restart::new(topology, survey, change.node, services, RestartCause::NewFiles));
+    }
+}
+
+/// Starts the new version of a site on all its nodes, if its first turn is the first of these steps.
+fn start_stand_ins(rollout: &mut Rollout<'_>, steps: &[Vec<Change>], schedule: &mut Schedule) {
+    let starts = stand_ins::early_starts(rollout.input, steps, &rollout.early_starts);
+    for (node, containers) in &starts {
+        rollout.early_starts.entry(*node).or_default().extend_from_slice(containers);
+    }
+    if !starts.is_empty() {
+        schedule.append(rollout.input.topology, StartStandIns(starts));
     }
 }
 
@@ -77,7 +96,10 @@ pub(super) fn install(
     let starts_api =
         rollout.kubernetes.as_ref().is_some_and(|cluster| cluster.installs_first_server(&changes));
     let succeeded_jobs = succeeded_jobs(rollout.input, pending_jobs);
-    schedule.append(topology, InstallNodes::new(topology, survey, changes, moves, succeeded_jobs));
+    schedule.append(
+        topology,
+        InstallNodes::new(topology, survey, changes, moves, succeeded_jobs, &rollout.early_starts),
+    );
 
     // If the API was down, this is the first moment at which it can delete nodes, and the next node needs that to join.
     if starts_api {
@@ -107,9 +129,14 @@ fn brings_data_for_job(input: PlanInput<'_>, moves: &[DataMove], node: NodeId) -
 /// Splits the installation of some nodes, so that the containers of each node take turns.
 fn rounds(PlanInput { topology, survey, .. }: PlanInput<'_>, batch: &[Change]) -> Vec<Vec<Change>> {
     let mut rounds: Vec<Vec<Change>> = Vec::new();
+    let mut first = 0;
     for change in batch {
         let health = &survey.of(change.node).state.health;
-        for (position, part) in change.rounds(topology, &|name| health.is_healthy(name)).iter().enumerate() {
+        // The second change of a node waits for all that came before it.
+        if rounds.iter().flatten().any(|earlier| earlier.node == change.node) {
+            first = rounds.len();
+        }
+        for (position, part) in (first..).zip(change.rounds(topology, &|name| health.is_healthy(name))) {
             if position == rounds.len() {
                 rounds.push(Vec::new());
             }

@@ -1,0 +1,43 @@
+//! The second host port of a site, at which the proxies reach its new version during a release.
+
+use super::{Service, TargetGroup, Topology};
+use crate::scalar::{PortNumber, Publish};
+
+/// A host port for the new container of a site, while the old container has the first one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SecondPort {
+    /// The entry of `publish` that the proxies forward to.
+    pub first: Publish,
+    /// The second port on the node.
+    pub port: u16,
+    /// True if the new container keeps its port, so that the two ports take turns. Otherwise the first port has other
+    /// clients than the proxies, and only a temporary container uses the second one.
+    pub alternates: bool,
+}
+
+impl SecondPort {
+    /// Returns the entry of `publish` that a container at the second port has.
+    #[must_use]
+    pub fn publish(&self) -> Publish {
+        Publish { host: PortNumber::saturating(self.port).range(), ..self.first }
+    }
+}
+
+impl Service {
+    /// Returns `publish`, and then the second port.
+    #[doc(hidden)]
+    pub fn publish_with_second_port(&self) -> impl Iterator<Item = Publish> {
+        self.publish.iter().copied().chain(self.second_port.map(|second| second.publish()))
+    }
+}
+
+impl Topology {
+    /// Returns the second port of the site behind a target group.
+    #[must_use]
+    pub fn second_port_behind(&self, group: &TargetGroup) -> Option<SecondPort> {
+        let instances = self.instances_on(*group.targets.first()?);
+        let mut ports = instances.iter().filter_map(|instance| self[self[*instance].service].second_port);
+        ports.find(|second| second.first.host.contains(group.forward.port))
+    }
+}

@@ -1,0 +1,45 @@
+# --- install.sh --stand-in and --beside ------------------------------------------------------------------------------
+# Owns the order of the steps with which a stand-in gets the clients.
+
+check_starts_first() { # CONTAINER
+    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
+}
+
+start_stand_in() { # CONTAINER
+    check_starts_first "$1"
+    prepare
+    launch_stand_in "$1" temporary || return 0
+    await_stand_in "$1" "$STEADY"
+    open_stand_in "$1"
+    await_remote_proxies "$1"
+    close_regular_container "$1"
+    wait_for_requests "$1" "$1" unannounced
+    confirm_stand_in "$1"
+    report changed true
+    say "$NODE: the stand-in serves until an installation has replaced $1"
+}
+
+# Each step covers all containers before the next one begins, so they boot together.
+run_beside() { # STEP,STEP CONTAINER,CONTAINER
+    local step name
+    if [[ ! ",$1" =~ ^(,(start|observe|serve|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
+    for name in ${2//,/ }; do check_starts_first "$name"; done
+    if [[ $1 == *start* ]]; then prepare; fi
+    for step in ${1//,/ }; do
+        for name in ${2//,/ }; do run_step_beside "$step" "$name"; done
+    done
+    return 0
+}
+
+run_step_beside() { # STEP CONTAINER
+    if [ "$1" = start ]; then
+        launch_stand_in "$2" staying || return 0
+        is_own_stand_in "$2" || give_up_stand_in "$2" 'has no second port on this node yet'
+    fi
+    if [ -n "$DRY" ] || ! is_own_stand_in "$2"; then return; fi
+    case $1 in
+    observe) await_stand_in "$2" "$STEADY" ;;
+    serve) await_stand_in "$2" 0 && open_stand_in "$2" ;;
+    withdraw) stand_in_has "$2" alone || end_stand_in "$2" ;;
+    esac
+}

@@ -1,0 +1,134 @@
+# --- stand-ins that stay ---------------------------------------------------------------------------------------------
+# Owns their creation, and the moment in which one becomes the regular container.
+#
+# Compose keeps a container whose labels have its project, its service and the hash of its definition. But it never creates
+# a second one with these labels, and Docker cannot change them. So Compose creates a draft that never starts, and the
+# stand-in is a copy of that draft with the right labels.
+
+DRAFT=rancher-gen-draft
+# Only the containers of compose.yaml can start first.
+REGULAR_PROJECT=rancher-gen-person
+
+# It fails, and says why, if the container needs a temporary stand-in.
+start_successor() { # CONTAINER
+    local told reason='' image hashes start=(docker start "$STAND_IN$1")
+    find_stand_in_ports "$1" || return 1
+    if ! create_draft "$1" || ! copy_draft "$1"; then
+        remove_draft "$1"
+        say "  note: the new $1 starts twice, because $reason"
+        return 1
+    fi
+    if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
+    change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
+    remove_draft "$1"
+}
+
+# The next functions are the steps of `start_successor`, and work on its variables.
+
+create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
+    local pipe tagged
+    find_stand_in_folder "$1"
+    if find_stand_in_setting "$1" aliases; then
+        reason='other containers would find it by its aliases before it is healthy'
+        return 1
+    fi
+    if ! has_same_files "$1"; then
+        reason='the old container still uses the files that change'
+        return 1
+    fi
+    find_image_name "$1"
+    image=$IMAGE_NAME tagged=$IMAGE_NAME
+    if find_pinned_tag "$1"; then tagged=$PINNED_TAG; fi
+    mark_stand_in "$1" draft.yaml "services:
+  $DRAFT:
+    extends: {file: \"$HERE/compose.yaml\", service: \"$1\"}
+    container_name: \"$DRAFT.$1\"
+    image: \"$tagged\"
+    depends_on: !reset []"
+    # The two calls take equally long, so they run at the same time.
+    exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
+    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" || reason="Compose cannot prepare it: $(tail -n1 <<<"$told" | without_secrets)"
+    IFS= read -rd '' -u "$pipe" hashes
+    exec {pipe}<&-
+    [ -z "$reason" ]
+}
+
+# The successor mounts the installed files, so these have to be those of its version.
+has_same_files() { # CONTAINER
+    local copy
+    if [[ "${PUT[*]-} ${DROP[*]-}" == *"$ETC/files/$1/"* ]]; then return 1; fi
+    if [ ! -e "$STAND_IN_FOLDER/prepare.sh" ]; then return 0; fi
+    change_quietly run_with_secrets bash "$STAND_IN_FOLDER/prepare.sh" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
+    for copy in "$STAND_IN_FOLDER/secrets/$STAND_IN"*; do
+        [ ! -e "$copy" ] || has_secret_file "${copy##*/"$STAND_IN"}" "$copy" || return 1
+    done
+}
+
+# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
+compose_with_draft() { # CONTAINER ARGUMENTS
+    find_encoded_secrets
+    run_with_secrets bash -ac 'for file in "$0" "$1"; do [ ! -e "$file" ] || . "$file"; done; export "$2"; exec "${@:3}"' \
+        "$ENCODED_SECRETS" "$STAND_IN_FOLDER/secrets/encoded.env" "$PORT_VARIABLE$FIRST_PORT=$NEW_PORT" \
+        $COMPOSE -p "$DRAFT-$NEW_PORT" -f "$HERE/compose.yaml" -f "$STAND_IN_FOLDER/draft.yaml" "${@:2}"
+}
+
+copy_draft() { # CONTAINER: sets `reason` if it fails
+    local name value draft_hash='' regular_hash='' code=0
+    while read -r name value; do
+        if [ "$name" = "$DRAFT" ]; then draft_hash=$value; elif [ "$name" = "$1" ]; then regular_hash=$value; fi
+    done <<<"$hashes"
+    read_blueprint "$DRAFT.$1"
+    if [[ -z $regular_hash || ${BLUEPRINT[hash]} != "$draft_hash" ]]; then
+        reason='this version of Compose would not recognise its container'
+    elif [[ ${BLUEPRINT[body]} != *"\"HostPort\":\"$NEW_PORT\""* ]]; then
+        reason='its template of compose.yaml fixes its host port'
+    elif [[ ! ${BLUEPRINT[log_driver]} =~ ^(json-file|local|none)$ ]]; then
+        reason="the log driver ${BLUEPRINT[log_driver]} would keep the name of the stand-in"
+    fi
+    [ -z "$reason" ] || return 1
+
+    edit_blueprint com.docker.compose.project "$REGULAR_PROJECT"
+    edit_blueprint com.docker.compose.project.config_files "$ETC/compose.yaml"
+    edit_blueprint com.docker.compose.project.working_dir "$ETC"
+    edit_blueprint com.docker.compose.service "$1"
+    edit_blueprint com.docker.compose.config-hash "$regular_hash"
+    mark_stand_in "$1" stays "${BLUEPRINT[policy]}"
+    save_stand_in_marks "$1"
+    # A container keeps the name by which its image was found. The tag goes back at once, because a reboot would follow it.
+    if find_image "$image" && [ "$IMAGE_ID" != "${BLUEPRINT[image_id]}" ]; then
+        local BORROWED_TAG=("$IMAGE_ID" "$image")
+        add_tag "${BLUEPRINT[image_id]}" "$image"
+    fi
+    change_quietly create_from_blueprint "$STAND_IN$1" "$image" || code=1
+    return_tag
+    if [ "$code" = 0 ]; then return; fi
+    reason="Docker cannot copy its definition: $(tail -n1 <<<"$told" | without_secrets)"
+    change_quietly docker rm -fv "$STAND_IN$1" || stop_if_unreached "$told"
+    unmark_stand_in "$1" stays
+    return 1
+}
+
+remove_draft() { # CONTAINER
+    local told
+    change_quietly docker rm -fv "$DRAFT.$1" || stop_if_unreached "$told"
+}
+
+# At each point of this, job.sh can tell after a reboot which of the two containers counts: the regular one, while it exists.
+adopt_successor() { # CONTAINER
+    local told policy
+    say "  replace $1 with its stand-in"
+    stand_in_has "$1" stays && policy=$FILE_TEXT
+    find_stand_in_ports "$1"
+    stand_in_runs "$1" || give_up_stand_in "$1" "has ended with exit code ${FACT[code]}"
+    if facts_of "$1"; then
+        waiting_for "the old $1 to stop" '' change_quietly docker stop "$1" || die "the old $1 cannot be stopped: $told"
+    fi
+    find_stand_in_setting "$1" port
+    record_site_port "${SETTING%% *}" "$NEW_PORT"
+    change_quietly docker update "--restart=$policy" "$STAND_IN$1" || die "the new $1 cannot get its restart policy: $told"
+    if facts_of "$1"; then change_quietly docker rm "$1" || die "the old $1 cannot be removed: $told"; fi
+    change_quietly docker rename "$STAND_IN$1" "$1" || die "the new $1 cannot get its name: $told"
+    FACTS[$1]=${FACTS[$STAND_IN$1]} FACTS[$STAND_IN$1]=''
+    release_ports "$1"
+    forget_stand_in "$1"
+}
