@@ -21,7 +21,7 @@ services:
 }
 
 #[test]
-fn the_default_is_for_a_single_site_without_data() {
+fn the_default_is_for_a_site_without_data() {
     for (keys, expected) in [
         (SITE.to_owned(), true),
         (format!("{SITE}, volumes: '/srv/pages:/pages:ro'"), true),
@@ -38,8 +38,44 @@ fn the_default_is_for_a_single_site_without_data() {
             "{keys}"
         );
     }
-    let replicas = file(SITE, "").replace("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3");
-    assert!(!rancher_topology::load(&replicas).unwrap().services[0].starts_first());
+}
+
+#[test]
+fn a_site_gets_a_second_port_where_nothing_in_the_file_is_against_it() {
+    let rules = |ports: &str| format!("\nsecurity-groups: {{g: {{inbound: [{{port: {ports}, from: g}}]}}}}");
+    // The keys of the site and further lines; then whether its ports take turns with one node, and with two.
+    for (keys, others, expected) in [
+        ("", "", [Some(true); 2]),
+        ("update: stop-first", "", [None; 2]),
+        ("volumes: 'data:/data'", "", [None; 2]),
+        ("volumes: 'data:/data', update: start-first", "", [Some(true); 2]),
+        ("sticky: true", "", [Some(true), None]),
+        ("publish: '8080:3000'", "", [Some(false), None]),
+        ("", "monitor: {image: 'm:1', network: host, traffic-to: web}", [Some(false), None]),
+        ("", "other: {image: 'o:1', publish: '11521:80'}", [None; 2]),
+        ("", &rules("21521"), [None; 2]),
+        ("", &rules("10000-29999"), [Some(true); 2]),
+    ] {
+        let single = file(&format!("{SITE}, {keys}"), others);
+        let replicas = single.replace("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3");
+        let sites = [single, replicas].map(|text| rancher_topology::load(&text).unwrap().services.remove(0));
+        assert_eq!(sites[1].starts_first(), expected[1].is_some(), "{keys} {others}");
+        assert_eq!(sites.map(|site| Some(site.second_port?.alternates)), expected, "{keys} {others}");
+    }
+}
+
+#[test]
+fn an_older_template_of_the_proxy_gets_no_second_port() {
+    let topology = rancher_topology::load(&file(SITE, "")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("haproxy")).unwrap();
+    std::fs::write(folder.path().join("haproxy/backend.cfg.j2"), "backend {{ backend.id }}\n").unwrap();
+    for (templates, expected) in
+        [(Templates::embedded(), true), (Templates::from_dir(folder.path()).unwrap(), false)]
+    {
+        let tree = render(&topology, &templates, &Selection::default()).unwrap().tree;
+        assert_eq!(tree.get("nodes/box/second-ports/11521").is_some(), expected);
+    }
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn releases_and_rollbacks_fail_no_request(site: &Site, rounds: usize) {
 
     // The container is at its second port now, and is an ordinary one for Compose, the proxy and the audit.
     cluster.deploy(&site.file("2"), "");
-    let by_hand = "docker compose -f /etc/rancher-gen/compose.yaml up -d && docker logs web && systemctl reload haproxy";
+    let by_hand = "docker compose -f /etc/rancher-gen/compose.yaml up -d && docker logs web";
     assert_eq!(starts(site, || drop(cluster.run("n-1", by_hand)))[0], 0);
     assert_says(&cluster.run("n-1", "docker port web"), ":11521");
     cluster.run(
@@ -55,6 +55,8 @@ fn releases_and_rollbacks_fail_no_request(site: &Site, rounds: usize) {
     );
     cluster.ends_with(0, "status --audit");
     assert_says(&cluster.deploy(&site.file("2"), ""), "nothing to do");
+    // A reload forgets which servers are down, and the first one of the configuration is closed now.
+    cluster.run("n-1", "for _ in 1 2 3 4 5; do systemctl reload haproxy && sleep 0.5; done");
     assert_eq!(visitors.finish().answers, ["1", "2"]);
 }
 

@@ -24,11 +24,14 @@ pub(super) struct Args {
     /// Install the version of this deployment, as `history` numbers it
     #[arg(long, value_name = "NUMBER")]
     to: Option<u64>,
+    /// Install this many nodes at the same time. Default: as in `deploy`, but sites that start first switch on all nodes at once
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=64))]
+    at_once: Option<u8>,
     #[command(flatten)]
     common: CommonArgs,
 }
 
-pub(super) fn run(Args { to, common }: &Args) -> Result<Exit, Failure> {
+pub(super) fn run(Args { to, at_once, common }: &Args) -> Result<Exit, Failure> {
     let topology = common.input.topology()?;
     let mut run = Run::new(common, &topology)?;
     run.kind = Kind::Rollback;
@@ -43,5 +46,7 @@ pub(super) fn run(Args { to, common }: &Args) -> Result<Exit, Failure> {
         // The earlier version can have nodes that the trial has removed since.
         trial.prepare(earlier.topology())?;
     }
-    run.finish(&run.cluster.roll_back(&earlier, &common.options(), |plan| run.confirm(plan, false))?)
+    let mut options = common.options();
+    options.at_once = at_once.unwrap_or_default().into();
+    run.finish(&run.cluster.roll_back(&earlier, &options, |plan| run.confirm(plan, false))?)
 }

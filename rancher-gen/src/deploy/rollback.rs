@@ -124,14 +124,16 @@ impl Earlier {
 
     /// Returns the options that apply to a rollback.
     pub(super) fn options(options: &Options) -> Options {
-        let Options { take_lock, interrupt, skip, adopt, accept, dry_run, save_survey, force, .. } =
-            options.clone();
+        let Options {
+            take_lock, interrupt, skip, adopt, accept, at_once, dry_run, save_survey, force, ..
+        } = options.clone();
         Options {
             take_lock,
             interrupt,
             skip,
             adopt,
             accept,
+            at_once,
             dry_run,
             save_survey,
             force,

@@ -73,8 +73,11 @@ pub(super) fn variable_entry(second: SecondPort) -> String {
 }
 
 /// Returns a line of a compose file as Compose reads it while the container has its first port.
-pub(super) fn at_first_port(line: &str) -> Option<String> {
-    let (start, rest) = line.split_once(VARIABLE)?;
-    let (first_port, end) = rest.split_once(":-")?.1.split_once('}')?;
-    Some(format!("{start}{first_port}{end}"))
+pub(super) fn at_first_port(line: &str) -> String {
+    if let Some((start, variable)) = line.split_once(VARIABLE)
+        && let Some((_, default)) = variable.split_once(":-")
+    {
+        return format!("{start}{}", default.replacen('}', "", 1));
+    }
+    line.to_owned()
 }

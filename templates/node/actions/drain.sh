@@ -19,7 +19,7 @@ drain_option() { # ADDRESS,ADDRESS SECONDS
 }
 
 # shellcheck disable=SC2086 # switches
-follow_option() { # ADDRESS:OLD-PORT:NEW-PORT, with commas between them
-    if ! live || [[ ! ",$1" =~ ^(,[0-9]+(\.[0-9]+){3}(:[0-9]+){2})+$ ]]; then usage; fi
+follow_option() { # ADDRESS:OLD-PORT:NEW-PORT, with commas between them. Without any, it only waits for the end of a reload
+    if ! live || [[ -n $1 && ! ",$1" =~ ^(,[0-9]+(\.[0-9]+){3}(:[0-9]+){2})+$ ]]; then usage; fi
     if [ -z "$DRY" ]; then follow_switches ${1//,/ }; fi
 }

@@ -97,6 +97,20 @@ list_problems() {
     printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 
+# `history` and `rollback` choose from these, and should not wait for Docker or a health check.
+report_records() {
+    # Without a record, only its services tell which cluster a node belongs to.
+    if ! record_is_valid; then
+        status_all
+        return
+    fi
+    right_environment
+    report_cluster_record
+    report_machine
+    report_retention
+    if is_installed; then report installed true && report_history; fi
+}
+
 status_all() {
     # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
     if [ -z "$HOLDER" ]; then right_environment; fi

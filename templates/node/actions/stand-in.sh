@@ -13,7 +13,7 @@ start_stand_in() { # CONTAINER
     open_stand_in "$1"
     await_remote_proxies "$1"
     close_regular_container "$1"
-    wait_for_requests "$1" "$1" unannounced
+    wait_for_requests "$1" "$1"
     confirm_stand_in "$1"
     report changed true
     say "$NODE: the stand-in serves until an installation has replaced $1"
@@ -24,11 +24,23 @@ run_beside() { # STEP,STEP CONTAINER,CONTAINER
     local step name
     if [[ ! ",$1" =~ ^(,(start|observe|serve|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
     for name in ${2//,/ }; do check_starts_first "$name"; done
-    if [[ $1 == *start* ]]; then prepare; fi
+    if [[ $1 == *start* ]]; then prepare_stand_ins; fi
     for step in ${1//,/ }; do
         for name in ${2//,/ }; do run_step_beside "$step" "$name"; done
     done
     return 0
+}
+
+# The host has passed its checks under this lock, and the installation repeats them before a service changes.
+prepare_stand_ins() {
+    if [ ! -e "$HERE.checked" ] || [ -d "$HERE/files" ]; then
+        prepare
+        return
+    fi
+    choose_mode
+    load_secrets
+    check_neighbours || docker_cannot_tell
+    provide_pinned_builds
 }
 
 run_step_beside() { # STEP CONTAINER

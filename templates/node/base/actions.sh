@@ -20,6 +20,7 @@ declare -A ACTIONS=(
     [kubernetes]='1 kubernetes_option changes'
     [status]='0 status_all reads'
     [inspect]='0 inspect_all reads'
+    [records]='0 report_records reads'
     [lock]='0 true reads quick'
     [unlock]='0 unlock reads quick'
     [take-lock]='0 take_lock reads'

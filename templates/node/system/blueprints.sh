@@ -2,7 +2,10 @@
 # Owns the creation of a container with the settings of another one. Docker's client has no command for that.
 # Source: Docker Engine API, "Create a container", whose body has the Config and the HostConfig of `docker inspect`.
 
-# `body` is that JSON. It has secrets, so it is in no file and on no command line.
+# With a dot and the name of a container: the one that is only copied, and never starts.
+DRAFT=rancher-gen-draft
+
+# `body` is that JSON. It has secrets, so it is on no disk and on no command line.
 declare -A BLUEPRINT=()
 
 read_blueprint() { # CONTAINER
@@ -11,11 +14,11 @@ read_blueprint() { # CONTAINER
     # shellcheck disable=SC2016 # Docker expands it
     ask_docker inspect --type=container -f '{{.Id}}|{{.Image}}|{{.Config.Image}}|{{index .Config.Labels "com.docker.compose.config-hash"}}|'\
 '{{.HostConfig.LogConfig.Type}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|'\
-'{{range $name, $_ := .NetworkSettings.Networks}}{{if ne $name $.HostConfig.NetworkMode}}{{$name}} {{end}}{{end}}
+'{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}
 {{json .Config}}
 {{json .HostConfig}}' "$1"
     {
-        IFS='|' read -r id 'BLUEPRINT[image_id]' 'BLUEPRINT[image]' 'BLUEPRINT[hash]' 'BLUEPRINT[log_driver]' 'BLUEPRINT[policy]' 'BLUEPRINT[other_networks]'
+        IFS='|' read -r id 'BLUEPRINT[image_id]' 'BLUEPRINT[image]' 'BLUEPRINT[hash]' 'BLUEPRINT[log_driver]' 'BLUEPRINT[policy]' 'BLUEPRINT[networks]'
         IFS= read -r config
         IFS= read -r host_config
     } <<<"$ANSWER"
@@ -32,7 +35,7 @@ replace_in_blueprint() { # OLD NEW
     if [ "$before" != "$body" ]; then BLUEPRINT[body]=$before$2${body:${#before}+${#1}}; fi
 }
 
-edit_blueprint() { # LABEL VALUE
+edit_blueprint() { # KEY TEXT
     if [[ ${BLUEPRINT[body]} =~ \""$1"\":\"[^\"]*\" ]]; then replace_in_blueprint "${BASH_REMATCH[0]}" "\"$1\":\"$2\""; fi
 }
 
@@ -41,6 +44,8 @@ create_from_blueprint() { # NAME IMAGE
     local request answer network policy='"RestartPolicy":[{][^}]*[}]'
     replace_in_blueprint "\"Image\":\"${BLUEPRINT[image]}\"" "\"Image\":\"$2\""
     if [[ ${BLUEPRINT[body]} =~ $policy ]]; then replace_in_blueprint "${BASH_REMATCH[0]}" '"RestartPolicy":{"Name":"no"}'; fi
+    # Before API 1.44, a new container can have only one network.
+    edit_blueprint NetworkMode "${BLUEPRINT[networks]%% *}"
     # Docker gives a request up when its client has nothing more to send, so the pipe stays open.
     exec {request}<> <(:)
     printf 'POST /containers/create?name=%s HTTP/1.0\r\nHost: docker\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' \
@@ -48,5 +53,5 @@ create_from_blueprint() { # NAME IMAGE
     answer=$(docker system dial-stdio <&"$request" 2>&1)
     exec {request}<&-
     if [[ $answer != *'HTTP/1.'?' 201 '* ]]; then echo "$answer" && return 1; fi
-    for network in ${BLUEPRINT[other_networks]}; do docker network connect "$network" "$1" || return; done
+    for network in ${BLUEPRINT[networks]#* }; do docker network connect "$network" "$1" || return; done
 }

@@ -19,22 +19,29 @@ haproxy_targets() {
 # Anticipates the next health checks, which also undo it if it is wrong. The old port can be `-`.
 # Returns 1 if HAProxy does not answer, and 2 if it has a server for an old port and none for the new one.
 switch_servers() { # ADDRESS:OLD-PORT:NEW-PORT of each target
-    local servers switch address old new backend server host state port up down
+    local servers lines line
     servers=$(ask_haproxy 'show servers state') || return 1
-    for switch; do
-        IFS=: read -r address old new <<<"$switch"
-        up='' down=''
-        while read -r _ backend _ server host _ state _ _ _ _ _ _ _ _ _ _ _ port _; do
-            server="set server $backend/$server"
-            if [ "$host:$port" = "$address:$new" ]; then up+="$server health up;"; fi
-            if [ "$host:$port" != "$address:$old" ]; then continue; fi
-            # The way through `maint` closes the idle connections. It would also end a drain.
-            if [ "$state" = 0 ]; then down+="$server state maint;$server state ready;"; fi
-            down+="$server health down;"
-        done <<<"$servers"
-        if [[ -n $down && -z $up ]]; then return 2; fi
-        if [ -n "$up" ]; then up+=$down && ask_haproxy "${up%;}" >/dev/null || return 1; fi
-    done
+    lines=$(commands_of_switches "$@" <<<"$servers") || return 2
+    while IFS= read -r line; do
+        if [ -n "$line" ]; then ask_haproxy "${line%;}" >/dev/null || return 1; fi
+    done <<<"$lines"
+}
+
+# Prints lines that fit into the buffer of HAProxy. The way through `maint` closes the idle connections, and would also end a drain.
+commands_of_switches() { # SWITCHES, with the state of the servers on standard input
+    awk -v switches="$*" '
+        { set = "set server " $2 "/" $4
+          up[$5, $19] = up[$5, $19] set " health up;"
+          down[$5, $19] = down[$5, $19] ($7 == 0 ? set " state maint;" set " state ready;" : "") set " health down;" }
+        END {
+            for (i = split(switches, all, " "); i > 0; i--) {
+                split(all[i], part, ":")
+                new = up[part[1], part[3]]; old = down[part[1], part[2]]
+                if (new == "" && old != "") exit 1
+                line = line new old
+                if (i == 1 || length(line) > 4000) { print line; line = "" }
+            }
+        }'
 }
 
 set_target() { # BACKEND/SERVER drain|ready

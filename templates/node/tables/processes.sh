@@ -1,12 +1,18 @@
 # --- the settings of host processes ----------------------------------------------------------------------------------
 # Owns the reading of processes/NAME/settings, whose lines are KEY<tab>VALUE.
 
-process_setting() { # FOLDER PROCESS KEY: the values, a line each
-    local line
+find_process_setting() { # FOLDER PROCESS KEY: sets PROCESS_SETTING to the values, a line each
+    local line separator=''
+    PROCESS_SETTING=''
     [ -e "$1/processes/$2/settings" ] || return
     while IFS= read -r line; do
-        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
+        if [[ $line == "$3$TAB"* ]]; then PROCESS_SETTING+=$separator${line#*"$TAB"} separator=$'\n'; fi
     done <"$1/processes/$2/settings"
+}
+
+process_setting() { # FOLDER PROCESS KEY
+    find_process_setting "$@" || return
+    if [ -n "$PROCESS_SETTING" ]; then printf '%s\n' "$PROCESS_SETTING"; fi
 }
 
 is_process() { [ -e "$ETC/processes/$1/settings" ]; }
@@ -23,8 +29,11 @@ read_installed_processes() {
 }
 
 process_targets() {
-    local name
-    for name in $PROCESSES; do process_setting "$HERE" "$name" file | cut -f3; done
+    local name path
+    for name in $PROCESSES; do
+        find_process_setting "$HERE" "$name" file
+        while IFS=$TAB read -r _ _ path; do [ -z "$path" ] || printf '%s\n' "$path"; done <<<"$PROCESS_SETTING"
+    done
 }
 
 # Succeeds if a file contains a secret, before or after this run.

@@ -21,7 +21,8 @@ use super::simulation::SimulatedNodes;
 use super::survey::{Machine, identify, newest_history};
 use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
-use crate::remote::{Access, Announced, Connection, Installer, Nodes, SystemsManager, statuses};
+use crate::remote::protocol::reports::ReadRecords;
+use crate::remote::{Access, Announced, Bundle, Connection, Host, Installer, Nodes, SystemsManager, on_all};
 use crate::template::Templates;
 pub use operations::JobOutput;
 
@@ -225,7 +226,11 @@ impl<'t> Cluster<'t> {
 
     /// One answer is enough, because the loss of a node can be the reason for a rollback.
     fn ask_for_records(&self) -> Result<Vec<Machine>, Error> {
-        let answers = self.with_nodes(|nodes| statuses(nodes, self.topology));
+        let answers = self.with_nodes(|nodes| {
+            on_all(&Host::all(self.topology, &[]), |host| {
+                (host.clone(), nodes.ask(host, &ReadRecords { bundle: Bundle::bare(host) }))
+            })
+        });
         let (machines, other_clusters) = identify(self.topology, answers);
         let problems =
             machines.iter().filter_map(|machine| Some(machine.problem.as_ref()?.of(&machine.host.name)));

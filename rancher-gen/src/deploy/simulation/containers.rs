@@ -22,7 +22,7 @@ use crate::remote::protocol::moves::{
     ResumeServices, ResumedServices, RoomForFolder,
 };
 use crate::remote::protocol::records::{WriteRecords, WrittenRecords};
-use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, Status, TakeLock};
+use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, ReadRecords, Status, TakeLock};
 use crate::remote::protocol::{Done, NodeRequest, Remarks, encode};
 use crate::remote::{Host, Nodes, locked};
 
@@ -63,7 +63,7 @@ impl Nodes for Simulation {
         {
             node.calls += 1;
         }
-        if request.is::<Status>() || request.is::<CheckHealth>() {
+        if request.is::<Status>() || request.is::<ReadRecords>() || request.is::<CheckHealth>() {
             return Ok(encode(&node.state()));
         }
         if let Some(TakeLock { bundle }) = request.downcast() {

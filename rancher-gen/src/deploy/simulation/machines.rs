@@ -16,7 +16,7 @@ use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{Install, Uninstall};
 use crate::remote::protocol::jobs::{JobState, ProgramOutput, RunInstalledJob, RunNewJob};
 use crate::remote::protocol::maintenance::{BootState, CheckBoot, SampleHealth};
-use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, Status, TakeLock};
+use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, ReadRecords, Status, TakeLock};
 use crate::remote::protocol::state::{NodeProblem, NodeState, ProblemKind};
 use crate::remote::protocol::{NodeRequest, Remarks, decode, encode};
 use crate::remote::{Host, Nodes, locked};
@@ -51,7 +51,11 @@ struct JobRun {
 impl Nodes for Machines {
     fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
         self.reach(host)?;
-        if request.is::<Status>() || request.is::<CheckHealth>() || request.is::<SampleHealth>() {
+        if request.is::<Status>()
+            || request.is::<ReadRecords>()
+            || request.is::<CheckHealth>()
+            || request.is::<SampleHealth>()
+        {
             return Ok(encode(&self.state(host)));
         }
         if request.is::<CheckBoot>() {

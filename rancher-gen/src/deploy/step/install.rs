@@ -88,11 +88,12 @@ impl Step for InstallNodes {
         peers::check_batch(context, &changes)?;
         // Both nodes of a move can be in this step, so all of them wait for the copies.
         self.move_data.run(context, number)?;
-        if let Err(errors) = self.lead_clients_away(context, number) {
+        let result =
+            self.lead_clients_away(context, number).and_then(|()| self.install_and_rejoin(context, number));
+        if result.is_err() {
             on_all(&self.turns, |turn| turn.stand_ins.withdraw(context));
-            return Err(errors);
         }
-        self.install_and_rejoin(context, number)
+        result
     }
 }
 

@@ -38,7 +38,7 @@ impl Restart {
         services: Vec<ServiceChange>,
         cause: RestartCause,
     ) -> Self {
-        let stand_ins = StandIns::for_restarts(survey, node, &services);
+        let stand_ins = StandIns::for_restarts(topology, survey, node, &services);
         let drain = Drain::for_changes(topology, survey, node, &services);
         Self { node, services, cause, stand_ins, drain }
     }

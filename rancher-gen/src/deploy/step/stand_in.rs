@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
@@ -63,22 +63,32 @@ pub(super) struct StandIns {
     starting: Vec<String>,
     /// Their stand-ins run since an earlier step, and can stay.
     started: Vec<String>,
-    /// The other nodes whose proxies forward to the last two kinds.
+    /// The other nodes whose proxies forward to a site whose ports take turns.
     proxies: BTreeSet<NodeId>,
     /// The ports that the node has opened.
     switches: Mutex<Vec<String>>,
 }
 
 impl StandIns {
-    pub(super) fn for_restarts(survey: &Survey, node: NodeId, changes: &[ServiceChange]) -> Self {
+    pub(super) fn for_restarts(
+        topology: &Topology,
+        survey: &Survey,
+        node: NodeId,
+        changes: &[ServiceChange],
+    ) -> Self {
         let starting_first = changes.iter().filter(|change| change.starts_first);
+        let temporary: Vec<String> = starting_first.map(|change| change.name.clone()).collect();
+        let ports = temporary.iter().filter_map(|name| survey.alternating_port(topology, node, name));
         Self {
             node,
             host: survey.of(node).host.clone(),
-            temporary: starting_first.map(|change| change.name.clone()).collect(),
+            proxies: ports
+                .flat_map(|second| proxies_of(topology, second))
+                .filter(|proxy| *proxy != node)
+                .collect(),
+            temporary,
             starting: Vec::new(),
             started: Vec::new(),
-            proxies: BTreeSet::new(),
             switches: Mutex::default(),
         }
     }
@@ -90,20 +100,12 @@ impl StandIns {
         early: &EarlyStarts,
     ) -> Self {
         let node = change.node;
-        let mut stand_ins = Self::for_restarts(survey, node, &[]);
-        for ServiceChange { name, .. } in change.services.iter().filter(|service| service.starts_first) {
-            let Some(second) = survey.alternating_port(topology, node, name) else {
-                stand_ins.temporary.push(name.clone());
-                continue;
-            };
-            stand_ins.proxies.extend(proxies_of(topology, second));
-            if early.get(&node).is_some_and(|names| names.contains(name)) {
-                stand_ins.started.push(name.clone());
-            } else {
-                stand_ins.starting.push(name.clone());
-            }
-        }
-        stand_ins.proxies.remove(&node);
+        let mut stand_ins = Self::for_restarts(topology, survey, node, &change.services);
+        let staying = stand_ins
+            .temporary
+            .extract_if(.., |name| survey.alternating_port(topology, node, name).is_some());
+        let has_started = |name: &String| early.get(&node).is_some_and(|names| names.contains(name));
+        (stand_ins.started, stand_ins.starting) = staying.partition(has_started);
         stand_ins
     }
 
@@ -127,6 +129,10 @@ impl StandIns {
             return Ok(());
         }
         context.task(number, ACTION, &self.host.name, || {
+            if !self.temporary.is_empty() {
+                // A process from before a reload runs no checks, and so cannot follow. An empty request waits for its end.
+                follow(context, &self.proxies.iter().map(|proxy| (*proxy, Vec::new())).collect())?;
+            }
             for container in &self.temporary {
                 context.ask(&self.host, &StartStandIn { container: container.clone() })?;
             }
@@ -171,11 +177,25 @@ impl StandIns {
         if switches_by_proxy.keys().any(|proxy| context.survey.of(*proxy).is_skipped) {
             std::thread::sleep(DISCOVERY_TIME);
         }
-        switches_by_proxy.retain(|proxy, _| !context.survey.of(*proxy).is_skipped);
-        at_once(&Vec::from_iter(switches_by_proxy), |(proxy, switches)| {
-            context.ask(context.host(*proxy), &FollowSwitches { switches: switches.clone() }).map(drop)
-        })
+        let start = Instant::now();
+        follow(context, &switches_by_proxy)?;
+        // While one proxy was slow, the checks of the others have found the old ports again.
+        if start.elapsed() > DISCOVERY_TIME && switches_by_proxy.len() > 1 {
+            follow(context, &switches_by_proxy)?;
+        }
+        Ok(())
     }
+}
+
+fn follow(
+    context: &StepContext<'_>,
+    switches_by_proxy: &BTreeMap<NodeId, Vec<String>>,
+) -> Result<(), Errors> {
+    let mut requests = Vec::from_iter(switches_by_proxy);
+    requests.retain(|(proxy, _)| !context.survey.of(**proxy).is_skipped);
+    at_once(&requests, |(proxy, switches)| {
+        context.ask(context.host(**proxy), &FollowSwitches { switches: (*switches).clone() }).map(drop)
+    })
 }
 
 /// `status` reports the stand-in of a node that does not answer, and the next deployment removes it.

@@ -4,6 +4,7 @@
 
 mod agreement;
 mod balanced;
+mod batches;
 mod builds;
 mod copies;
 mod history;

@@ -83,10 +83,9 @@ fn redefined(
     containers
 }
 
-/// A port that becomes a variable keeps its value. In the other direction, the container can have either port.
+/// A port that becomes a variable keeps its value. In the other direction, only the node knows whether the container moves.
 fn is_same_definition(old: &[&str], new: &[&str]) -> bool {
-    let is_same = |(old, new): (&&str, &&str)| old == new || at_first_port(new).as_deref() == Some(*old);
-    old.len() == new.len() && old.iter().zip(new).all(is_same)
+    old.iter().map(|line| at_first_port(line)).eq(new.iter().map(|line| at_first_port(line)))
 }
 
 /// The lines of each service in a rendered compose file.

@@ -64,7 +64,9 @@ fn second_port_settings(topology: &Topology, instance: InstanceId) -> String {
         let _ = writeln!(text, "remote-checks {}", health.interval.milliseconds.div_ceil(1_000));
     }
     if !network::aliases(topology, instance).is_empty() {
-        text.push_str("aliases yes\n");
+        text.push_str("found-by aliases\n");
+    } else if !service.labels.is_empty() {
+        text.push_str("found-by labels\n");
     }
     text
 }

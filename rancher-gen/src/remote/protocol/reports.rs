@@ -22,6 +22,20 @@ impl NodeRequest for Status {
     }
 }
 
+/// Like `Status`, for only the machine, the history and the recorded versions.
+#[derive(Debug)]
+pub(crate) struct ReadRecords {
+    pub(crate) bundle: Bundle,
+}
+
+impl NodeRequest for ReadRecords {
+    type Reply = NodeState;
+
+    fn invocation(&self) -> Invocation<'_> {
+        Invocation::new(Form::Visit { bundle: &self.bundle, has_time_limit: true }, &["--records"])
+    }
+}
+
 /// Asks for the state, and takes the lock of a node that has left the topology or has rebooted.
 #[derive(Debug)]
 pub(crate) struct TakeLock {

@@ -19,7 +19,8 @@ keeps_networks() {
 keeps_containers() {
     local id
     for id in ${OWN[@]+"${OWN[@]}"}; do
-        [[ ${NAME_OF[$id]} == "$STAND_IN"* || " ${CONTAINERS[*]-}" == *" ${PROJECT_OF[$id]#rancher-gen-} ${NAME_OF[$id]} "* ]] || return
+        if [[ ${NAME_OF[$id]} == "$STAND_IN"* || ${NAME_OF[$id]} == "$DRAFT".* ]]; then continue; fi
+        [[ " ${CONTAINERS[*]-}" == *" ${PROJECT_OF[$id]#rancher-gen-} ${NAME_OF[$id]} "* ]] || return
     done
     [ -n "${OWN[*]-}" ]
 }

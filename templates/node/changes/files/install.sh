@@ -86,10 +86,11 @@ put_staged() { # SOURCE<tab>TARGET of each file
 }
 
 keep_originals() {
-    local target
+    local target installed
     if [ -z "$PROCESSES" ]; then return; fi
+    installed=$(listed)
     while IFS= read -r target; do
-        if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
+        if [ ! -e "$ROOT$target" ] || has_line "$installed" "$target" || is_original "$target"; then continue; fi
         keep_original "$target"
     done < <(process_targets)
 }

@@ -3,10 +3,13 @@
 
 POLICY=/usr/sbin/policy-rc.d
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
+HAS_ALL_PACKAGES=''
 
 # Sets MISSING_PACKAGES, and fails if there are none.
 lacks_packages() {
     local name names='' installed='' missing=()
+    # Listing all packages is slow, and a deployment needs it once.
+    if [ -n "$HAS_ALL_PACKAGES" ] || [[ -n $HOLDER && -e $HERE.checked ]]; then return 1; fi
     for name in $PROCESSES; do names+=$'\n'$(process_setting "$HERE" "$name" package); done
     if [ -n "${names//$'\n'/}" ]; then
         if command -v dpkg-query >/dev/null 2>&1; then
@@ -24,7 +27,7 @@ lacks_packages() {
         [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
     MISSING_PACKAGES=${missing[*]-}
-    [ -n "$MISSING_PACKAGES" ]
+    if [ -z "$MISSING_PACKAGES" ]; then HAS_ALL_PACKAGES=yes && return 1; fi
 }
 
 # Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.

@@ -111,7 +111,7 @@ change_processes() { # early|late: before or after the containers
     # shellcheck disable=SC2086
     find_servers $PROCESSES
     for name in $SERVERS; do
-        if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
+        if find_process_setting "$HERE" "$name" starts && [ "$PROCESS_SETTING" = "$1" ]; then change_process "$name"; fi
     done
 }
 

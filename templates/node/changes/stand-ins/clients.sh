@@ -100,15 +100,15 @@ lead_clients_back() { # CONTAINER
         fi
         change remove_switch "$1/" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t nat -S"
     fi
-    wait_for_requests "$1" "$STAND_IN$1" unannounced
+    wait_for_requests "$1" "$STAND_IN$1"
 }
 
 # A proxy on another node that gets no hint uses its open connections until three checks have failed.
-wait_for_requests() { # CONTAINER, the one of its two CONTAINERS that has lost the clients, [unannounced]
+wait_for_requests() { # CONTAINER, the one of its two CONTAINERS that has lost the clients
     local seconds
     find_stand_in_setting "$1" drain
     seconds=${SETTING:-30}
-    if [ -n "${3-}" ] && find_stand_in_ports "$1" && find_stand_in_setting "$1" remote-checks; then seconds=$((seconds + SETTING + 5)); fi
+    if find_stand_in_ports "$1" && find_stand_in_setting "$1" remote-checks; then seconds=$((seconds + SETTING + 5)); fi
     waiting_for "the open requests of $1 to end, for $seconds s at most" '' poll_connections "$2" "$seconds"
 }
 

@@ -31,6 +31,7 @@ settle_successors() {
     for name in $WITH_STAND_INS; do
         find_stand_in_ports "$name" || continue
         if ! stand_in_has "$name" stays; then
+            # Either of them can be the first port.
             ports_alternate "$OLD_PORT" "$NEW_PORT" || ports_alternate "$NEW_PORT" "$OLD_PORT" || end_stand_in "$name"
         elif is_own_stand_in "$name" && is_held "$name"; then
             continue

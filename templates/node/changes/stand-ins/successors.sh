@@ -5,7 +5,6 @@
 # a second one with these labels, and Docker cannot change them. So Compose creates a draft that never starts, and the
 # stand-in is a copy of that draft with the right labels.
 
-DRAFT=rancher-gen-draft
 # Only the containers of compose.yaml can start first.
 REGULAR_PROJECT=rancher-gen-person
 
@@ -13,29 +12,31 @@ REGULAR_PROJECT=rancher-gen-person
 start_successor() { # CONTAINER
     local told reason='' image hashes start=(docker start "$STAND_IN$1")
     find_stand_in_ports "$1" || return 1
-    if ! create_draft "$1" || ! copy_draft "$1"; then
+    if ! can_stay "$1" || ! create_draft "$1" || ! copy_draft "$1"; then
         remove_draft "$1"
         say "  note: the new $1 starts twice, because $reason"
         return 1
     fi
     if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
     change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
-    remove_draft "$1"
 }
 
 # The next functions are the steps of `start_successor`, and work on its variables.
 
+can_stay() { # CONTAINER: sets `reason` if it fails
+    find_stand_in_folder "$1"
+    if find_stand_in_setting "$1" found-by; then
+        reason="clients could find it by its $SETTING before it is healthy"
+    elif [[ -n ${CLIENTS[*]-} && " ${CLIENTS[*]#* } " == *" $1 "* ]]; then
+        reason='the containers that connect to its name would have to restart for another address'
+    elif ! has_same_files "$1"; then
+        reason='the old container still uses the files that change'
+    fi
+    [ -z "$reason" ]
+}
+
 create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     local pipe tagged
-    find_stand_in_folder "$1"
-    if find_stand_in_setting "$1" aliases; then
-        reason='other containers would find it by its aliases before it is healthy'
-        return 1
-    fi
-    if ! has_same_files "$1"; then
-        reason='the old container still uses the files that change'
-        return 1
-    fi
     find_image_name "$1"
     image=$IMAGE_NAME tagged=$IMAGE_NAME
     if find_pinned_tag "$1"; then tagged=$PINNED_TAG; fi
@@ -69,7 +70,7 @@ compose_with_draft() { # CONTAINER ARGUMENTS
     find_encoded_secrets
     run_with_secrets bash -ac 'for file in "$0" "$1"; do [ ! -e "$file" ] || . "$file"; done; export "$2"; exec "${@:3}"' \
         "$ENCODED_SECRETS" "$STAND_IN_FOLDER/secrets/encoded.env" "$PORT_VARIABLE$FIRST_PORT=$NEW_PORT" \
-        $COMPOSE -p "$DRAFT-$NEW_PORT" -f "$HERE/compose.yaml" -f "$STAND_IN_FOLDER/draft.yaml" "${@:2}"
+        $COMPOSE -p "$DRAFT-$NEW_PORT" --project-directory "$ETC" -f "$HERE/compose.yaml" -f "$STAND_IN_FOLDER/draft.yaml" "${@:2}"
 }
 
 copy_draft() { # CONTAINER: sets `reason` if it fails
@@ -89,7 +90,6 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
 
     edit_blueprint com.docker.compose.project "$REGULAR_PROJECT"
     edit_blueprint com.docker.compose.project.config_files "$ETC/compose.yaml"
-    edit_blueprint com.docker.compose.project.working_dir "$ETC"
     edit_blueprint com.docker.compose.service "$1"
     edit_blueprint com.docker.compose.config-hash "$regular_hash"
     mark_stand_in "$1" stays "${BLUEPRINT[policy]}"
@@ -126,7 +126,8 @@ adopt_successor() { # CONTAINER
     find_stand_in_setting "$1" port
     record_site_port "${SETTING%% *}" "$NEW_PORT"
     change_quietly docker update "--restart=$policy" "$STAND_IN$1" || die "the new $1 cannot get its restart policy: $told"
-    if facts_of "$1"; then change_quietly docker rm "$1" || die "the old $1 cannot be removed: $told"; fi
+    # After an interruption, either can be gone already.
+    change_quietly docker rm "$1" "$DRAFT.$1" || only_lacks "$told" || die "the old $1 cannot be removed: $told"
     change_quietly docker rename "$STAND_IN$1" "$1" || die "the new $1 cannot get its name: $told"
     FACTS[$1]=${FACTS[$STAND_IN$1]} FACTS[$STAND_IN$1]=''
     release_ports "$1"

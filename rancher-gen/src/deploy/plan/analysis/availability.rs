@@ -56,7 +56,7 @@ fn add_unchecked_states(input: PlanInput<'_>, schedule: &mut Schedule) {
         for down in &survey.down {
             schedule.plan.add_unchecked(down.text.clone());
         }
-        let reasons = super::stand_ins::forgotten_ports(input, schedule);
+        let reasons = super::stand_ins::forgotten_ports(input);
         schedule.plan.unchecked.extend(reasons);
         // The batches that the planner chooses keep most replicas of each service.
         if input.options.at_once > 1 || input.topology.kubernetes.is_some() {

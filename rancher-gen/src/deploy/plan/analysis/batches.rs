@@ -14,6 +14,9 @@ use crate::deploy::step::{Change, Effect, ServiceChange};
 /// One in so many replicas may stop together.
 const SHARE: usize = 3;
 
+/// The proxies check and switch the nodes of a batch one after another, in one request.
+const MOST_NODES: usize = 64;
+
 /// Cuts the changes into batches, and keeps their order.
 pub(in crate::deploy::plan) fn choose<'c>(input: PlanInput<'_>, changes: &'c [Change]) -> Vec<&'c [Change]> {
     let mut batches = Vec::new();
@@ -91,7 +94,7 @@ impl Batch {
     /// Adds a change, and returns whether enough of each service is left.
     fn takes(&mut self, input: PlanInput<'_>, change: &Change) -> bool {
         let PlanInput { topology, survey, .. } = input;
-        if !self.nodes.insert(change.node) {
+        if !self.nodes.insert(change.node) || self.nodes.len() > MOST_NODES {
             return false;
         }
         let services = change.with_clients(topology).services;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::rollout::local_servers;
 use rancher_topology::rollout::planning::{hold_back, installed_on};
+use rancher_topology::scalar::Name;
 use rancher_topology::topology::{NodeId, Service, Topology};
 
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -21,9 +23,10 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, change: &mut Change) {
     let mut able = BTreeSet::new();
     for (name, service) in installed_on(input.topology, change.node) {
         if service.starts_first()
+            && stops(change, &name)
             && health.is_healthy(&name)
             && hindrance(input, change, &name, service).is_none()
-            && (!service.may_also_stop_first() || has_ready_port(input, change.node, &name))
+            && (!service.may_also_stop_first() || is_as_safe_as_a_drain(input, change.node, &name, service))
         {
             able.insert(name);
         }
@@ -31,9 +34,18 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, change: &mut Change) {
     change.add_stand_ins(input.topology, &|container| able.contains(container));
 }
 
-fn has_ready_port(PlanInput { topology, survey, .. }: PlanInput<'_>, node: NodeId, container: &str) -> bool {
-    let second = survey.second_port(topology, node, container);
-    second.is_some_and(|second| survey.unprepared_for(topology, node, second).is_empty())
+/// Replicas can also stop one after another, so they start first only where that has no drawback.
+fn is_as_safe_as_a_drain(input: PlanInput<'_>, node: NodeId, container: &Name, service: &Service) -> bool {
+    let PlanInput { topology, survey, .. } = input;
+    let Some(second) = survey.second_port(topology, node, container) else { return false };
+    let probe_of = |service: &Service| service.health.as_ref().map(|health| health.probe.clone());
+    survey.unprepared_for(topology, node, second).is_empty()
+        && earlier_versions(survey, service).all(|old| probe_of(old) == probe_of(service))
+        && !local_servers(topology, node).values().any(|servers| servers.contains(container))
+}
+
+fn earlier_versions<'s>(survey: &'s Survey, service: &Service) -> impl Iterator<Item = &'s Service> {
+    survey.earlier.iter().flat_map(|old| &old.services).filter(|old| old.name == service.name)
 }
 
 /// Returns the reason why a container cannot start first on its node.
@@ -53,8 +65,7 @@ fn hindrance(input: PlanInput<'_>, change: &Change, container: &str, service: &S
 
 /// True if the running container can have a port that the proxies will no longer use for it.
 fn changes_ports(survey: &Survey, service: &Service) -> bool {
-    let earlier = survey.earlier.iter().flat_map(|old| &old.services).filter(|old| old.name == service.name);
-    earlier.filter_map(|old| old.second_port).any(|old| match service.second_port {
+    earlier_versions(survey, service).filter_map(|old| old.second_port).any(|old| match service.second_port {
         Some(new) => new.first.host != old.first.host || (old.alternates && !new.alternates),
         None => true,
     })
@@ -202,14 +213,26 @@ pub(super) fn notes(input: PlanInput<'_>, schedule: &Schedule) -> BTreeSet<Strin
     notes
 }
 
-/// Names the sites that can be at their second port while a proxy has forgotten it already.
-pub(super) fn forgotten_ports(input: PlanInput<'_>, schedule: &Schedule) -> Vec<String> {
+/// Names the sites that have to return to their first port. Only the nodes know which port a container has.
+pub(super) fn forgotten_ports(PlanInput { topology, survey, .. }: PlanInput<'_>) -> Vec<String> {
+    let alternates = |service: &Service| service.second_port.is_some_and(|second| second.alternates);
     let mut reasons = Vec::new();
-    for service in &input.topology.services {
-        let has_later_step = || schedule.installations().nth(1).is_some();
-        if service.second_port.is_none() && changes_ports(input.survey, service) && has_later_step() {
+    for id in topology.service_ids() {
+        let service = &topology[id];
+        if alternates(service) || !earlier_versions(survey, service).any(alternates) {
+            continue;
+        }
+        let moves = topology.instances_of(id).any(|instance| {
+            survey
+                .of(topology[instance].node)
+                .pending
+                .restarts
+                .contains(&topology.container_name(instance).to_string())
+        });
+        if moves || survey.is_assumed {
             reasons.push(format!(
-                "{} loses its second port. A proxy that changes before a container can miss it until that container's step",
+                "the ports of {} no longer take turns. A container at its second port restarts, and the proxies can miss it until then. \
+                 To avoid that, make this edit after a release that has led back to the first port",
                 service.name
             ));
         }

@@ -1,0 +1,130 @@
+//! The nodes that work at the same time, and the requests that they need.
+
+use serde_json::{Value, json};
+
+use super::{deploy, options, run, text, version_of};
+use crate::deploy::simulation::containers::Simulation;
+use crate::deploy::{Cluster, Options, Plan, Secrets, SimulatedNodes, Version, plan};
+use crate::remote::protocol::failure::Problem;
+use crate::remote::protocol::reports::Inspect;
+use crate::remote::protocol::{NodeRequest, Remarks};
+use crate::remote::{Host, Nodes, locked};
+
+const SITE: &str = "domain: a.test, https: false, listen: 80, health: /";
+
+fn version(nodes: usize, tag: u8, keys: &str) -> Version {
+    version_of(format!(
+        "name: a
+network: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
+nodes: {{n: {{count: {nodes}, first-address: 10.0.1.11, os: debian-13, engine: docker-29}}}}
+services:
+  web: {{image: 'web:{tag}', {keys}}}"
+    ))
+}
+
+/// Returns the number of nodes in each step that has an action.
+fn sizes(plan: &Plan, action: &str) -> Vec<usize> {
+    let steps: Vec<usize> =
+        plan.tasks.iter().filter(|task| task.action == action).map(|task| task.step).collect();
+    steps.chunk_by(|left, right| left == right).map(<[usize]>::len).collect()
+}
+
+#[test]
+fn one_node_goes_first_and_batches_keep_two_thirds() {
+    let stopping_site = format!("{SITE}, update: stop-first");
+    let writing_site = format!("{SITE}, volumes: 'data:/data'");
+    let table: [(usize, &str, usize, &[usize], &[usize]); 12] = [
+        // The nodes, the keys and --at-once; then the steps with stand-ins, and those with installations.
+        (1, SITE, 0, &[1], &[1]),
+        (3, SITE, 0, &[3, 1, 2], &[1, 2]),
+        (12, SITE, 0, &[12, 1, 11], &[1, 11]),
+        (3, SITE, 1, &[1, 1, 1], &[1, 1, 1]),
+        (3, SITE, 2, &[2, 1], &[2, 1]),
+        (3, &stopping_site, 0, &[], &[1, 1, 1]),
+        (12, &stopping_site, 0, &[], &[1, 4, 4, 3]),
+        (6, &writing_site, 0, &[], &[1; 6]),
+        (6, "restart: always", 0, &[], &[1, 2, 2, 1]),
+        (6, "restart: always", 1, &[], &[1; 6]),
+        (6, "update-delay: 1s", 0, &[], &[1; 6]),
+        (7, "quorum: majority", 0, &[], &[1; 7]),
+    ];
+    for (nodes, keys, at_once, stand_ins, installations) in table {
+        let plan =
+            plan(&version(nodes, 1, keys), &version(nodes, 2, keys), &Options { at_once, ..options() });
+        assert_eq!(sizes(&plan, "stand-in"), stand_ins, "{keys}\n{plan}");
+        assert_eq!(sizes(&plan, "install"), installations, "{keys}\n{plan}");
+        assert!(at_once > 1 || plan.stays_available(), "{keys}\n{plan}");
+    }
+}
+
+#[test]
+fn a_rollback_switches_all_nodes_of_a_site_at_once() {
+    let (nodes, versions) = (SimulatedNodes::default(), [1, 2].map(|tag| version(3, tag, SITE)));
+    let cluster = Cluster::simulated(versions[0].topology(), &nodes, |_| {});
+    for version in &versions {
+        cluster.deploy(version, &Secrets::default(), &options(), |_| Ok(true)).unwrap();
+    }
+    let earlier = cluster.earlier(None, None, &versions[0].templates).unwrap();
+    let report = cluster.roll_back(&earlier, &options(), |_| Ok(true)).unwrap();
+    assert_eq!((sizes(&report.plan, "stand-in"), sizes(&report.plan, "install")), (vec![3], vec![3]));
+}
+
+#[test]
+fn a_node_gets_no_more_requests_in_a_larger_cluster() {
+    for keys in [SITE, &format!("{SITE}, update: stop-first")] {
+        let [small, large] = [9, 27].map(|count| {
+            let nodes = Simulation::default();
+            deploy(&nodes, &version(count, 1, keys), &options());
+            locked(&nodes.0).nodes.values_mut().for_each(|node| node.calls = 0);
+            assert_eq!(deploy(&nodes, &version(count, 2, keys), &options()).0.result, Some(Ok(())));
+            locked(&nodes.0).nodes.values().map(|node| node.calls).max().unwrap()
+        });
+        assert!(large <= small, "{keys}: {small}, {large}");
+    }
+}
+
+/// Nodes on which `web` uses 400 MiB, and so many MiB are left.
+struct WithMemory(Simulation, u64);
+
+impl Nodes for WithMemory {
+    fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
+        let mut reply = self.0.send(host, request, on_line)?;
+        if request.is::<Inspect>() {
+            reply["used-memory"] = json!([["web", 400 * 1024]]);
+            reply["available-memory"] = json!(self.1 * 1024);
+        }
+        Ok(reply)
+    }
+
+    fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
+        self.0.copy(from, to, folder)
+    }
+}
+
+#[test]
+fn two_versions_overlap_only_with_enough_memory() {
+    let keys = format!("{SITE}, update: start-first");
+    for (available, expected) in
+        [(500, "starts the new web first"), (499, "needs about 500 MiB, and the node has 499 MiB left")]
+    {
+        let nodes = WithMemory(Simulation::default(), available);
+        run(&nodes, &version(1, 1, &keys), &options());
+        let plan = run(&nodes, &version(1, 2, &keys), &options()).0.schedule.plan;
+        assert!(text(&plan).contains(expected), "{plan}");
+        assert_eq!(plan.stays_available(), available == 500, "{plan}");
+    }
+}
+
+#[test]
+fn the_proxy_learns_a_second_port_before_a_container_uses_it() {
+    let stopping = format!("{SITE}, update: stop-first");
+    let single = plan(&version(1, 1, &stopping), &version(1, 2, SITE), &options());
+    let actions: Vec<&str> = single.tasks.iter().map(|task| task.action).collect();
+    assert!(actions.ends_with(&["install", "stand-in", "install"]), "{single}");
+
+    let replicas = plan(&version(3, 1, &stopping), &version(3, 2, SITE), &options());
+    assert_eq!((sizes(&replicas, "stand-in"), sizes(&replicas, "drain")), (vec![], vec![1; 3]));
+
+    let back = plan(&version(3, 1, SITE), &version(3, 1, &stopping), &options());
+    assert!(text(&back).contains("the ports of web no longer take turns"), "{back}");
+}
