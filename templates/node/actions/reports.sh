@@ -83,7 +83,7 @@ inspect_all() {
 # Prints `locked` during the steps of a deployment, the number, the result and the `rollback-to` of the last `deployment`,
 # and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
-    local number
+    local deployment
     if ! live; then die "--problems is for the running host, without --root"; fi
     ACTION=status
     # shellcheck disable=SC2086
@@ -93,7 +93,7 @@ list_problems() {
     report_acme
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
-    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)$TAB$(last_deployment rollback-to)"; fi
+    if deployment=$(last_deployment number result rollback-to); then echo "deployment$TAB$deployment"; fi
     printf %s "$PROBLEM_LINES$ADVICE_LINES"
 }
 

@@ -26,12 +26,17 @@ cluster_data() {
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
 }
 
-# Prints a value of the summary, and fails if there is none.
-last_deployment() { # number|result|version|rollback-to
-    local summary
+# Prints values of the summary with tabs between them, and fails if the first one is missing.
+last_deployment() { # number|result|version|rollback-to...
+    local summary name values=''
     IFS= read -r summary 2>/dev/null <"$HISTORY" || return
     if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
-    [[ " $summary" =~ \ $1=([a-z0-9]+) ]] && echo "${BASH_REMATCH[1]}"
+    for name in "$@"; do
+        if [[ " $summary" =~ \ $name=([a-z0-9]+) ]]; then values+=${BASH_REMATCH[1]}; fi
+        [ -n "$values" ] || return
+        values+=$TAB
+    done
+    echo "${values%"$TAB"}"
 }
 
 # Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.

@@ -64,11 +64,15 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
     for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
-# Prints the sites that the installed proxy has in maintenance. Version 0.1.4 has them only in comments of its configuration.
+# Prints the sites that the installed proxy has in maintenance.
 sites_in_maintenance() {
     is_process haproxy || return 0
-    {
+    # Version 0.1.4 has them only in comments of its configuration, which later versions do not write.
+    local config=/etc/haproxy/haproxy.cfg
+    read_file "$config"
+    if [[ $FILE_TEXT == *'# In maintenance: '* ]]; then
+        sed -n 's/^ *# In maintenance: //p' "$config" | sort -u
+    else
         process_setting "$ETC" haproxy maintenance
-        sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null
-    } | sort -u
+    fi
 }
