@@ -58,7 +58,7 @@ pub use crate::remote::protocol::{acme::CertificateState, backups::BackupAges};
 pub use cluster::{Cluster, JobOutput};
 pub use history::{Deployment, DeploymentResult, Version};
 pub use refusal::{Advice, AdviceEffect, AdvisedAction, Consent, Obstacle, Refusal};
-pub use report::{Backup, Certificate, End, Event, Interruption, Plan, Report, State, Task};
+pub use report::{Activity, Backup, Certificate, End, Event, Interruption, Plan, Report, State, Task};
 pub use request::{Maintenance, Operation, Options, Reboot, Source};
 pub use rollback::Earlier;
 pub use secrets::Secrets;

@@ -4,12 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::activity::activity;
-use super::report::{Event, Listener, Plan, State, Task};
+use super::activity::{self, NodeLine};
+use super::report::{Activity, Event, Listener, Plan, State, Task};
 use super::survey::Survey;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::{NodeRequest, Remarks, decode};
-use crate::remote::{Host, Nodes, SILENCE, WAITING, locked};
+use crate::remote::{Host, Nodes, SILENCE, locked};
+
+/// The time between two updates of the progress on a terminal.
+pub(super) const TICK: Duration = Duration::from_millis(250);
+
+/// Stands for a node in the progress of a build.
+const BUILDER: &str = "(local)";
+
+const NO_ANSWER_YET: &str = "waiting for its answer";
 
 /// The time between two lines about the same wait.
 const REMINDER: Duration = Duration::from_secs(30);
@@ -44,12 +52,36 @@ impl Seen {
         }
         format!("{line}. {HOW_TO_END}")
     }
+
+    fn activities(&self) -> Vec<Activity> {
+        self.running.iter().map(|(node, running)| running.activity(node)).collect()
+    }
 }
 
 struct Running {
     start: Instant,
-    /// Its last output.
-    detail: String,
+    /// The time at which the description last changed.
+    changed: Instant,
+    line: NodeLine,
+}
+
+impl Running {
+    fn new(description: &str) -> Self {
+        let now = Instant::now();
+        Self { start: now, changed: now, line: NodeLine::plain(description) }
+    }
+
+    fn activity(&self, node: &str) -> Activity {
+        let unchanged_for = self.changed.elapsed();
+        Activity {
+            node: node.to_owned(),
+            description: self.line.description.clone(),
+            elapsed: self.start.elapsed(),
+            unchanged_for,
+            is_slow: self.line.is_wait || unchanged_for >= SILENCE,
+            remedy: self.line.remedy.clone(),
+        }
+    }
 }
 
 impl Progress {
@@ -70,7 +102,26 @@ impl Progress {
     }
 
     pub(super) fn notice(&self, text: &str) {
-        (self.listener)(Event::Notice(text.trim_end()));
+        (self.listener)(Event::Notice(&activity::of_notice(text.trim_end())));
+    }
+
+    /// Shows a build or a push. `work` passes Docker's output to `docker_line`.
+    pub(super) fn docker<T, E>(
+        &self,
+        description: &str,
+        work: impl FnOnce() -> Result<T, E>,
+    ) -> Result<T, E> {
+        (self.listener)(Event::DockerStarted);
+        let result = self.during(BUILDER, description, work);
+        (self.listener)(Event::DockerEnded(if result.is_ok() { State::Done } else { State::Failed }));
+        result
+    }
+
+    pub(super) fn docker_line(&self, line: &str) {
+        (self.listener)(Event::Notice(&format!("  {line}")));
+        if let Some(description) = activity::of_build(line) {
+            self.detail(BUILDER, &description);
+        }
     }
 
     pub(super) fn with_hint(&self, line: &str) -> String {
@@ -85,13 +136,15 @@ impl Progress {
     pub(super) fn during<R>(&self, node: &str, detail: &str, work: impl FnOnce() -> R) -> R {
         let mut seen = locked(&self.inner);
         let is_new = !seen.running.contains_key(node);
-        seen.running
-            .entry(node.to_owned())
-            .or_insert(Running { start: Instant::now(), detail: detail.to_owned() });
+        seen.running.entry(node.to_owned()).or_insert_with(|| Running::new(detail));
         drop(seen);
         let result = work();
         if is_new {
-            locked(&self.inner).running.remove(node);
+            let mut seen = locked(&self.inner);
+            seen.running.remove(node);
+            // The lock keeps an older list from arriving after this one.
+            (self.listener)(Event::Activities(&seen.activities()));
+            drop(seen);
             (self.listener)(Event::Working(""));
         }
         result
@@ -107,11 +160,16 @@ impl Progress {
         work: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
         let start = Instant::now();
-        let result =
-            self.during(nodes.first().copied().unwrap_or_default(), "waiting for its answer", || {
-                self.tick();
-                work()
-            });
+        let node = nodes.first().copied().unwrap_or_default();
+        let description = locked(&self.inner)
+            .tasks
+            .iter()
+            .find(|task| task.step == number && task.action == action && task.node == node)
+            .map(|task| task.description.clone());
+        let result = self.during(node, description.as_deref().unwrap_or(NO_ANSWER_YET), || {
+            self.tick();
+            work()
+        });
         let state = if result.is_ok() { State::Done } else { State::Failed };
         for task in &mut locked(&self.inner).tasks {
             if task.step == number && task.action == action && nodes.contains(&task.node.as_str()) {
@@ -130,8 +188,12 @@ impl Progress {
         request: &R,
         owner: &str,
     ) -> Result<R::Reply, Problem> {
-        self.during(owner, "waiting for its answer", || {
-            let result = nodes.send(host, request, &|line| self.detail(owner, line));
+        self.during(owner, NO_ANSWER_YET, || {
+            let result = nodes.send(host, request, &|text| {
+                if let Some(line) = activity::of_node(&host.name, text) {
+                    self.update(owner, line);
+                }
+            });
             let remarks: Remarks = match &result {
                 Ok(reply) => decode(reply.clone()).unwrap_or_default(),
                 Err(problem) => problem.partial_reply(),
@@ -151,21 +213,23 @@ impl Progress {
         }
     }
 
-    /// Takes a line of a node's output. A line about a wait is an event at once.
-    pub(super) fn detail(&self, node: &str, line: &str) {
-        if line.starts_with("result ") {
-            return;
-        }
+    /// Says what a node is doing now.
+    pub(super) fn detail(&self, node: &str, description: &str) {
+        self.update(node, NodeLine::plain(description));
+    }
+
+    /// A line about a wait is an event at once.
+    fn update(&self, node: &str, line: NodeLine) {
         let mut seen = locked(&self.inner);
         let Some(running) = seen.running.get_mut(node) else { return };
-        let line = line.trim().trim_start_matches(&format!("{node}: "));
-        let line: String = line.chars().filter(|character| !character.is_control()).collect();
-        let line = line.strip_suffix(&format!(". {HOW_TO_END}")).unwrap_or(&line);
-        let Some(detail) = activity(line) else { return };
-        running.detail = detail;
-        if line.starts_with(WAITING) {
-            let line = format!("{node}, {} s: {}", running.start.elapsed().as_secs(), running.detail);
-            (self.listener)(Event::Waiting(&seen.with_hint(&line)));
+        if running.line.description != line.description {
+            running.changed = Instant::now();
+        }
+        running.line = line;
+        if running.line.is_wait {
+            let text = format!("{node}, {} s: {}", running.start.elapsed().as_secs(), running.line);
+            (self.listener)(Event::Waiting(&seen.with_hint(&text)));
+            (self.listener)(Event::Activities(&seen.activities()));
             seen.reminded = Some(Instant::now());
         }
     }
@@ -180,10 +244,10 @@ impl Progress {
         locked(&self.inner).removed_images.extend(images);
     }
 
-    /// Shows the work that has run longest.
+    /// Sends all running work, and a line about the work that has run longest.
     pub(super) fn tick(&self) {
         let mut seen = locked(&self.inner);
-        let Some((node, Running { start, detail })) =
+        let Some((node, Running { start, line, .. })) =
             seen.running.iter().min_by_key(|(_, running)| running.start)
         else {
             return;
@@ -193,7 +257,7 @@ impl Progress {
         } else {
             String::new()
         };
-        let line = format!("{node}{others}, {} s: {detail}", start.elapsed().as_secs());
+        let line = format!("{node}{others}, {} s: {line}", start.elapsed().as_secs());
         let is_due = match seen.reminded {
             Some(time) if time > *start => time.elapsed() >= REMINDER,
             _ => start.elapsed() >= SILENCE,
@@ -203,5 +267,37 @@ impl Progress {
             seen.reminded = Some(Instant::now());
         }
         (self.listener)(Event::Working(&line));
+        (self.listener)(Event::Activities(&seen.activities()));
     }
+}
+
+#[test]
+fn a_build_is_an_activity_and_its_output_stays_in_notices() {
+    let (sender, events) = std::sync::mpsc::channel();
+    let progress = Progress::new(Arc::new(move |event| {
+        let text = match event {
+            Event::Activities([activity]) => format!("{}: {}", activity.node, activity.description),
+            Event::Working(_) | Event::Slow(_) => return,
+            _ => format!("{event:?}"),
+        };
+        sender.send(text).unwrap();
+    }));
+    let result = progress.docker("building", || {
+        progress.docker_line("Step 2/3 : RUN make");
+        progress.docker_line("make: waiting for `cc a.c`");
+        progress.tick();
+        Err::<(), ()>(())
+    });
+    assert!(result.is_err());
+    assert_eq!(
+        events.try_iter().collect::<Vec<_>>(),
+        [
+            "DockerStarted",
+            r#"Notice("  Step 2/3 : RUN make")"#,
+            r#"Notice("  make: waiting for `cc a.c`")"#,
+            "(local): building [2/3] RUN make",
+            "Activities([])",
+            "DockerEnded(Failed)",
+        ]
+    );
 }

@@ -13,7 +13,6 @@ mod steps;
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use rancher_topology::rollout::peers;
 
@@ -24,7 +23,7 @@ use super::history::Version;
 use super::locks::{meanwhile, release, renewing};
 use super::other_storage;
 use super::plan::{self, PlanInput, Schedule};
-use super::progress::Progress;
+use super::progress::{Progress, TICK};
 use super::report::Plan;
 use super::request::{Options, Request};
 use super::secrets::Secrets;
@@ -34,9 +33,6 @@ use super::survey::{Survey, identity, saved};
 use crate::error::Error;
 use crate::remote::{Announced, Host, Nodes, locked};
 pub(super) use outcome::Outcome;
-
-/// The time between two updates of the progress on a terminal.
-const TICK: Duration = Duration::from_millis(250);
 
 /// One request on one cluster, from the first question to the release of the locks.
 pub(super) struct Session<'a> {

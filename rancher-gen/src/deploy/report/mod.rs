@@ -12,8 +12,8 @@ use serde::Serialize;
 pub use backup::Backup;
 pub(super) use backup::{size_in_words, time_in_words};
 pub use certificate::Certificate;
-pub use event::Event;
 pub(super) use event::Listener;
+pub use event::{Activity, Event};
 pub use plan::{Interruption, Plan};
 pub use task::{State, Task};
 

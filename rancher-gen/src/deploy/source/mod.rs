@@ -20,7 +20,8 @@ pub(super) use self::docker::Image;
 use self::docker::Purpose;
 use self::input::Input;
 use super::history::{Build, DIRTY, short, split_image};
-use super::progress::Progress;
+use super::locks::meanwhile;
+use super::progress::{Progress, TICK};
 use super::request::{Options, Request};
 use super::secrets::Secrets;
 use super::survey::{BuiltImage, Survey};
@@ -99,7 +100,9 @@ impl Builder<'_> {
 
         let (start, purpose) = (Instant::now(), self.purpose());
         self.progress.notice(&format!("building the image of {names} for {platform}"));
-        let image = Image::build(&input, pulls, purpose, &|line| self.show(line)).map_err(failed)?;
+        let image = self
+            .with_progress("building", |show| Image::build(&input, pulls, purpose, show))
+            .map_err(failed)?;
         self.progress.notice(&format!("the image of {names} is the build {}", short(&image.build)));
         let mut commit = input.commit.clone();
         // After an edit during the build, it is unknown which files the image has.
@@ -141,7 +144,9 @@ impl Builder<'_> {
         for &service in users.values() {
             let repository = split_image(&service.image).0;
             if !service.is_sent_directly() && !digests.contains_key(repository) {
-                digests.insert(repository, image.push(repository, &|line| self.show(line))?);
+                let description = format!("pushing the image to {repository}");
+                let digest = self.with_progress(&description, |show| image.push(repository, show))?;
+                digests.insert(repository, digest);
             }
         }
         Ok(digests)
@@ -157,8 +162,16 @@ impl Builder<'_> {
         }
     }
 
-    fn show(&self, line_of_docker: &str) {
-        self.progress.notice(&format!("  {line_of_docker}"));
+    /// `work` gets the function that takes Docker's output.
+    fn with_progress<T>(
+        &self,
+        description: &str,
+        work: impl FnOnce(&dyn Fn(&str)) -> Result<T, String>,
+    ) -> Result<T, String> {
+        let progress = self.progress;
+        progress.docker(description, || {
+            meanwhile(TICK, &|| progress.tick(), || work(&|line| progress.docker_line(line)))
+        })
     }
 }
 
