@@ -68,6 +68,9 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     let printed = release(cluster, &file, "1");
     assert_eq!(printed.matches("building the image").count(), 1, "{printed}");
     assert_eq!(printed.matches("has received 2 of 2 layers").count(), 2, "{printed}");
+    for noise in ["Step 1/", "rancher-gen-", ".sh"] {
+        assert!(!printed.contains(noise), "{printed}");
+    }
 
     // A new checkout, and a Docker without a cache.
     cluster.run(BUILDER, "docker rmi $(docker images -q rancher-gen-build)");
@@ -75,7 +78,8 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     assert_says(&release(cluster, &file, "1"), "nothing to do");
 
     cluster.write_source("App.docker", &DOCKERFILE.replace("COPY version", "COPY absent"));
-    cluster.deploy_fails(&file, "", "The image of migrate, web cannot be built: COPY failed");
+    let printed = cluster.deploy_fails(&file, "", "The image of migrate, web cannot be built: COPY failed");
+    assert_says(&printed, "Step 1/");
     cluster.write_source("App.docker", DOCKERFILE);
     cluster.write_source("version", "2");
     assert_says(&cluster.deploy(&file, "--dry-run"), "replaces web (build ");
@@ -236,13 +240,16 @@ fn a_build_has_its_secret_and_its_commit_and_is_named_after_that() {
     cluster.deploy_fails(&file, "--secrets secrets.env", "`secrets` needs BuildKit");
     cluster.variables.pop();
 
+    // Only a failed build shows its output.
+    cluster.write_source("App.docker", &WITH_SECRET.replace(">/length", ">/length; exit 1"));
+    let printed = cluster.deploy_fails(&file, "--secrets secrets.env", "***");
+    assert!(!printed.contains(TOKEN), "{printed}");
+    cluster.write_source("App.docker", WITH_SECRET);
+
     // Git does not know this file, and the build does not read it.
     cluster.write_source("test.log", "ignored");
     let printed = cluster.deploy(&file, "--secrets secrets.env");
-    assert!(
-        printed.contains("***") && !printed.contains(TOKEN) && !printed.contains("are ignored"),
-        "{printed}"
-    );
+    assert!(!printed.contains(TOKEN) && !printed.contains("are ignored"), "{printed}");
     let name = format!("commit {}", &first[..12]);
     assert_says(&printed, &format!("runs the job migrate ({name})"));
     assert_says(&printed, &format!("starts web ({name})"));

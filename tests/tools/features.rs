@@ -10,7 +10,7 @@ use crate::support::tools::run;
 fn only_the_feature_cli_has_the_crates_of_the_program() {
     let with_cli = dependencies(&[]);
     let without_cli = dependencies(&["--no-default-features"]);
-    for name in ["clap", "clap_complete", "oxhttp", "signal-hook"] {
+    for name in ["clap", "clap_complete", "console", "indicatif", "oxhttp", "signal-hook"] {
         assert!(with_cli.contains(name), "the program no longer uses {name}");
         assert!(!without_cli.contains(name), "the library depends on {name}");
     }

@@ -1,6 +1,8 @@
 //! `rancher-gen deploy`, and the parts that `rollback` and `kubernetes` share with it.
 
 mod image;
+mod live_lines;
+mod log_lines;
 pub(super) mod maintenance;
 mod options;
 mod printer;

@@ -1,13 +1,15 @@
-//! The text of a deployment: its plan, a line for each finished task, on a terminal one for the running tasks, and its end.
+//! The text of a deployment: its plan, a line for each finished task, the running work, and its end.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::IsTerminal as _;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use rancher_gen::deploy::{Certificate, Cluster, End, Event, Plan, Report, State};
+use rancher_gen::deploy::{Activity, Certificate, Cluster, End, Event, Plan, Report, State};
 use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
 
+use super::live_lines::LiveLines;
+use super::log_lines::LogLines;
 use super::options::CommonArgs;
 use super::terminal;
 use crate::cli::advice::same_command;
@@ -16,8 +18,8 @@ use crate::cli::simulate::words::listed;
 use crate::cli::table::paragraph;
 use crate::cli::{Failure, Format, json, print, tell};
 
-/// The width of the line that is overwritten. It must not wrap.
-const WIDTH: usize = 79;
+/// The starts of Docker's own warnings, which matter after a successful build too.
+const DOCKER_WARNINGS: [&str; 2] = ["  WARNING: ", "  [Warning] "];
 
 /// A cluster whose events go to the terminal.
 pub(in crate::cli) struct Run<'a> {
@@ -52,9 +54,13 @@ impl Kind {
 
 struct Printer {
     format: Format,
-    is_live: bool,
-    /// True once a lasting line has said how to end a wait.
-    has_reminded: bool,
+    /// `None` if the output is a log.
+    live: Option<LiveLines>,
+    log: LogLines,
+    /// The time of the last lasting line.
+    last_line: Instant,
+    /// The lines of the running build or push.
+    docker_output: Option<Vec<String>>,
     /// The number of steps, and the length of the longest name of a node.
     size: (usize, usize),
     /// The start, moved by the time that the user took to confirm.
@@ -63,16 +69,7 @@ struct Printer {
 
 impl<'a> Run<'a> {
     pub(in crate::cli) fn new(args: &'a CommonArgs, topology: &'a Topology) -> Result<Self, Failure> {
-        let is_live =
-            std::io::stderr().is_terminal() && std::env::var_os("TERM").is_some_and(|term| term != "dumb");
-        let printer = Printer {
-            format: args.format,
-            is_live,
-            has_reminded: false,
-            size: (0, 0),
-            start: Instant::now(),
-        };
-        let printer = Arc::new(Mutex::new(printer));
+        let printer = Arc::new(Mutex::new(Printer::new(args.format)));
         let shared = Arc::clone(&printer);
         let access = args.connection.access(&args.input, topology)?;
         let cluster = Cluster::open(topology, access, move |event| locked(&shared).show(event))?;
@@ -101,7 +98,7 @@ impl<'a> Run<'a> {
         report: &Report,
         summary: impl Fn(&Report, u64) -> String,
     ) -> Result<Exit, Failure> {
-        let printer = locked(&self.printer);
+        let mut printer = locked(&self.printer);
         let summary = summary(report, printer.start.elapsed().as_secs());
         if !report.certificates.is_empty() {
             let gap = if report.plan.tasks.is_empty() && report.plan.notes.is_empty() { "" } else { "\n" };
@@ -120,6 +117,23 @@ impl<'a> Run<'a> {
 }
 
 impl Printer {
+    fn new(format: Format) -> Self {
+        // A program such as `tee` writes its lines later, into the middle of the live ones.
+        let is_live = std::io::stderr().is_terminal()
+            && (format == Format::Json || std::io::stdout().is_terminal())
+            && std::env::var_os("TERM").is_some_and(|term| term != "dumb")
+            && !terminal::hides_input();
+        Self {
+            format,
+            live: if is_live { Some(LiveLines::default()) } else { None },
+            log: LogLines::default(),
+            last_line: Instant::now(),
+            docker_output: None,
+            size: (0, 0),
+            start: Instant::now(),
+        }
+    }
+
     fn show(&mut self, event: Event<'_>) {
         match event {
             Event::Planned(plan) => {
@@ -139,32 +153,70 @@ impl Printer {
                 self.line(&format!("note: {}\n", text.replace('\n', "\n      ")));
             }
             Event::Note(text) => self.line(&paragraph("note: ", text)),
-            Event::Notice(text) => tell(&format!("{text}\n")),
-            Event::Slow(_) if self.is_live && self.has_reminded => {}
-            Event::Waiting(text) | Event::Slow(text) => {
-                self.has_reminded = true;
-                self.line(&format!("still running: {text}\n"));
-            }
-            Event::Working(text) => self.overwrite(&text.chars().take(WIDTH).collect::<String>()),
+            Event::Notice(text) => match &mut self.docker_output {
+                Some(lines) if text.starts_with("  ") => lines.push(format!("{text}\n")),
+                _ => self.message(&format!("{text}\n")),
+            },
+            Event::DockerStarted => self.docker_output = Some(Vec::new()),
+            Event::DockerEnded(state) => self.show_docker_output(state),
+            Event::Activities(activities) => self.show_activities(activities),
             Event::RollingBack(report) => {
-                tell(&(error("the deployment has stopped", &report.errors, "") + "\nrolling back\n\n"));
+                self.message(
+                    &(error("the deployment has stopped", &report.errors, "") + "\nrolling back\n\n"),
+                );
             }
             _ => {}
         }
     }
 
-    fn line(&self, text: &str) {
-        self.overwrite("");
-        if self.format == Format::Json {
-            tell(text);
+    fn show_activities(&mut self, activities: &[Activity]) {
+        self.log.forget_ended_work(activities);
+        let mut lines = Vec::new();
+        match &mut self.live {
+            // Before its first line, Docker can ask about the host key of a remote builder.
+            Some(_) if self.docker_output.as_ref().is_some_and(Vec::is_empty) => return,
+            Some(live) => live.show(activities),
+            None => lines = self.log.changes(activities, self.last_line.elapsed()),
+        }
+        if self.docker_output.is_some() {
+            // The standard output starts with the plan.
+            self.message(&lines.concat());
         } else {
-            let _ = print(text);
+            lines.extend(self.log.remedies(activities));
+            self.line(&lines.concat());
         }
     }
 
-    fn overwrite(&self, text: &str) {
-        if self.is_live {
-            let _ = write!(std::io::stderr(), "\r{:WIDTH$}\r{text}", "");
+    fn show_docker_output(&mut self, state: State) {
+        let mut lines = self.docker_output.take().unwrap_or_default();
+        if state == State::Done {
+            lines.retain(|line| DOCKER_WARNINGS.iter().any(|start| line.starts_with(start)));
+        }
+        self.message(&lines.concat());
+    }
+
+    /// Prints to the standard output, unless that is for JSON.
+    fn line(&mut self, text: &str) {
+        if self.format == Format::Json {
+            self.message(text);
+        } else {
+            self.write(text, |text| drop(print(text)));
+        }
+    }
+
+    /// Prints to the standard error.
+    fn message(&mut self, text: &str) {
+        self.write(text, tell);
+    }
+
+    fn write(&mut self, text: &str, to_stream: fn(&str)) {
+        if text.is_empty() {
+            return;
+        }
+        self.last_line = Instant::now();
+        match &mut self.live {
+            Some(live) => live.above(|| to_stream(text)),
+            None => to_stream(text),
         }
     }
 }

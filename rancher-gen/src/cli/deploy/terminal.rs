@@ -42,6 +42,19 @@ pub(super) fn confirm(question: &str) -> Result<bool, Failure> {
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
+/// Returns true if the terminal does not echo its input, as during a prompt for a password.
+#[cfg(unix)]
+pub(super) fn hides_input() -> bool {
+    use rustix::termios::{LocalModes, tcgetattr};
+
+    tcgetattr(std::io::stderr()).is_ok_and(|settings| !settings.local_modes.contains(LocalModes::ECHO))
+}
+
+#[cfg(not(unix))]
+pub(super) fn hides_input() -> bool {
+    false
+}
+
 /// From now on, SIGINT and SIGTERM print this text before they end the program.
 ///
 /// The locks stay, because a node can still be working on its step.
