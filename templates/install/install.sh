@@ -65,6 +65,7 @@
 #   --restoring                   accept an earlier version and token of Kubernetes, for a restore
 #   --status                     report health, data and records
 #   --inspect                    report the same, and the changes of a dry run
+#   --records                    report only the machine, its history and its recorded versions
 #   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
 #   --unlock                     release the lock
 #   --take-lock                  take the lock from another deployment, which then changes nothing more
@@ -76,8 +77,12 @@
 #   --moved SERVICE FOLDER       record it on the old node, where the service stays stopped
 #   --add-gates                  let HAProxy also apply the restrictions on standard input, until --remove-gates
 #   --remove-gates               leave HAProxy with the rules of the installed version alone
-#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
+#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions; commas separate
+#                                several addresses
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
+#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
+#                                them; both lists have commas
+#   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
 #                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES

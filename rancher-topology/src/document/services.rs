@@ -184,8 +184,8 @@ pub struct Service {
     /// If `true`, one container is active at a time and the others are on standby. Default: `false`.
     #[serde(default)]
     pub active_passive: Option<bool>,
-    /// The order in which `deploy` replaces a container. Default: `start-first` for a single instance behind `haproxy`
-    /// that has a `domain`, a health check and no writable volume, and else `stop-first`.
+    /// The order in which `deploy` replaces a container. Default: `start-first` behind `haproxy`, with a `domain`, a health
+    /// check and no writable volume; replicas also need host ports that take turns. Otherwise `stop-first`.
     #[serde(default)]
     pub update: Option<Spanned<Update>>,
     /// The time that `deploy` waits after the service is healthy on one node, before it stops it on the next one:
