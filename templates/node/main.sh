@@ -16,7 +16,7 @@ main() { # ARGUMENTS
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
-    if [[ $ACTION != *lock ]]; then read_installed; fi
+    if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }

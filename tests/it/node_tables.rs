@@ -148,7 +148,11 @@ fn add_parts(folder: &Path, parts: &mut Vec<(String, String)>) {
 fn named_records(code: &str) -> BTreeSet<String> {
     let code = code.replace("$STATE\"/", "$STATE/").replace(&format!("{STATE}/"), "$STATE/");
     let mut paths = BTreeSet::new();
-    for (start, prefix) in [("$STATE/", ""), ("/run/rancher-gen", "/run/rancher-gen")] {
+    for (start, prefix) in [
+        ("$STATE/", ""),
+        ("/run/rancher-gen", "/run/rancher-gen"),
+        ("/etc/rancher-gen/.", "/etc/rancher-gen/."),
+    ] {
         for rest in code.split(start).skip(1) {
             let name = rest
                 .split(|character: char| !character.is_ascii_lowercase() && !"-.".contains(character))

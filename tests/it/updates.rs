@@ -56,7 +56,7 @@ fn a_site_gets_a_second_port_where_nothing_in_the_file_is_against_it() {
         ("", &rules("21521"), [None; 2]),
         ("", &rules("10000-29999"), [Some(true); 2]),
     ] {
-        let single = file(&format!("{SITE}, {keys}"), others);
+        let single = file(&format!("{SITE}, placement: box, {keys}"), others);
         let replicas = single.replace("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3");
         let sites = [single, replicas].map(|text| rancher_topology::load(&text).unwrap().services.remove(0));
         assert_eq!(sites[1].starts_first(), expected[1].is_some(), "{keys} {others}");

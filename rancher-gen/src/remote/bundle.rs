@@ -53,6 +53,13 @@ impl Bundle {
         self.files.push((format!("nodes/{}/{name}", host.name), contents, mode));
     }
 
+    /// Takes a file out of the node's folder.
+    pub(super) fn remove(&mut self, host: &Host, name: &str) -> Option<Arc<str>> {
+        let wanted = format!("nodes/{}/{name}", host.name);
+        let position = self.files.iter().position(|(path, ..)| *path == wanted)?;
+        Some(self.files.remove(position).1)
+    }
+
     /// Returns a compressed tar archive of the files, with the secrets in `secrets.env`.
     pub(super) fn archive(&self, host: &Host, salt: &str) -> std::io::Result<Vec<u8>> {
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));

@@ -13,13 +13,19 @@ use super::protocol::lock::RenewLock;
 use super::protocol::maintenance::RebootSoon;
 use super::protocol::reports::{CheckHealth, ProbeReport, TakeLock};
 use super::protocol::{Done, Form, Input, Invocation, NodeRequest, Nodes, Remarks, decode, encode};
-use super::{Connection, Host, Output, Script, locked, quoted, random_id};
+use super::{Bundle, Connection, Host, Output, Script, locked, quoted, random_id};
+use crate::tree::digest;
 
 /// The seconds after which a node that only has to report counts as stuck, for example because Docker hangs.
 const REPORT_TIME: u32 = 240;
 
 /// It defines the function `unpack`, which reads a bundle from the standard input.
 const UNPACK: &str = include_str!("unpack.sh");
+
+/// `templates/node/state/folder.sh` keeps it.
+const KEPT_INSTALLER: &str = "/var/lib/rancher-gen/folder/install.sh";
+
+const LACKS_INSTALLER: &str = "the node needs the installer";
 
 pub(crate) struct Installer<'c> {
     connection: &'c dyn Connection,
@@ -87,7 +93,10 @@ impl<'c> Installer<'c> {
         invocation: &Invocation<'_>,
         on_line: &dyn Fn(&str),
     ) -> Result<Output, Problem> {
-        let text = self.script(host, invocation);
+        if let Some(output) = self.run_with_kept_installer(host, invocation, on_line)? {
+            return Ok(output);
+        }
+        let text = self.script(host, invocation, "");
         let input = match (&invocation.input, invocation.form) {
             (Input::File(path), _) => {
                 let file = std::fs::File::open(path)
@@ -99,13 +108,54 @@ impl<'c> Installer<'c> {
                 return self.pipe((holder, &save), (host, &text), image);
             }
             (Input::Text(lines), _) => lines.clone().into_bytes(),
-            (Input::Nothing, Form::Opening(bundle) | Form::Visit { bundle, .. }) => bundle
-                .archive(host, &self.salt)
-                .map_err(|error| Problem::failed(format!("its files cannot be packed: {error}")))?,
+            (Input::Nothing, Form::Opening(bundle) | Form::Visit { bundle, .. }) => {
+                self.pack(host, bundle)?
+            }
             (Input::Nothing, _) => Vec::new(),
         };
         let script = Script { text, input: &input, reconnects: invocation.reconnects, on_line };
         self.connection.run(host, &script).map_err(Problem::Unreachable)
+    }
+
+    /// `install.sh` is most of an upload, and a node usually has the same one. Returns `None` if it has to be sent.
+    fn run_with_kept_installer(
+        &self,
+        host: &Host,
+        invocation: &Invocation<'_>,
+        on_line: &dyn Fn(&str),
+    ) -> Result<Option<Output>, Problem> {
+        let (Input::Nothing, Form::Opening(bundle) | Form::Visit { bundle, .. }) =
+            (&invocation.input, invocation.form)
+        else {
+            return Ok(None);
+        };
+        // With Systems Manager, a second attempt would take longer than any upload.
+        if self.connection.systems_manager().is_some() {
+            return Ok(None);
+        }
+        let mut rest = bundle.clone();
+        let Some(installer) = rest.remove(host, "install.sh") else { return Ok(None) };
+        let folder = &self.folder;
+        let path = format!("{folder}/nodes/{}/install.sh", quoted(&host.name));
+        let completion = format!(
+            "{{ install {KEPT_INSTALLER} {path} && [ \"$(sha256sum <{path})\" = '{}  -' ]; }} 2>/dev/null || \
+             {{ rm -rf {folder}; echo {LACKS_INSTALLER}; exit 1; }}; ",
+            digest(installer.as_bytes())
+        );
+        let text = self.script(host, invocation, &completion);
+        let script =
+            Script { text, input: &self.pack(host, &rest)?, reconnects: invocation.reconnects, on_line };
+        let output = self.connection.run(host, &script).map_err(Problem::Unreachable)?;
+        if !output.succeeded && output.stdout.lines().last() == Some(LACKS_INSTALLER) {
+            return Ok(None);
+        }
+        Ok(Some(output))
+    }
+
+    fn pack(&self, host: &Host, bundle: &Bundle) -> Result<Vec<u8>, Problem> {
+        bundle
+            .archive(host, &self.salt)
+            .map_err(|error| Problem::failed(format!("its files cannot be packed: {error}")))
     }
 
     /// Returns the output of the receiver, unless the sender has failed.
@@ -117,7 +167,8 @@ impl<'c> Installer<'c> {
         Ok(received)
     }
 
-    fn script(&self, host: &Host, invocation: &Invocation<'_>) -> String {
+    /// `completion` has the commands that add files to an upload.
+    fn script(&self, host: &Host, invocation: &Invocation<'_>, completion: &str) -> String {
         let folder = &self.folder;
         let holder = match invocation.form {
             Form::Visit { .. } => None,
@@ -148,7 +199,7 @@ impl<'c> Installer<'c> {
                 // The release of a lock removes the files, so a run without a lock has to do that itself.
                 let cleanup = if holder.is_none() { &cleanup } else { "" };
                 format!(
-                    "{UNPACK}{cleanup}umask 022; mkdir -p -m 700 {folder} && unpack {folder} || exit; {preparation}{command}"
+                    "{UNPACK}{cleanup}umask 022; mkdir -p -m 700 {folder} && unpack {folder} || exit; {completion}{preparation}{command}"
                 )
             }
             Form::Closing { .. } => cleanup + &command,

@@ -1,7 +1,7 @@
 //! The second host port of a site, at which the proxies reach its new version during a release.
 
 use super::{Service, TargetGroup, Topology};
-use crate::scalar::{PortNumber, Publish};
+use crate::scalar::{PortNumber, PortRange, Publish};
 
 /// A host port for the new container of a site, while the old container has the first one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,6 +33,12 @@ impl Service {
 }
 
 impl Topology {
+    /// True if a target group uses one of these host ports, as its first or its second one.
+    pub(crate) fn forwards_to(&self, group: &TargetGroup, host_ports: PortRange) -> bool {
+        host_ports.contains(group.forward.port)
+            || self.second_port_behind(group).is_some_and(|second| host_ports.contains(second.port))
+    }
+
     /// Returns the second port of the site behind a target group.
     #[must_use]
     pub fn second_port_behind(&self, group: &TargetGroup) -> Option<SecondPort> {

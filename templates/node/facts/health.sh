@@ -178,7 +178,8 @@ needs_new_container() { # CONTAINER
 process_is_well() { # PROCESS
     local unit key value why
     local -A is=([ActiveState]=unknown [SubState]=unknown [Job]='')
-    unit=$(process_setting "$ETC" "$1" unit)
+    find_process_setting "$ETC" "$1" unit
+    unit=$PROCESS_SETTING
     if ! try_systemd show "$unit" -p ActiveState -p SubState -p Job -p Result -p ExecMainStatus -p ActiveEnterTimestamp -p NRestarts; then
         WHY='systemd does not answer'
         return 1

@@ -78,6 +78,7 @@ id_of() { # passwd|group NAME
 
 numeric_owner() { # USER[:GROUP]
     local user group
+    if [[ $1 =~ ^[0-9]+:[0-9]+$ ]]; then echo "$1" && return; fi
     IFS=: read -r user group <<<"$1"
     user=$(id_of passwd "$user") && group=$(id_of group "${group:-0}") && echo "$user:$group"
 }

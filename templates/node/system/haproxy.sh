@@ -64,11 +64,14 @@ is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
 # After a reload, the earlier process serves one more request of each idle client. No drain reaches it, and `show stat` lacks its sessions.
 # Once the idle clients have timed out, it has only tunnels, which get no other target.
 has_old_processes() { # SECONDS that a request may take
-    local worker master age idle
-    { read -r worker && read -r age; } < <(ask_haproxy 'show info' | sed -En 's/^(Pid|Uptime_sec): //p')
+    local worker master age idle pattern=$'\nPid: ([0-9]+).*\nUptime_sec: ([0-9]+)'
+    [[ $(ask_haproxy 'show info') =~ $pattern ]] || return
+    worker=${BASH_REMATCH[1]} age=${BASH_REMATCH[2]}
+    read -r _ _ _ master _ 2>/dev/null <"/proc/$worker/stat" || return
+    # This is the usual case. Not every kernel has the file.
+    if file_has_line "/proc/$master/task/$master/children" "$worker "; then return 1; fi
     idle=$(sed -n 's/^ *timeout http-keep-alive \([0-9]*\)ms$/\1/p' /etc/haproxy/haproxy.cfg | sort -n | tail -n1)
     [ "${age:-0}" -le "$((${idle:-0} / 1000 + $1))" ] || return
-    master=$(sed -n "s/^PPid:$TAB//p" "/proc/$worker/status" 2>/dev/null)
     grep -qsx haproxy "/proc/$master/comm" && grep -lsx "PPid:$TAB$master" /proc/[0-9]*/status | grep -qv "^/proc/$worker/"
 }
 

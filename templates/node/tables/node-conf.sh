@@ -25,7 +25,8 @@ read_file_modes() {
         while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
     fi
     for name in $PROCESSES; do
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done < <(process_setting "$HERE" "$name" file)
+        find_process_setting "$HERE" "$name" file
+        while IFS=$TAB read -r mode owner path && [ -n "$path" ]; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <<<"$PROCESS_SETTING"
     done
 }
 

@@ -131,6 +131,7 @@ impl Plan {
     }
 
     /// The tasks of a node in one step share a sentence, and consecutive nodes with the same sentence share a row.
+    /// A range of steps means one node after another, so each batch has its own row.
     fn step_rows(&self) -> Vec<[String; 3]> {
         struct Turn<'a> {
             step: usize,
@@ -143,7 +144,15 @@ impl Plan {
             turns.push(Turn { step: tasks[0].step, node: &tasks[0].node, sentence: descriptions.join("; ") });
         }
         let mut rows = Vec::new();
-        for turns in turns.chunk_by(|turn, next| turn.sentence == next.sentence) {
+        let mut sizes: IndexMap<usize, usize> = IndexMap::new();
+        for turn in &turns {
+            *sizes.entry(turn.step).or_default() += 1;
+        }
+        let shares_row = |turn: &Turn<'_>, next: &Turn<'_>| {
+            let are_alone = sizes[&turn.step] == 1 && sizes[&next.step] == 1;
+            turn.sentence == next.sentence && (turn.step == next.step || are_alone)
+        };
+        for turns in turns.chunk_by(shares_row) {
             let (first, last) = (turns[0].step, turns[turns.len() - 1].step);
             let steps = if first == last { first.to_string() } else { format!("{first} to {last}") };
             let nodes: Vec<&str> = turns.iter().map(|turn| turn.node).collect();

@@ -11,6 +11,7 @@ use crate::remote::protocol::{NodeRequest, Remarks};
 use crate::remote::{Host, Nodes, locked};
 
 const SITE: &str = "domain: a.test, https: false, listen: 80, health: /";
+const WORKER: &str = "health: {probe: {command: [alive]}}";
 
 fn version(nodes: usize, tag: u8, keys: &str) -> Version {
     version_of(format!(
@@ -18,7 +19,7 @@ fn version(nodes: usize, tag: u8, keys: &str) -> Version {
 network: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
 nodes: {{n: {{count: {nodes}, first-address: 10.0.1.11, os: debian-13, engine: docker-29}}}}
 services:
-  web: {{image: 'web:{tag}', {keys}}}"
+  web: {{image: 'web:{tag}', placement: n, {keys}}}"
     ))
 }
 
@@ -43,10 +44,10 @@ fn one_node_goes_first_and_batches_keep_two_thirds() {
         (3, &stopping_site, 0, &[], &[1, 1, 1]),
         (12, &stopping_site, 0, &[], &[1, 4, 4, 3]),
         (6, &writing_site, 0, &[], &[1; 6]),
-        (6, "restart: always", 0, &[], &[1, 2, 2, 1]),
-        (6, "restart: always", 1, &[], &[1; 6]),
-        (6, "update-delay: 1s", 0, &[], &[1; 6]),
-        (7, "quorum: majority", 0, &[], &[1; 7]),
+        (6, WORKER, 0, &[], &[1, 2, 2, 1]),
+        (6, WORKER, 1, &[], &[1; 6]),
+        (6, &format!("{WORKER}, update-delay: 1s"), 0, &[], &[1; 6]),
+        (7, &format!("{WORKER}, quorum: majority"), 0, &[], &[1; 7]),
     ];
     for (nodes, keys, at_once, stand_ins, installations) in table {
         let plan =
@@ -55,6 +56,15 @@ fn one_node_goes_first_and_batches_keep_two_thirds() {
         assert_eq!(sizes(&plan, "install"), installations, "{keys}\n{plan}");
         assert!(at_once > 1 || plan.stays_available(), "{keys}\n{plan}");
     }
+}
+
+#[test]
+fn the_plan_has_a_row_for_each_batch() {
+    let plan = text(&plan(&version(6, 1, WORKER), &version(6, 2, WORKER), &options()));
+    assert!(
+        plan.contains("2 n-1 replaces web (1 -> 2) 3 n-2, n-3 replaces web (1 -> 2) 4 n-4, n-5"),
+        "{plan}"
+    );
 }
 
 #[test]

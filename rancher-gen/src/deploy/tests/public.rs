@@ -19,6 +19,11 @@ fn with_tag(service: &str, tag: u8) -> Version {
     Version::load(&SITE.replace(&format!("{service}:1"), &format!("{service}:{tag}")), None, None).unwrap()
 }
 
+/// Returns the site with `app:2`, which replaces the old container without a stand-in.
+fn stopping_first() -> Version {
+    Version::load(&SITE.replace("'app:1'", "'app:2', update: stop-first"), None, None).unwrap()
+}
+
 fn site() -> Version {
     with_tag("app", 1)
 }
@@ -126,10 +131,12 @@ fn an_installed_job_runs_unless_its_image_is_broken() {
 }
 
 #[test]
-fn a_broken_image_stops_the_release_at_the_first_node() {
+fn a_broken_image_stops_the_release_before_the_first_node_or_at_it() {
     let nodes = running();
     nodes.break_image("app:2");
     assert_result(&deploy(&nodes, &with_tag("app", 2), &Options::default()), End::Failed);
+    assert_eq!(images_of_app(&nodes), ["app:1", "app:1"]);
+    assert_result(&deploy(&nodes, &stopping_first(), &Options::default()), End::Failed);
     let mut images = images_of_app(&nodes);
     images.sort();
     assert_eq!(images, ["-", "app:1"]);
@@ -140,7 +147,7 @@ fn a_broken_image_stops_the_release_at_the_first_node() {
 fn a_release_with_a_broken_image_is_rolled_back() {
     let nodes = running();
     nodes.break_image("app:2");
-    let report = deploy(&nodes, &with_tag("app", 2), &rolling_back());
+    let report = deploy(&nodes, &stopping_first(), &rolling_back());
     assert_result(&report, End::Failed);
     assert!(report.errors[0].contains("its image app:2 is broken"), "{:?}", report.errors);
     assert_result(&report.rollback.unwrap(), End::Done);

@@ -109,7 +109,7 @@ fn encryption_of_flow(topology: &Topology, flow: &Flow) -> Encryption {
     match (flow.client, flow.server) {
         (FlowEndpoint::LoadBalancer(id), _) if flow.reason == Reason::Listener => {
             let host_ports = if let Route::Published(ports) = flow.route { ports } else { flow.ports.range };
-            let groups = topology[id].target_groups().filter(|group| host_ports.contains(group.forward.port));
+            let groups = topology[id].target_groups().filter(|group| topology.forwards_to(group, host_ports));
             groups.map(|group| encryption_of_group(topology, group)).min().unwrap_or(Encryption::Unknown)
         }
         (_, FlowEndpoint::LoadBalancer(id)) => {

@@ -63,7 +63,7 @@ engine_settings() {
 has_mode() { # TARGET "MODE UID:GID" of the file
     local owner=${OWNERS_OF["${1#"$ETC"/}"]-}
     mode_of "$1"
-    [ "${2% *}" = "$FILE_MODE" ] && { [ -z "$owner" ] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
+    [ "${2% *}" = "$FILE_MODE" ] && { [[ -z $owner || ${2#* } == "$owner" ]] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
 }
 
 PUT=()     # SOURCE<tab>TARGET of files that are new or differ

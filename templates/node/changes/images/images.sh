@@ -65,10 +65,17 @@ keep_running_builds() {
     done
 }
 
+has_other_kept_build() { # BUILDS
+    local tag
+    has_kept_tags || return
+    for tag in $(kept_tags); do [[ " $1 " == *" ${tag##*-} "* ]] || return 0; done
+    return 1
+}
+
 # Docker removes an image with its last tag. The builds of containers always stay.
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
-    if ! has_kept_tags || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
+    if ! has_other_kept_build "$1" || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
     for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done
@@ -94,7 +101,7 @@ remove_old_images() { # NAMES of the images that stay
     while read -r image; do
         if [[ " $1 " != *" $image "* ]] && [ -z "$DRY" ] && change docker rmi "$image" >/dev/null 2>&1; then
             report_text removed-images "$image"
-        elif docker_has image "$image"; then
+        elif [[ " $1 " == *" $image "* ]] || docker_has image "$image"; then
             kept+=("$image")
         fi
     done < <(pulled_images | sort -u)

@@ -51,12 +51,20 @@ stand_in_is_well() { # CONTAINER SECONDS that it has to have run
     ETC=$HERE HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
 }
 
+# Returns early if it ends.
+observe_stand_in() { # CONTAINER SECONDS that it has to have run
+    local until=$((SECONDS + $2))
+    stand_in_runs "$1" || return 0
+    while process_runs "${FACT[pid]}" && ! is_older "${FACT[started]}" "$2" && [ "$SECONDS" -le "$until" ]; do pause 0.05; done
+}
+
 poll_stand_in() { # CONTAINER SECONDS that it has to have run
     local until=$((SECONDS + PATIENCE))
+    observe_stand_in "$@"
     until stand_in_is_well "$@"; do
         if [ "${FACT[running]}" != true ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
         # A probe takes CPU time from the application that starts.
-        if is_older "${FACT[started]}" "$(($2 + 2))"; then pause 0.3; else pause 0.05; fi
+        if is_older "${FACT[started]}" 2; then pause 0.3; else pause 0.1; fi
     done
 }
 
@@ -68,7 +76,7 @@ await_stand_in() { # CONTAINER SECONDS that it has to have run
 # The last check before the regular container stops. A version that got its clients at once is observed here.
 confirm_stand_in() { # CONTAINER
     WHY=''
-    while stand_in_runs "$1" && ! is_older "${FACT[started]}" "$STEADY"; do pause 0.05; done
+    observe_stand_in "$1" "$STEADY"
     unless_busy stand_in_is_well "$1" 0 || give_up_stand_in "$1" "has failed with its first clients: $WHY"
 }
 

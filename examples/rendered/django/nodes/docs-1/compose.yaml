@@ -12,7 +12,7 @@ services:
     networks:
       - "rancher-gen-172.16.252.0-22"
     ports:
-      - "21521:8000"
+      - "${RANCHER_GEN_PORT_21521:-21521}:8000"
     environment:
       ALLOWED_HOSTS: "docs.example.com"
       SECRET_KEY: "${SECRET_KEY:?write it into /etc/rancher-gen/secrets.env}"

@@ -83,6 +83,11 @@ try() { # as compare: prints NUMBER|KIND|NODE|ADDRESS|PORT|SERVER|CLIENTS|WHAT I
     local number=$((TRIED += 1))
     {
         found=$(compare "$@")
+        # A site has one of its two ports.
+        if [[ -n ${SECOND_PORT-} && ($found == *'refuses connections'* || $1/$found == blocked/) ]]; then
+            set -- "${@:1:3}" "$SECOND_PORT" "${@:5}"
+            found=$(compare "$@")
+        fi
         if [ -n "$found" ]; then echo "$number|${found%%|*}|$2|$3|$4|$5|$6|${found#*|}"; fi
     } &
     sleep 0.2

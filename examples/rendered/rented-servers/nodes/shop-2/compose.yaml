@@ -11,7 +11,7 @@ services:
     networks:
       - "rancher-gen-172.16.252.0-22"
     ports:
-      - "21521:3000"
+      - "${RANCHER_GEN_PORT_21521:-21521}:3000"
     environment:
       PGHOST: "db"
       PGPASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"

@@ -83,6 +83,11 @@ try() { # as compare: prints NUMBER|KIND|NODE|ADDRESS|PORT|SERVER|CLIENTS|WHAT I
     local number=$((TRIED += 1))
     {
         found=$(compare "$@")
+        # A site has one of its two ports.
+        if [[ -n ${SECOND_PORT-} && ($found == *'refuses connections'* || $1/$found == blocked/) ]]; then
+            set -- "${@:1:3}" "$SECOND_PORT" "${@:5}"
+            found=$(compare "$@")
+        fi
         if [ -n "$found" ]; then echo "$number|${found%%|*}|$2|$3|$4|$5|$6|${found#*|}"; fi
     } &
     sleep 0.2
@@ -91,9 +96,9 @@ try() { # as compare: prints NUMBER|KIND|NODE|ADDRESS|PORT|SERVER|CLIENTS|WHAT I
 connections() { # NODE
     case $1 in
     shop-2)
-        try answer shop-1 10.0.0.2 21521 web sites 'GET /up HTTP/1.0\r\nHost: shop.example.com\r\n\r\n' '^HTTP/1\.[01] [23]'
+        SECOND_PORT=11521 try answer shop-1 10.0.0.2 21521 web sites 'GET /up HTTP/1.0\r\nHost: shop.example.com\r\n\r\n' '^HTTP/1\.[01] [23]'
         try answer shop-3 10.0.0.4 5432 db web '\0000\0000\0000\0010\0004\0322\0026\0057' '^[SN]'
-        try blocked shop-1 203.0.113.17 21521 web '' '' ''
+        SECOND_PORT=11521 try blocked shop-1 203.0.113.17 21521 web '' '' ''
         try blocked shop-3 203.0.113.201 5432 db '' '' ''
         ;;
     esac

@@ -4,6 +4,7 @@
 #   assets.sh use                        point each mount at the files for its image; the unit runs this before `up`
 #   assets.sh add CONTAINER IMAGE        give a running container the files of its next image, and prepare the next folder
 #   assets.sh stand-in CONTAINER IMAGE   the same, and point the mounts of the container's stand-in at that folder
+#   assets.sh start CONTAINER            start a stand-in that has the mounts of the container itself, with that folder
 #   assets.sh prune                      remove the folders that no container needs; all containers must have been replaced
 #
 # assets.list has a line for each folder of each container. The store of such a folder has:
@@ -138,6 +139,21 @@ add_image() { # CONTAINER IMAGE [STAND-IN]
     done <"$LIST"
 }
 
+# Docker follows a link only at a start. Afterwards it belongs to the old container again, which can still restart.
+start_stand_in() { # CONTAINER
+    local container store link code=0
+    local -A earlier=()
+    while IFS=$'\t' read -r container _ _ store; do
+        if [ "$container" != "$1" ]; then continue; fi
+        if link=$(readlink "$ASSETS/$store/containers/$1"); then earlier[$store]=${link##*/}; fi
+        link=$(readlink "$ASSETS/$store/containers/rancher-gen-stand-in.$1")
+        point "$1" "${link##*/}" "$ASSETS/$store"
+    done <"$LIST"
+    docker start "rancher-gen-stand-in.$1" || code=1
+    for store in "${!earlier[@]}"; do point "$1" "${earlier[$store]}" "$ASSETS/$store"; done
+    return "$code"
+}
+
 # The previous version stays in own/, because another node can still run it when the next release starts.
 prune_store() { # STORE
     local path previous='' used=' '
@@ -173,6 +189,7 @@ case ${1-}:$# in
 use:1) use_all ;;
 add:3) add_image "$2" "$3" ;;
 stand-in:3) add_image "$2" "$3" "rancher-gen-stand-in.$2" ;;
+start:2) start_stand_in "$2" ;;
 prune:1) prune_all ;;
-*) sed -n '4,7s/^#   //p' "$0" >&2 && exit 2 ;;
+*) sed -n '4,8s/^#   //p' "$0" >&2 && exit 2 ;;
 esac

@@ -65,6 +65,7 @@
 #   --restoring                   accept an earlier version and token of Kubernetes, for a restore
 #   --status                     report health, data and records
 #   --inspect                    report the same, and the changes of a dry run
+#   --records                    report only the machine, its history and its recorded versions
 #   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
 #   --unlock                     release the lock
 #   --take-lock                  take the lock from another deployment, which then changes nothing more
@@ -76,8 +77,12 @@
 #   --moved SERVICE FOLDER       record it on the old node, where the service stays stopped
 #   --add-gates                  let HAProxy also apply the restrictions on standard input, until --remove-gates
 #   --remove-gates               leave HAProxy with the rules of the installed version alone
-#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions
+#   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions; commas separate
+#                                several addresses
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
+#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
+#                                them; both lists have commas
+#   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
 #                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
@@ -286,6 +291,7 @@ declare -A ACTIONS=(
     [kubernetes]='1 kubernetes_option changes'
     [status]='0 status_all reads'
     [inspect]='0 inspect_all reads'
+    [records]='0 report_records reads'
     [lock]='0 true reads quick'
     [unlock]='0 unlock reads quick'
     [take-lock]='0 take_lock reads'
@@ -299,6 +305,8 @@ declare -A ACTIONS=(
     [remove-gates]='0 remove_gates changes'
     [drain]='2 drain_option changes'
     [undrain]='2 drain_option changes'
+    [beside]='2 run_beside changes'
+    [follow]='1 follow_option changes'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
     [await-servers]='1 await_servers changes'
@@ -535,6 +543,12 @@ waiting_for() { # SUBJECT REMEDY|'' COMMAND...
         echo >&9
     } 9> >(exec 4>&- 5>&- 8>&- && read -rt "${SILENCE:-3}" || [ "$?" -le 128 ] || { announce_wait "$1" "$2" && read -r; })
     return "$outcome"
+}
+
+# Like `sleep`, without a process for each call. Nobody writes to the pipe.
+pause() { # SECONDS
+    if [ -z "${SILENT_PIPE-}" ]; then exec {SILENT_PIPE}<> <(:); fi
+    read -rt "$1" -u "$SILENT_PIPE" || true
 }
 
 # --- changes to the machine ---------------------------------------------------------------------------------------
@@ -956,6 +970,9 @@ search_compose_file() { # KIND COMPOSE-FILE
 # Only for the copy of a file with one container, which is never installed.
 replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
 
+# The same for the port of a stand-in, which Docker would choose otherwise.
+replace_host_port() { sed -i "s|\"127.0.0.1::|\"$2:|" "$1"; } # COMPOSE-FILE PORT
+
 # Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
 remove_mount() { # COMPOSE-FILE SOURCE
     local text
@@ -1157,7 +1174,8 @@ read_file_modes() {
         while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
     fi
     for name in $PROCESSES; do
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done < <(process_setting "$HERE" "$name" file)
+        find_process_setting "$HERE" "$name" file
+        while IFS=$TAB read -r mode owner path && [ -n "$path" ]; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <<<"$PROCESS_SETTING"
     done
 }
 
@@ -1209,12 +1227,18 @@ project_of() { # STACK
 # --- the settings of host processes ----------------------------------------------------------------------------------
 # Owns the reading of processes/NAME/settings, whose lines are KEY<tab>VALUE.
 
-process_setting() { # FOLDER PROCESS KEY: the values, a line each
-    local line
+find_process_setting() { # FOLDER PROCESS KEY: sets PROCESS_SETTING to the values, a line each
+    local line separator=''
+    PROCESS_SETTING=''
     [ -e "$1/processes/$2/settings" ] || return
     while IFS= read -r line; do
-        if [[ $line == "$3$TAB"* ]]; then printf '%s\n' "${line#*"$TAB"}"; fi
+        if [[ $line == "$3$TAB"* ]]; then PROCESS_SETTING+=$separator${line#*"$TAB"} separator=$'\n'; fi
     done <"$1/processes/$2/settings"
+}
+
+process_setting() { # FOLDER PROCESS KEY
+    find_process_setting "$@" || return
+    if [ -n "$PROCESS_SETTING" ]; then printf '%s\n' "$PROCESS_SETTING"; fi
 }
 
 is_process() { [ -e "$ETC/processes/$1/settings" ]; }
@@ -1231,8 +1255,11 @@ read_installed_processes() {
 }
 
 process_targets() {
-    local name
-    for name in $PROCESSES; do process_setting "$HERE" "$name" file | cut -f3; done
+    local name path
+    for name in $PROCESSES; do
+        find_process_setting "$HERE" "$name" file
+        while IFS=$TAB read -r _ _ path; do [ -z "$path" ] || printf '%s\n' "$path"; done <<<"$PROCESS_SETTING"
+    done
 }
 
 # Succeeds if a file contains a secret, before or after this run.
@@ -1263,13 +1290,36 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
     for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
-# Prints the sites that the installed proxy has in maintenance. Version 0.1.4 has them only in comments of its configuration.
+# Prints the sites that the installed proxy has in maintenance.
 sites_in_maintenance() {
     is_process haproxy || return 0
-    {
+    # Version 0.1.4 has them only in comments of its configuration, which later versions do not write.
+    local config=/etc/haproxy/haproxy.cfg
+    read_file "$config"
+    if [[ $FILE_TEXT == *'# In maintenance: '* ]]; then
+        sed -n 's/^ *# In maintenance: //p' "$config" | sort -u
+    else
         process_setting "$ETC" haproxy maintenance
-        sed -n 's/^ *# In maintenance: //p' /etc/haproxy/haproxy.cfg 2>/dev/null
-    } | sort -u
+    fi
+}
+
+# --- the second ports of sites ---------------------------------------------------------------------------------------
+# Owns the folder second-ports. It has a file for each, with the first port and `alternates` or `temporary`.
+
+# Sets FIRST_PORT and PORT_USAGE. It fails unless the installed firewall and proxy know the port as this folder does.
+read_second_port() { # PORT
+    read_file "$HERE/second-ports/$1"
+    read -r FIRST_PORT PORT_USAGE <<<"$FILE_TEXT"
+    file_has_line "$ETC/second-ports/$1" "$FILE_TEXT"
+}
+
+ports_alternate() { file_has_line "$HERE/second-ports/$2" "$1 alternates"; } # FIRST SECOND
+
+report_second_ports() {
+    local file
+    for file in "$HERE"/second-ports/*; do
+        if [ -e "$file" ]; then report_item second-ports "${file##*/}"; fi
+    done
 }
 
 # --- rendered units --------------------------------------------------------------------------------------------------
@@ -1358,6 +1408,64 @@ attempt() { # COMMAND...: it is printed, and its failure means that there was no
 is_unreached() { [[ ${1,,} =~ (cannot|failed\ to|trying\ to)\ connect\ to\ the\ docker|error\ during\ connect ]]; } # ERROR
 
 stop_if_unreached() { if is_unreached "$1"; then DOCKER_ERROR=$1 docker_cannot_tell; fi; } # ERROR
+
+# --- copies of containers --------------------------------------------------------------------------------------------
+# Owns the creation of a container with the settings of another one. Docker's client has no command for that.
+# Source: Docker Engine API, "Create a container", whose body has the Config and the HostConfig of `docker inspect`.
+
+# With a dot and the name of a container: the one that is only copied, and never starts.
+DRAFT=rancher-gen-draft
+
+# `body` is that JSON. It has secrets, so it is on no disk and on no command line.
+declare -A BLUEPRINT=()
+
+read_blueprint() { # CONTAINER
+    local id config host_config
+    # With `.Id`, the client passes on the engine's own JSON, also the keys that it does not know.
+    # shellcheck disable=SC2016 # Docker expands it
+    ask_docker inspect --type=container -f '{{.Id}}|{{.Image}}|{{.Config.Image}}|{{index .Config.Labels "com.docker.compose.config-hash"}}|'\
+'{{.HostConfig.LogConfig.Type}}|{{with .HostConfig.RestartPolicy}}{{or .Name "no"}}:{{.MaximumRetryCount}}{{end}}|'\
+'{{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}
+{{json .Config}}
+{{json .HostConfig}}' "$1"
+    {
+        IFS='|' read -r id 'BLUEPRINT[image_id]' 'BLUEPRINT[image]' 'BLUEPRINT[hash]' 'BLUEPRINT[log_driver]' 'BLUEPRINT[policy]' 'BLUEPRINT[networks]'
+        IFS= read -r config
+        IFS= read -r host_config
+    } <<<"$ANSWER"
+    BLUEPRINT[policy]=${BLUEPRINT[policy]%:0}
+    BLUEPRINT[body]="${config%\}},\"HostConfig\":$host_config}"
+    # Without a `hostname`, Docker names a container after its id.
+    replace_in_blueprint "\"Hostname\":\"${id:0:12}\"" '"Hostname":""'
+}
+
+# Within a string of JSON, each quote has a backslash. So no text of a user can look like a key with its value.
+replace_in_blueprint() { # OLD NEW
+    local body=${BLUEPRINT[body]} before
+    before=${body%%"$1"*}
+    if [ "$before" != "$body" ]; then BLUEPRINT[body]=$before$2${body:${#before}+${#1}}; fi
+}
+
+edit_blueprint() { # KEY TEXT
+    if [[ ${BLUEPRINT[body]} =~ \""$1"\":\"[^\"]*\" ]]; then replace_in_blueprint "${BASH_REMATCH[0]}" "\"$1\":\"$2\""; fi
+}
+
+# The copy has no restart policy and no aliases. It prints the reason of a failure.
+create_from_blueprint() { # NAME IMAGE
+    local request answer network policy='"RestartPolicy":[{][^}]*[}]'
+    replace_in_blueprint "\"Image\":\"${BLUEPRINT[image]}\"" "\"Image\":\"$2\""
+    if [[ ${BLUEPRINT[body]} =~ $policy ]]; then replace_in_blueprint "${BASH_REMATCH[0]}" '"RestartPolicy":{"Name":"no"}'; fi
+    # Before API 1.44, a new container can have only one network.
+    edit_blueprint NetworkMode "${BLUEPRINT[networks]%% *}"
+    # Docker gives a request up when its client has nothing more to send, so the pipe stays open.
+    exec {request}<> <(:)
+    printf 'POST /containers/create?name=%s HTTP/1.0\r\nHost: docker\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' \
+        "$1" "${#BLUEPRINT[body]}" "${BLUEPRINT[body]}" 1>&"$request" 2>&- &
+    answer=$(docker system dial-stdio <&"$request" 2>&1)
+    exec {request}<&-
+    if [[ $answer != *'HTTP/1.'?' 201 '* ]]; then echo "$answer" && return 1; fi
+    for network in ${BLUEPRINT[networks]#* }; do docker network connect "$network" "$1" || return; done
+}
 
 # Owns the format of `docker inspect` that defines a build. Any change of its output voids the builds in the history of each cluster.
 # Versions of Docker differ in the order of keys, and in whether they print empty values. Docker 1.10 lists no layers.
@@ -1471,7 +1579,24 @@ container_log() { docker logs --tail 12 "$1" 2>&1; } # CONTAINER
 
 run_in_container() { timeout -k 1 "$1" docker exec "${@:2}"; } # SECONDS CONTAINER COMMAND...
 
-wait_for_end_of() { docker wait "$1"; } # CONTAINER
+process_runs() { [ -e "/proc/$1" ]; } # PID
+
+# Sets KIBIBYTES to the memory of a container without caches. If the kernel does not count that, its first process stands for it.
+find_used_memory() { # PID
+    local controllers group key value
+    while IFS=: read -r _ controllers group; do
+        [[ $controllers =~ ^(memory)?$ && -e /sys/fs/cgroup/$controllers$group/memory.stat ]] || continue
+        while read -r key value; do
+            if [[ $key == anon || $key == total_rss ]]; then KIBIBYTES=$((value / 1024)) && return; fi
+        done <"/sys/fs/cgroup/$controllers$group/memory.stat"
+    done 2>/dev/null <"/proc/$1/cgroup"
+    find_kibibytes RssAnon "/proc/$1/status"
+}
+
+find_kibibytes() { # KEY FILE in /proc: sets KIBIBYTES
+    read_file "$2"
+    [[ $FILE_TEXT =~ $1:[[:space:]]*([0-9]+) ]] && KIBIBYTES=${BASH_REMATCH[1]}
+}
 
 # Docker asks at intervals, the first time after the first interval. This asks at once, and prints the output.
 run_check_of_image() { # CONTAINER
@@ -1740,6 +1865,7 @@ id_of() { # passwd|group NAME
 
 numeric_owner() { # USER[:GROUP]
     local user group
+    if [[ $1 =~ ^[0-9]+:[0-9]+$ ]]; then echo "$1" && return; fi
     IFS=: read -r user group <<<"$1"
     user=$(id_of passwd "$user") && group=$(id_of group "${group:-0}") && echo "$user:$group"
 }
@@ -1754,8 +1880,9 @@ HAPROXY_SOCKET=/run/haproxy.sock
 # Bash cannot open a Unix socket. Debian and Ubuntu always have Perl, and systems with dnf have Python.
 # A command can contain a private key, so it is on no command line.
 ask_haproxy() { # COMMAND
-    if [ -e /etc/debian_version ] || perl -MSocket -e 1 2>/dev/null; then
-        timeout 10 perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, sockaddr_un(shift)) or exit 1;
+    if [ -e /etc/debian_version ] || perl -e 1 2>/dev/null; then
+        # Loading the module Socket would take most of the time. On Linux, AF_UNIX and SOCK_STREAM are both 1.
+        perl -e '$SIG{ALRM} = sub { exit 124 }; alarm 10; socket(S, 1, 1, 0) && connect(S, pack("S Z108", 1, shift)) or exit 1;
             syswrite(S, join("", <STDIN>)); print while <S>' "$HAPROXY_SOCKET"
     else
         timeout 10 "$(command -v python3 || echo /usr/libexec/platform-python)" -c 'import socket, sys
@@ -1769,15 +1896,52 @@ with socket.socket(socket.AF_UNIX) as s:
 HAPROXY_CONFIG=/etc/haproxy/haproxy.cfg
 
 # Prints BACKEND/SERVER and the address of each target, then `in` if it gets new clients, and else `out`.
+# The server for the second port of a site counts as a part of the first one.
 haproxy_targets() {
-    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 { print $2 "/" $4, $5, ($6 == 2 && $7 == 0 ? "in" : "out") }'
+    ask_haproxy 'show servers state' | awk '$1 != "#" && NF > 6 {
+            sub(/:second$/, "", $4); target = $2 "/" $4 " " $5
+            if (!(target in state)) { order[++count] = target; state[target] = "out" }
+            if ($6 == 2 && $7 == 0) state[target] = "in"
+        }
+        END { for (i = 1; i <= count; i++) print order[i], state[order[i]] }'
+}
+
+# Anticipates the next health checks, which also undo it if it is wrong. The old port can be `-`.
+# Returns 1 if HAProxy does not answer, and 2 if it has a server for an old port and none for the new one.
+switch_servers() { # ADDRESS:OLD-PORT:NEW-PORT of each target
+    local servers lines line
+    servers=$(ask_haproxy 'show servers state') || return 1
+    lines=$(commands_of_switches "$@" <<<"$servers") || return 2
+    while IFS= read -r line; do
+        if [ -n "$line" ]; then ask_haproxy "${line%;}" >/dev/null || return 1; fi
+    done <<<"$lines"
+}
+
+# Prints lines that fit into the buffer of HAProxy. The way through `maint` closes the idle connections, and would also end a drain.
+commands_of_switches() { # SWITCHES, with the state of the servers on standard input
+    awk -v switches="$*" '
+        { set = "set server " $2 "/" $4
+          up[$5, $19] = up[$5, $19] set " health up;"
+          down[$5, $19] = down[$5, $19] ($7 == 0 ? set " state maint;" set " state ready;" : "") set " health down;" }
+        END {
+            for (i = split(switches, all, " "); i > 0; i--) {
+                split(all[i], part, ":")
+                new = up[part[1], part[3]]; old = down[part[1], part[2]]
+                if (new == "" && old != "") exit 1
+                line = line new old
+                if (i == 1 || length(line) > 4000) { print line; line = "" }
+            }
+        }'
 }
 
 set_target() { # BACKEND/SERVER drain|ready
     local answer state=$2
     # A drained target still gets the clients that have its cookie. In the state `maint` it gets none, and keeps its sessions.
     if [ "$state" = drain ] && is_sticky "${1%/*}"; then state=maint; fi
-    answer=$(change ask_haproxy "set server $1 state $state") && [ -z "$answer" ]
+    answer=$(change ask_haproxy "set server $1 state $state;set server $1:second state $state") || return
+    # Most targets have no second server.
+    answer=${answer/No such server./}
+    [ -z "${answer//$'\n'/}" ]
 }
 
 is_sticky() { # BACKEND
@@ -1790,11 +1954,14 @@ is_fallback() { [[ $1 == *:busy/* ]]; } # BACKEND/SERVER
 # After a reload, the earlier process serves one more request of each idle client. No drain reaches it, and `show stat` lacks its sessions.
 # Once the idle clients have timed out, it has only tunnels, which get no other target.
 has_old_processes() { # SECONDS that a request may take
-    local worker master age idle
-    { read -r worker && read -r age; } < <(ask_haproxy 'show info' | sed -En 's/^(Pid|Uptime_sec): //p')
+    local worker master age idle pattern=$'\nPid: ([0-9]+).*\nUptime_sec: ([0-9]+)'
+    [[ $(ask_haproxy 'show info') =~ $pattern ]] || return
+    worker=${BASH_REMATCH[1]} age=${BASH_REMATCH[2]}
+    read -r _ _ _ master _ 2>/dev/null <"/proc/$worker/stat" || return
+    # This is the usual case. Not every kernel has the file.
+    if file_has_line "/proc/$master/task/$master/children" "$worker "; then return 1; fi
     idle=$(sed -n 's/^ *timeout http-keep-alive \([0-9]*\)ms$/\1/p' /etc/haproxy/haproxy.cfg | sort -n | tail -n1)
     [ "${age:-0}" -le "$((${idle:-0} / 1000 + $1))" ] || return
-    master=$(sed -n "s/^PPid:$TAB//p" "/proc/$worker/status" 2>/dev/null)
     grep -qsx haproxy "/proc/$master/comm" && grep -lsx "PPid:$TAB$master" /proc/[0-9]*/status | grep -qv "^/proc/$worker/"
 }
 
@@ -2022,6 +2189,8 @@ entry_of() { # ID: the word that names a container in `takes-over`
     echo "${PROJECT_OF[$1]:-${NAME_OF[$1]%.taken-over}}"
 }
 
+publishes_port() { [[ " ${THEIR_PORTS[*]-} " =~ \ $1${US}tcp${US}[^\ ]*$US$2\  ]]; } # ID PORT
+
 container_with_port() { # PROTOCOL PORT: prints the id of the running container that publishes it
     local row id protocol ports
     for row in ${THEIR_PORTS[@]+"${THEIR_PORTS[@]}"}; do
@@ -2048,7 +2217,7 @@ used_networks() {
 }
 
 # --- netfilter -------------------------------------------------------------------------------------------------------
-# Owns the questions about rules that firewall.sh does not load, and the NAT rules of stand-ins.
+# Owns the questions about rules that firewall.sh does not load, and the rules of stand-ins.
 
 STAND_IN=rancher-gen-stand-in.
 
@@ -2059,9 +2228,34 @@ switch_rules() { # CONTAINER/[ID]
     grep -F -- "$STAND_IN$1" <<<"$rules"
 }
 
+remove_switch_of_other_ports() { # CONTAINER/ PORT that stays
+    switch_rules "$1" | grep -vF -- " --dport $2 " | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
+}
+
 remove_switch() { # CONTAINER/[ID]
     switch_rules "$1" | sed 's/^-A/-D/' | xargs -r -L1 iptables -w -t nat
     ! switch_rules "$1" >/dev/null
+}
+
+# The rule comes before Docker's translation, and leaves open connections alone.
+port_rule() { # -A|-C|-D CHAIN PORT
+    iptables -w -t mangle "$1" "$2" -p tcp --syn --dport "$3" -m addrtype --dst-type LOCAL -m comment --comment "${STAND_IN}closed" -j DROP
+}
+
+# A refusal would use up the retries of a proxy at once. Without an answer, it tries another server after a second.
+close_port() { # PORT
+    local chain
+    for chain in PREROUTING OUTPUT; do port_rule -C "$chain" "$1" 2>/dev/null || port_rule -A "$chain" "$1" || return; done
+}
+
+open_ports() { # PORTS
+    local port chain rules rule
+    rules=$(iptables -w -t mangle -S) || return
+    while read -r _ chain rule; do
+        for port; do
+            if [[ $rule == *" --dport $port "*"${STAND_IN}closed"* ]]; then port_rule -D "$chain" "$port" || return; fi
+        done
+    done <<<"$rules"
 }
 
 ufw_blocks() {
@@ -2267,6 +2461,9 @@ has_listener() { # FOLDER with the files tcp and tcp6, any|outside, PORTS
     done < <(grep -hs ' 0A ' "$1/tcp" "$1/tcp6")
     return 1
 }
+
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+accepts_connections() { timeout 5 bash -c ': 3<>"/dev/tcp/$1/$2"' - "$1" "$2" 2>/dev/null; } # ADDRESS PORT
 
 # --- systemd ---------------------------------------------------------------------------------------------------------
 # Owns the one way to ask it. A question that it does not answer ends the run.
@@ -2847,12 +3044,17 @@ cluster_data() {
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
 }
 
-# Prints a value of the summary, and fails if there is none.
-last_deployment() { # number|result|version|rollback-to
-    local summary
+# Prints values of the summary with tabs between them, and fails if the first one is missing.
+last_deployment() { # number|result|version|rollback-to...
+    local summary name values=''
     IFS= read -r summary 2>/dev/null <"$HISTORY" || return
     if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
-    [[ " $summary" =~ \ $1=([a-z0-9]+) ]] && echo "${BASH_REMATCH[1]}"
+    for name in "$@"; do
+        if [[ " $summary" =~ \ $name=([a-z0-9]+) ]]; then values+=${BASH_REMATCH[1]}; fi
+        [ -n "$values" ] || return
+        values+=$TAB
+    done
+    echo "${values%"$TAB"}"
 }
 
 # Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
@@ -2943,7 +3145,7 @@ DRAINED=/run/rancher-gen-drained
 drained_targets() { tail -n+3 "$DRAINED/$1" 2>/dev/null; } # ADDRESS
 
 count_sessions() { # ADDRESS
-    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
+    ask_haproxy 'show stat' | awk -F, 'NR == FNR { own[$0]; next } { sub(/:second$/, "", $2) } ($1 "/" $2) in own { sum += $5 } END { print sum + 0 }' "$DRAINED/$1" -
 }
 
 # Prints the process id of HAProxy if it has drained targets.
@@ -3685,6 +3887,38 @@ newly_enabled_services() { enabled_services | grep -vxFf "$ENABLED_BEFORE"; }
 
 forget_enabled_services() { remove_file "$ENABLED_BEFORE"; }
 
+# --- the present host ports of sites ---------------------------------------------------------------------------------
+# Owns the file from which Compose reads them.
+
+# RANCHER_GEN_PORT_FIRST=SECOND for each site that is at its second port. Other lines stay.
+SITE_PORTS=/etc/rancher-gen/.env
+PORT_VARIABLE=RANCHER_GEN_PORT_
+
+record_site_port() { # FIRST-PORT PRESENT-PORT
+    local line lines=''
+    read_file "$SITE_PORTS"
+    while IFS= read -r line; do
+        if [[ -n $line && $line != "$PORT_VARIABLE$1="* ]]; then lines+=$line$'\n'; fi
+    done <<<"$FILE_TEXT"
+    if [ "$1" != "$2" ]; then lines+=$PORT_VARIABLE$1=$2$'\n'; fi
+    put_list "$SITE_PORTS" "${lines%$'\n'}"
+}
+
+find_moved_sites() { # sets MOVED_SITES to FIRST=SECOND for each line
+    local line
+    MOVED_SITES=''
+    read_file "$SITE_PORTS"
+    while IFS= read -r line; do
+        if [[ $line == "$PORT_VARIABLE"* ]]; then MOVED_SITES+=" ${line#"$PORT_VARIABLE"}"; fi
+    done <<<"$FILE_TEXT"
+}
+
+forget_site_ports() {
+    local site
+    find_moved_sites
+    for site in $MOVED_SITES; do record_site_port "${site%=*}" "${site%=*}"; done
+}
+
 # --- the settings that host processes run with -----------------------------------------------------------------------
 # Owns their records.
 
@@ -3824,10 +4058,31 @@ remove_secret_files() {
 
 provide_filled_files() { [ -n "$FILLED_FILES" ] || FILLED_FILES=$(mktemp -d /run/rancher-gen-files.XXXXXX) || exit 1; }
 
+# The files with secrets that the unit of compose.yaml has written.
+SECRETS_OF_CONTAINERS=$STATE/secrets/person
+
+find_encoded_secrets() { ENCODED_SECRETS=$SECRETS_OF_CONTAINERS/encoded.env; }
+
+has_secret_file() { [ -f "$SECRETS_OF_CONTAINERS/$1" ] && [ "$(digest "$SECRETS_OF_CONTAINERS/$1")" = "$(digest "$2")" ]; } # NAME, a FILE with its contents
+
 # --- stand-ins -------------------------------------------------------------------------------------------------------
 # Owns their folders.
 
-# A folder for each container that has a stand-in, from before its start until after its removal.
+# A folder for each container that has a stand-in, from before its start until after its removal. Its `settings` have these keys:
+#
+#   drain, stop      the seconds for open requests, and for the end of the container
+#   port             a host port, the container's port, and perhaps an address
+#   second           the second host port of a site
+#   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
+#   found-by         `aliases` or `labels`, if the container has some
+#
+# A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
+#
+#   ports            the host port of the regular container, and its own
+#   holder           the deployment that has started it
+#   stays            it can become the regular container, with the restart policy in this file
+#   serves           it can get clients. The file has the id of its process, and every kind of stand-in gets it
+#   alone            the port of the regular container was closed
 STAND_INS=$STATE/stand-ins
 
 find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
@@ -3838,9 +4093,32 @@ find_stand_ins() { # sets WITH_STAND_INS to the names of these containers
     done
 }
 
-stand_in_setting() { sed -n "s/^$2 //p" "$STAND_INS/$1/settings" 2>/dev/null; } # CONTAINER KEY
+find_stand_in_setting() { # CONTAINER KEY: sets SETTING to its values, and fails if it has none
+    local key value
+    SETTING=''
+    [ -e "$STAND_INS/$1/settings" ] || return 1
+    while read -r key value; do
+        if [ "$key" = "$2" ]; then SETTING+=${SETTING:+$'\n'}$value; fi
+    done <"$STAND_INS/$1/settings"
+    [ -n "$SETTING" ]
+}
 
-folder_of_stand_in() { echo "$STAND_INS/$1"; } # CONTAINER
+stand_in_setting() { find_stand_in_setting "$@" && echo "$SETTING"; } # CONTAINER KEY
+
+# Only a stand-in that can stay matters after a power loss.
+save_stand_in_marks() { change sync "$STAND_INS/$1"/{settings,ports,stays,} "$STAND_INS" "$STATE" || cannot_write "$STAND_INS/$1/stays"; } # CONTAINER
+
+mark_stand_in() { change create_file 077 "$STAND_INS/$1/$2" "${3-}" || cannot_write "$STAND_INS/$1/$2"; } # CONTAINER MARK [TEXT]
+
+unmark_stand_in() { remove_file "$STAND_INS/$1/$2"; } # CONTAINER MARK
+
+stand_in_has() { [ -e "$STAND_INS/$1/$2" ] && read_file "$STAND_INS/$1/$2"; } # CONTAINER MARK: sets FILE_TEXT
+
+find_stand_in_ports() { stand_in_has "$1" ports && read -r OLD_PORT NEW_PORT <<<"$FILE_TEXT" && [ -n "$NEW_PORT" ]; } # CONTAINER
+
+is_own_stand_in() { stand_in_has "$1" holder && [ "$FILE_TEXT" = "$HOLDER" ]; } # CONTAINER
+
+find_stand_in_folder() { STAND_IN_FOLDER=$STAND_INS/$1; } # CONTAINER
 
 has_stand_in() { [ -e "$STAND_INS/$1" ]; } # CONTAINER
 
@@ -3850,15 +4128,12 @@ forget_stand_in() { # CONTAINER
 }
 
 copy_stand_in_files() { # CONTAINER
-    local folder=$STAND_INS/$1 mode owner path image build
+    local folder=$STAND_INS/$1 mode owner path
     mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
     printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
     while IFS=$TAB read -r mode owner path; do
         install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
     done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
-    # The tag stays with the running build, because a reboot would follow it.
-    read -r _ _ image build _ < <(pinned_containers | awk -v name="$1" '$2 == name') || return 0
-    replace_image "$folder/compose.yaml" "$(repository_of "$image"):rancher-gen-$build"
 }
 
 # --- the way back from a take-over -----------------------------------------------------------------------------------
@@ -4084,25 +4359,44 @@ find_running() { # IMAGE BUILD
 }
 
 # Sets IMAGE_ID. A build can have several ids, and Compose compares ids, so that of a container comes first.
+# A stand-in has the id behind our own tag.
 find_pinned() { # IMAGE BUILD
-    find_running "$1" "$2" || { find_image "$1" && [ "${BUILD_OF[$IMAGE_ID]}" = "$2" ]; } || find_build "$2"
+    local name
+    if find_running "$1" "$2"; then return 0; fi
+    find_repository "$1"
+    for name in "$1" "$REPOSITORY_NAME:rancher-gen-$2"; do
+        if find_image "$name" && [ "${BUILD_OF[$IMAGE_ID]}" = "$2" ]; then return 0; fi
+    done
+    find_build "$2"
 }
 
 runs_other_build() { facts_of "$1" && [ "${BUILD_OF[${FACT[image_id]:-none}]-}" != "$2" ]; } # CONTAINER BUILD
 
-# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
-next_image_of() { # CONTAINER
-    local row stack name image build
+# Sets IMAGE_NAME. Fails if the container does not run in this mode.
+find_image_name() { # CONTAINER
+    local row stack name
     for row in "${CONTAINERS[@]}"; do # never empty
-        read -r stack name image <<<"$row"
-        if [ "$name" != "$1" ] || ! has_line "$NEEDED_STACKS" "$stack"; then continue; fi
-        # The tag can still name the running build.
-        build=$(pinned_containers | awk -v name="$1" '$2 == name { print $4; exit }')
-        if [ -n "$build" ]; then image=$(repository_of "$image"):rancher-gen-$build; fi
-        id_of_image "$image"
-        return
+        read -r stack name IMAGE_NAME <<<"$row"
+        if [ "$name" = "$1" ] && has_line "$NEEDED_STACKS" "$stack"; then return 0; fi
     done
     return 1
+}
+
+# Sets PINNED_TAG to our name for the build that a container is about to get. Its own tag can still name the running build.
+find_pinned_tag() { # CONTAINER
+    local row name image build
+    find_pinned_containers
+    for row in ${PINNED[@]+"${PINNED[@]}"}; do
+        read -r _ name image build _ <<<"$row"
+        if [ "$name" = "$1" ]; then find_repository "$image" && PINNED_TAG=$REPOSITORY_NAME:rancher-gen-$build && return; fi
+    done
+    return 1
+}
+
+# Prints the image that a container is about to get. Fails if the container does not run in this mode, or the image is missing.
+next_image_of() { # CONTAINER
+    find_image_name "$1" || return
+    if find_pinned_tag "$1"; then id_of_image "$PINNED_TAG"; else id_of_image "$IMAGE_NAME"; fi
 }
 
 # --- busy servers ---------------------------------------------------------------------------------------------------
@@ -4583,7 +4877,8 @@ needs_new_container() { # CONTAINER
 process_is_well() { # PROCESS
     local unit key value why
     local -A is=([ActiveState]=unknown [SubState]=unknown [Job]='')
-    unit=$(process_setting "$ETC" "$1" unit)
+    find_process_setting "$ETC" "$1" unit
+    unit=$PROCESS_SETTING
     if ! try_systemd show "$unit" -p ActiveState -p SubState -p Job -p Result -p ExecMainStatus -p ActiveEnterTimestamp -p NRestarts; then
         WHY='systemd does not answer'
         return 1
@@ -4957,7 +5252,7 @@ main() { # ARGUMENTS
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
-    if [[ $ACTION != *lock ]]; then read_installed; fi
+    if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
@@ -6152,6 +6447,15 @@ check_memory_kills() {
     done
 }
 
+report_memory_for_stand_ins() {
+    local name
+    for name in $INSTALLED_CONTAINERS; do
+        [[ -e $HERE/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
+        if facts_of "$name" && find_used_memory "${FACT[pid]}"; then report_item used-memory "[\"$name\",$KIBIBYTES]"; fi
+    done
+    if [ -d "$HERE/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
+}
+
 # --- jobs, stand-ins and certificates --------------------------------------------------------------------------------
 # Owns their reports, which also find their problems.
 
@@ -6622,7 +6926,7 @@ loses_container() {
     local stack name
     for stack in $STARTED_STACKS; do
         for name in $(print_from_docker ps --filter "label=com.docker.compose.project=$(project_of "$stack")" --format '{{.Names}}'); do
-            has_line "$(containers_of "$stack")" "$name" || is_held "$name" || return 0
+            has_line "$(containers_of "$stack")" "${name#"$STAND_IN"}" || is_held "$name" || return 0
         done
     done
     return 1
@@ -6721,7 +7025,7 @@ remove_others() { # STACK
         if [[ $wanted == *" $id"* ]]; then continue; fi
         # An interrupted start can have left it under another name, which its unit corrects.
         name=$(name_of "$id" | sed 's/^[0-9a-f]\{12\}_//')
-        if is_held "$name" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
+        if is_held "${name#"$STAND_IN"}" || containers_of "$1" | grep -qxF -- "$name"; then continue; fi
         # `docker compose run` made it for a person.
         if ask_docker inspect -f '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$id" && [ "$ANSWER" = True ]; then continue; fi
         remove_container "$id"
@@ -6841,6 +7145,7 @@ keeps_networks() {
 keeps_containers() {
     local id
     for id in ${OWN[@]+"${OWN[@]}"}; do
+        if [[ ${NAME_OF[$id]} == "$STAND_IN"* || ${NAME_OF[$id]} == "$DRAFT".* ]]; then continue; fi
         [[ " ${CONTAINERS[*]-}" == *" ${PROJECT_OF[$id]#rancher-gen-} ${NAME_OF[$id]} "* ]] || return
     done
     [ -n "${OWN[*]-}" ]
@@ -6974,8 +7279,9 @@ check_neighbours() {
     if docker_is_stopped; then return 1; fi
     # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
     if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
+        find_stand_ins
         # shellcheck disable=SC2086
-        read_containers ${HOLDER:+$PRESENT_CONTAINERS} || return 1
+        read_containers ${HOLDER:+$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}} || return 1
     fi
     PROBLEMS=()
     find_conflicts
@@ -7078,108 +7384,6 @@ replacement_patience() {
         if [ "${seconds:-0}" -gt "$most" ]; then most=$seconds; fi
     done
     echo "$most"
-}
-
-# --- stand-ins: containers of the new version that serve while the regular ones are replaced -------------------------
-# Owns their containers, and the switch of new connections to them.
-#
-# An open connection keeps its translation. The rules end with the stand-in or with a reboot, so clients then reach the regular container.
-
-remove_switch_with() { # CONTAINER ID
-    trap '' HUP
-    wait_for_end_of "$2"
-    remove_switch "$1/$2"
-}
-
-poll_connections() { # CONTAINER SECONDS
-    local count until=$((SECONDS + $2))
-    look_at "$1"
-    facts_of "$1" || return 0
-    while count=$(count_connections "/proc/${FACT[pid]}/net/tcp"{,6}) && [ "$count" -gt 0 ]; do
-        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, $1 still has open connections: $count" && return; fi
-        sleep 0.2
-    done
-}
-
-wait_for_connections() { waiting_for "the open requests of $1 to end, for $2 s at most" '' poll_connections "$@"; } # CONTAINER SECONDS
-
-end_stand_in() { # CONTAINER
-    local seconds told
-    say "  remove the stand-in of $1"
-    if [ -n "$DRY" ]; then return; fi
-    if switch_rules "$1/" >/dev/null; then
-        change remove_switch "$1/" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t nat -S"
-        wait_for_connections "$STAND_IN$1" "$(stand_in_setting "$1" drain)"
-    fi
-    if docker_has container "$STAND_IN$1"; then
-        seconds=$(stand_in_setting "$1" stop)
-        waiting_for "the stand-in of $1 to stop" '' change_quietly docker stop -t "${seconds:-10}" "$STAND_IN$1"
-        change_quietly docker rm -f "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
-    fi
-    forget_stand_in "$1"
-}
-
-# Comes after the regular containers have passed their health checks.
-end_stand_ins() {
-    local name
-    find_stand_ins
-    for name in $WITH_STAND_INS; do is_held "$name" || end_stand_in "$name"; done
-}
-
-# shellcheck disable=SC2086
-create_stand_in() { run_with_secrets create_twin "$(folder_of_stand_in "$1")" -d $COMPOSE -p "$(project_of "stand-in_$1")"; } # CONTAINER
-
-# It has the checks of this folder. No later check comes before its first client, so it also has to run for some seconds.
-stand_in_is_well() { ETC=$HERE HOLDER='' RANCHER_GEN_SECRETS=$(folder_of_stand_in "$1")/secrets.env is_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]; } # CONTAINER
-
-poll_stand_in() { # CONTAINER
-    local until=$((SECONDS + PATIENCE))
-    until stand_in_is_well "$1"; do
-        if [ "${FACT[running]}" != true ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
-        sleep 0.5
-    done
-}
-
-give_up_stand_in() { # CONTAINER REASON
-    local lines
-    if lines=$(container_log "$STAND_IN$1") && [ -n "$lines" ]; then
-        echo "install.sh: the last lines of the new $1:" >&2
-        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
-    fi
-    end_stand_in "$1"
-    die "the new version of $1 $2. The old container was not changed, and has all clients"
-}
-
-start_stand_in() { # CONTAINER
-    local told
-    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--stand-in needs the running host, and a container with \`update: start-first\`"; fi
-    prepare
-    refuse_old_data "$1"
-    refuse_lost_data "$1"
-    [ -z "$(anonymous_volumes "$1")" ] || die "a stand-in would lack the anonymous volume of $1"
-    if has_stand_in "$1"; then
-        if switch_rules "$1/" >/dev/null && ! is_well "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return; fi
-        end_stand_in "$1"
-    fi
-    say "  start a stand-in for $1"
-    if [ -n "$DRY" ]; then return; fi
-    create_folders
-    give_volumes "$1"
-    add_assets stand-in "$1"
-    change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$(folder_of_stand_in "$1")"; }
-    change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
-    look_at "$STAND_IN$1"
-    [ -z "$(anonymous_volumes "$STAND_IN$1")" ] ||
-        give_up_stand_in "$1" "has an anonymous volume, which would go with the stand-in. Name it in \`volumes\`, or write \`update: stop-first\`"
-    WHY=''
-    waiting_for "the new $1 to become healthy" '' poll_stand_in "$1" || give_up_stand_in "$1" "is not healthy: $WHY"
-    say "  lead the clients of $1 to its stand-in"
-    (exec </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- && change remove_switch_with "$1" "${FACT[id]}") &
-    change add_switch "$1" < <(stand_in_setting "$1" port) || give_up_stand_in "$1" 'cannot get its ports'
-    wait_for_connections "$1" "$(stand_in_setting "$1" drain)"
-    unless_busy stand_in_is_well "$1" || give_up_stand_in "$1" "has failed with its first clients: $WHY"
-    report changed true
-    say "$NODE: the stand-in serves until an installation has replaced $1"
 }
 
 # --- the take-over of containers that ran here before ----------------------------------------------------------------
@@ -8055,10 +8259,11 @@ put_staged() { # SOURCE<tab>TARGET of each file
 }
 
 keep_originals() {
-    local target
+    local target installed
     if [ -z "$PROCESSES" ]; then return; fi
+    installed=$(listed)
     while IFS= read -r target; do
-        if [ ! -e "$ROOT$target" ] || listed | grep -qxF -- "$target" || is_original "$target"; then continue; fi
+        if [ ! -e "$ROOT$target" ] || has_line "$installed" "$target" || is_original "$target"; then continue; fi
         keep_original "$target"
     done < <(process_targets)
 }
@@ -8072,7 +8277,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -8128,7 +8333,7 @@ engine_settings() {
 has_mode() { # TARGET "MODE UID:GID" of the file
     local owner=${OWNERS_OF["${1#"$ETC"/}"]-}
     mode_of "$1"
-    [ "${2% *}" = "$FILE_MODE" ] && { [ -z "$owner" ] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
+    [ "${2% *}" = "$FILE_MODE" ] && { [[ -z $owner || ${2#* } == "$owner" ]] || [ "${2#* }" = "$(numeric_owner "$owner")" ]; }
 }
 
 PUT=()     # SOURCE<tab>TARGET of files that are new or differ
@@ -8703,10 +8908,13 @@ Put them there, or list them under \`files\` of the service. To start with an em
 
 POLICY=/usr/sbin/policy-rc.d
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/rancher-gen.conf
+HAS_ALL_PACKAGES=''
 
 # Sets MISSING_PACKAGES, and fails if there are none.
 lacks_packages() {
     local name names='' installed='' missing=()
+    # Listing all packages is slow, and a deployment needs it once.
+    if [ -n "$HAS_ALL_PACKAGES" ] || [[ -n $HOLDER && -e $HERE.checked ]]; then return 1; fi
     for name in $PROCESSES; do names+=$'\n'$(process_setting "$HERE" "$name" package); done
     if [ -n "${names//$'\n'/}" ]; then
         if command -v dpkg-query >/dev/null 2>&1; then
@@ -8724,7 +8932,7 @@ lacks_packages() {
         [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
     MISSING_PACKAGES=${missing[*]-}
-    [ -n "$MISSING_PACKAGES" ]
+    if [ -z "$MISSING_PACKAGES" ]; then HAS_ALL_PACKAGES=yes && return 1; fi
 }
 
 # Debian's packages start their services at once. etcd would store a cluster of one, and ignore the members that come later.
@@ -9092,10 +9300,17 @@ keep_running_builds() {
     done
 }
 
+has_other_kept_build() { # BUILDS
+    local tag
+    has_kept_tags || return
+    for tag in $(kept_tags); do [[ " $1 " == *" ${tag##*-} "* ]] || return 0; done
+    return 1
+}
+
 # Docker removes an image with its last tag. The builds of containers always stay.
 drop_builds() { # BUILDS that stay
     local name tag told staying=" $1 " kept=()
-    if ! has_kept_tags || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
+    if ! has_other_kept_build "$1" || ! { knows_running_builds || look_at_builds; } || ! engine_answers; then return 0; fi
     for name in $PRESENT_CONTAINERS; do
         if find_image_of "$name"; then staying+="${BUILD_OF[$IMAGE_ID]} "; fi
     done
@@ -9121,7 +9336,7 @@ remove_old_images() { # NAMES of the images that stay
     while read -r image; do
         if [[ " $1 " != *" $image "* ]] && [ -z "$DRY" ] && change docker rmi "$image" >/dev/null 2>&1; then
             report_text removed-images "$image"
-        elif docker_has image "$image"; then
+        elif [[ " $1 " == *" $image "* ]] || docker_has image "$image"; then
             kept+=("$image")
         fi
     done < <(pulled_images | sort -u)
@@ -9591,6 +9806,8 @@ provide_for_services() {
 
 change_services() {
     if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
+    settle_successors
+    leave_former_second_ports
     # shellcheck disable=SC2086
     if [ -z "$DRY" ]; then
         correct_listed_states $names
@@ -9624,6 +9841,7 @@ settle_healthy_version() {
     keep_running_builds
     check_pinned_builds
     record_running_builds
+    if [ -n "$HOLDER" ]; then change_lock create_file 022 "$HERE.installed"; fi
     forget_cut_transfer
     # shellcheck disable=SC2086
     find_starts $names
@@ -9848,7 +10066,7 @@ change_processes() { # early|late: before or after the containers
     # shellcheck disable=SC2086
     find_servers $PROCESSES
     for name in $SERVERS; do
-        if [ "$(process_setting "$HERE" "$name" starts)" = "$1" ]; then change_process "$name"; fi
+        if find_process_setting "$HERE" "$name" starts && [ "$PROCESS_SETTING" = "$1" ]; then change_process "$name"; fi
     done
 }
 
@@ -9906,7 +10124,7 @@ acme_to_do() {
 # --- the targets of HAProxy ------------------------------------------------------------------------------------------
 # Owns their drain and their return.
 
-# Stops new clients from reaching a node, and waits until its sessions have ended. A listener keeps its last healthy target.
+# Stops new clients from reaching a node. A listener keeps its last healthy target.
 drain_node() { # ADDRESS SECONDS
     local targets target drained=()
     targets=$(haproxy_targets)
@@ -9928,7 +10146,6 @@ drain_node() { # ADDRESS SECONDS
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
-    wait_for_sessions "$1" "$2"
 }
 
 wait_for_sessions() { waiting_for "the open sessions of $1 to end, for $2 s at most" '' poll_sessions "$@"; } # ADDRESS SECONDS
@@ -9971,21 +10188,29 @@ keep_drains() { # PROCESS ID before a reload or restart
 
 # Runs in the background. It keeps the target out during the deployment, and returns it if the deployment fails or loses its connection.
 undrain_after_deployment() { # ADDRESS
+    local process drained_process=''
     trap '' HUP
     while [ "$(holder_of_drain "$1")" = "$HOLDER" ]; do
-        if read_lock && [ "$LOCK_HOLDER" = "$HOLDER" ]; then sleep 1 && with_drains_locked drain_again "$1"; else undrain_node "$1" 0 && return; fi
+        if ! read_lock || [ "$LOCK_HOLDER" != "$HOLDER" ]; then undrain_nodes 0 "$1" && return; fi
+        pause 1
+        process=$(haproxy_process)
+        if [ "$process" != "$drained_process" ] && with_drains_locked drain_again "$1"; then drained_process=$process; fi
     done
 }
 
 # Returns the targets that this script has drained, and waits until they pass their health check. Targets that an administrator
 # has drained stay out. A reload of HAProxy can remove targets.
-undrain_node() { # ADDRESS SECONDS
-    local targets
-    if ! is_drained "$1" || [ -n "$DRY" ]; then return; fi
-    targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$1")")
-    with_drains_locked return_targets "$1" "$targets"
-    report changed true
-    waiting_for "$1 to pass the health checks of HAProxy, for $2 s at most" '' poll_targets "$targets" "$2"
+undrain_nodes() { # SECONDS ADDRESSES
+    local address targets returned=''
+    for address in "${@:2}"; do
+        if ! is_drained "$address" || [ -n "$DRY" ]; then continue; fi
+        targets=$(haproxy_targets | cut -d' ' -f1 | grep -xF -- "$(drained_targets "$address")")
+        with_drains_locked return_targets "$address" "$targets"
+        report changed true
+        returned+=$targets$'\n'
+    done
+    if [ -z "$returned" ]; then return; fi
+    waiting_for "${*:2} to pass the health checks of HAProxy, for $1 s at most" '' poll_targets "$returned" "$1"
 }
 
 return_targets() { # ADDRESS TARGETS
@@ -10094,6 +10319,473 @@ remove_gates() {
     forget_gates
 }
 
+# --- the switch of HAProxy between the two ports of a site -----------------------------------------------------------
+# Owns the hints that save HAProxy the wait for its next health checks.
+#
+# The node of a container decides which port accepts connections, and the checks of every proxy find that out. So a proxy
+# has no state that a reload, a reboot or a missed release could spoil.
+
+# Returns when no process of HAProxy needs the old ports any more.
+follow_switches() { # ADDRESS:OLD-PORT:NEW-PORT of each target
+    local switch
+    if [ ! -S "$HAPROXY_SOCKET" ]; then return; fi
+    for switch; do
+        accepts_connections "${switch%%:*}" "${switch##*:}" ||
+            die "the proxy on $NODE cannot reach the new version at ${switch%%:*}, port ${switch##*:}, so the old one goes on serving. If another firewall is between these nodes, let it allow that port, or write \`update: stop-first\`"
+    done
+    hint_proxy "$@"
+    case $? in
+    1) if unit_is_active haproxy.service; then die "HAProxy does not answer at $HAPROXY_SOCKET, so the old version goes on serving"; fi ;;
+    2) die "the running HAProxy lacks the second port of a site, so the old version goes on serving. To load its files, run on $NODE: systemctl reload haproxy" ;;
+    *) outlast_old_proxies "$@" ;;
+    esac
+}
+
+hint_proxy() { [ ! -S "$HAPROXY_SOCKET" ] || change switch_servers "$@"; } # SWITCHES
+
+# A process from before a reload runs no checks, and would send the next request of an idle client to a port that is gone.
+outlast_old_proxies() { # SWITCHES
+    if [ ! -S "$HAPROXY_SOCKET" ] || ! has_old_processes 5; then return 0; fi
+    waiting_for 'the connections from before the last reload of the proxy to end' '' poll_old_proxies
+    hint_proxy "$@"
+}
+
+# --- the clients of stand-ins ----------------------------------------------------------------------------------------
+# Owns the rules that decide which of the two containers gets new connections. An open connection stays where it is.
+#
+# If the ports of a site take turns, each container publishes one of them, and a rule closes the one that must get no clients.
+# Otherwise, rules translate the published ports and the second port, which the proxies prefer while it answers.
+# A proxy should never reach both containers at one port: when one stops, Docker can delete the tracked connections of the other.
+#
+# The rules end with the stand-in or with a reboot, so clients then reach the regular container.
+
+# The seconds in which the health checks of a proxy find an opened port.
+DISCOVERY_SECONDS=3
+
+# Sets SECOND_PORT and FIRST_PORT, and succeeds if the proxies use them in this way.
+has_second_port() { # CONTAINER alternates|temporary
+    find_stand_in_setting "$1" second && SECOND_PORT=$SETTING && read_second_port "$SECOND_PORT" && [ "$PORT_USAGE" = "$2" ]
+}
+
+reserve_other_port() { # CONTAINER
+    has_second_port "$1" alternates || return 0
+    OLD_PORT=$FIRST_PORT NEW_PORT=$SECOND_PORT
+    if facts_of "$1" && publishes_port "${FACT[id]}" "$SECOND_PORT"; then OLD_PORT=$SECOND_PORT NEW_PORT=$FIRST_PORT; fi
+    # Compose must not create the regular container at the port of its stand-in.
+    record_site_port "$FIRST_PORT" "$OLD_PORT"
+    mark_stand_in "$1" ports "$OLD_PORT $NEW_PORT"
+    mark_stand_in "$1" holder "$HOLDER"
+    change close_port "$NEW_PORT" || give_up_stand_in "$1" 'cannot get its port'
+}
+
+# The watcher can remove a rule at the same time, so this tries twice.
+release_ports() { # CONTAINER
+    find_stand_in_ports "$1" || return 0
+    change open_ports "$OLD_PORT" "$NEW_PORT" 2>/dev/null || change open_ports "$OLD_PORT" "$NEW_PORT" ||
+        die "the ports of $1 cannot be opened again. See: iptables -t mangle -S"
+}
+
+# Runs in the background, and gives the clients back if the stand-in ends by itself.
+return_clients_after() { # CONTAINER, with the FACT of its stand-in
+    trap '' HUP
+    while stand_in_has "$1" serves && [ "$FILE_TEXT" = "${FACT[pid]}" ]; do
+        if process_runs "${FACT[pid]}"; then
+            pause 0.1
+        elif find_stand_in_ports "$1"; then
+            open_ports "$OLD_PORT" && hint_proxy "$ADDRESSES:$NEW_PORT:$OLD_PORT"
+            return
+        else
+            remove_switch "$1/${FACT[id]}"
+            return
+        fi
+    done
+}
+
+await_remote_proxies() { if find_stand_in_setting "$1" remote-checks; then pause "$DISCOVERY_SECONDS"; fi; } # CONTAINER
+
+open_stand_in() { # CONTAINER, with the FACT of its stand-in
+    say "  lead the clients of $1 to its stand-in"
+    mark_stand_in "$1" serves "${FACT[pid]}"
+    (exec </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- && change return_clients_after "$1") &
+    if find_stand_in_ports "$1"; then
+        change open_ports "$NEW_PORT" || give_up_stand_in "$1" 'cannot get its port'
+        follow_switches "$ADDRESSES:$OLD_PORT:$NEW_PORT"
+        report_text switches "$ADDRESSES:$OLD_PORT:$NEW_PORT"
+    elif has_second_port "$1" temporary; then
+        change add_switch "$1" < <(stand_in_setting "$1" port | sed -n "s/^$FIRST_PORT /$SECOND_PORT /p") || give_up_stand_in "$1" 'cannot get its ports'
+        hint_proxy "$ADDRESSES:-:$SECOND_PORT"
+    fi
+}
+
+# All proxies have to know the stand-in by now.
+close_regular_container() { # CONTAINER
+    if ! find_stand_in_ports "$1"; then
+        facts_of "$STAND_IN$1"
+        change add_switch "$1" < <(stand_in_setting "$1" port) || give_up_stand_in "$1" 'cannot get its ports'
+        return
+    fi
+    stand_in_has "$1" serves
+    # The watcher of a stand-in that has ended opens nothing any more.
+    process_runs "$FILE_TEXT" || confirm_stand_in "$1"
+    mark_stand_in "$1" alone
+    change close_port "$OLD_PORT" || give_up_stand_in "$1" 'cannot get all clients'
+    hint_proxy "$ADDRESSES:$OLD_PORT:$NEW_PORT"
+}
+
+lead_clients_back() { # CONTAINER
+    if find_stand_in_ports "$1"; then
+        stand_in_has "$1" serves || return 0
+        release_ports "$1"
+        # After a reboot, the regular container can have either port.
+        stand_in_runs "$1" || return 0
+        hint_proxy "$ADDRESSES:$NEW_PORT:$OLD_PORT"
+        outlast_old_proxies "$ADDRESSES:$NEW_PORT:$OLD_PORT"
+        await_remote_proxies "$1"
+        unmark_stand_in "$1" serves
+        change close_port "$NEW_PORT" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t mangle -S"
+        hint_proxy "$ADDRESSES:$NEW_PORT:$OLD_PORT"
+    else
+        switch_rules "$1/" >/dev/null || return 0
+        if has_second_port "$1" temporary; then
+            change remove_switch_of_other_ports "$1/" "$SECOND_PORT"
+            hint_proxy "$ADDRESSES:$SECOND_PORT:$FIRST_PORT"
+        fi
+        change remove_switch "$1/" || die "the clients of $1 cannot be led back from its stand-in. See: iptables -t nat -S"
+    fi
+    wait_for_requests "$1" "$STAND_IN$1"
+}
+
+# A proxy on another node that gets no hint uses its open connections until three checks have failed.
+wait_for_requests() { # CONTAINER, the one of its two CONTAINERS that has lost the clients
+    local seconds
+    find_stand_in_setting "$1" drain
+    seconds=${SETTING:-30}
+    if find_stand_in_ports "$1" && find_stand_in_setting "$1" remote-checks; then seconds=$((seconds + SETTING + 5)); fi
+    waiting_for "the open requests of $1 to end, for $seconds s at most" '' poll_connections "$2" "$seconds"
+}
+
+poll_connections() { # CONTAINER SECONDS
+    local count until=$((SECONDS + $2))
+    facts_of "$1" || return 0
+    while count=$(count_connections "/proc/${FACT[pid]}/net/tcp"{,6}) && [ "$count" -gt 0 ]; do
+        if [ "$SECONDS" -ge "$until" ]; then say "  note: after $2 s, ${1#"$STAND_IN"} still has open connections: $count" && return; fi
+        pause 0.1
+    done
+}
+
+# --- stand-ins: containers of the new version that start beside the regular ones -------------------------------------
+# Owns their start, their health and their removal.
+
+# shellcheck disable=SC2086
+create_stand_in() { # CONTAINER
+    find_stand_in_folder "$1"
+    if find_pinned_tag "$1"; then replace_image "$STAND_IN_FOLDER/compose.yaml" "$PINNED_TAG" || return; fi
+    if find_stand_in_ports "$1"; then replace_host_port "$STAND_IN_FOLDER/compose.yaml" "$NEW_PORT" || return; fi
+    run_with_secrets create_twin "$STAND_IN_FOLDER" -d $COMPOSE -p "$(project_of "stand-in_$1")"
+}
+
+# It fails if nothing has started. No client reaches the new container yet.
+launch_stand_in() { # CONTAINER temporary|staying
+    local told
+    refuse_old_data "$1"
+    refuse_lost_data "$1"
+    if has_anonymous_volume "$1"; then die "a stand-in would lack the anonymous volume of $1"; fi
+    if has_stand_in "$1"; then
+        if is_needed_stand_in "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return 1; fi
+        end_stand_in "$1"
+    fi
+    say "  start a stand-in for $1"
+    if [ -n "$DRY" ]; then return 1; fi
+    create_folders
+    give_volumes "$1"
+    add_assets stand-in "$1"
+    find_stand_in_folder "$1"
+    change copy_stand_in_files "$1" || { end_stand_in "$1" && cannot_write "$STAND_IN_FOLDER"; }
+    reserve_other_port "$1"
+    if [ "$2" = temporary ] || ! start_successor "$1"; then
+        change_quietly create_stand_in "$1" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
+    fi
+    look_at "$STAND_IN$1"
+    if has_anonymous_volume "$STAND_IN$1"; then
+        give_up_stand_in "$1" "has an anonymous volume, which would go with the stand-in. Name it in \`volumes\`, or write \`update: stop-first\`"
+    fi
+}
+
+# Sets FACT. A stand-in has no restart policy, so Docker knows nothing new while its process runs.
+stand_in_runs() { # CONTAINER
+    facts_of "$STAND_IN$1" || return
+    if process_runs "${FACT[pid]}"; then return 0; fi
+    look_at "$STAND_IN$1" || docker_cannot_tell
+    facts_of "$STAND_IN$1" && [ "${FACT[running]}" = true ]
+}
+
+# It has the checks of this folder.
+stand_in_is_well() { # CONTAINER SECONDS that it has to have run
+    stand_in_runs "$1"
+    find_stand_in_folder "$1"
+    ETC=$HERE HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
+}
+
+# Returns early if it ends.
+observe_stand_in() { # CONTAINER SECONDS that it has to have run
+    local until=$((SECONDS + $2))
+    stand_in_runs "$1" || return 0
+    while process_runs "${FACT[pid]}" && ! is_older "${FACT[started]}" "$2" && [ "$SECONDS" -le "$until" ]; do pause 0.05; done
+}
+
+poll_stand_in() { # CONTAINER SECONDS that it has to have run
+    local until=$((SECONDS + PATIENCE))
+    observe_stand_in "$@"
+    until stand_in_is_well "$@"; do
+        if [ "${FACT[running]}" != true ] || [ "$SECONDS" -ge "$until" ]; then return 1; fi
+        # A probe takes CPU time from the application that starts.
+        if is_older "${FACT[started]}" 2; then pause 0.3; else pause 0.1; fi
+    done
+}
+
+await_stand_in() { # CONTAINER SECONDS that it has to have run
+    WHY=''
+    waiting_for "the new $1 to become healthy" '' poll_stand_in "$@" || give_up_stand_in "$1" "is not healthy: $WHY"
+}
+
+# The last check before the regular container stops. A version that got its clients at once is observed here.
+confirm_stand_in() { # CONTAINER
+    WHY=''
+    observe_stand_in "$1" "$STEADY"
+    unless_busy stand_in_is_well "$1" 0 || give_up_stand_in "$1" "has failed with its first clients: $WHY"
+}
+
+# Succeeds if only the stand-in can serve the clients.
+is_needed_stand_in() { # CONTAINER
+    { stand_in_has "$1" serves || switch_rules "$1/" >/dev/null; } && stand_in_runs "$1" && ! is_well "$1"
+}
+
+give_up_stand_in() { # CONTAINER REASON
+    local lines
+    if lines=$(container_log "$STAND_IN$1") && [ -n "$lines" ]; then
+        echo "install.sh: the last lines of the new $1:" >&2
+        printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
+    fi
+    end_stand_in "$1"
+    die "the new version of $1 $2. The old container was not changed, and has all clients"
+}
+
+end_stand_in() { # CONTAINER
+    local seconds told
+    say "  remove the stand-in of $1"
+    if [ -n "$DRY" ]; then return; fi
+    lead_clients_back "$1"
+    if docker_has container "$STAND_IN$1"; then
+        seconds=$(stand_in_setting "$1" stop)
+        waiting_for "the stand-in of $1 to stop" '' change_quietly docker stop -t "${seconds:-10}" "$STAND_IN$1"
+        change_quietly docker rm -f "$STAND_IN$1" || die "the stand-in of $1 cannot be removed: $told"
+    fi
+    if find_stand_in_ports "$1"; then remove_draft "$1"; fi
+    release_ports "$1"
+    forget_stand_in "$1"
+}
+
+# Comes after the regular containers have passed their health checks.
+end_stand_ins() {
+    local name
+    find_stand_ins
+    for name in $WITH_STAND_INS; do is_held "$name" || end_stand_in "$name"; done
+}
+
+# --- stand-ins during an installation --------------------------------------------------------------------------------
+# Owns their part in its phases. A stand-in of `--stand-in` has all clients already, and needs none of the first two.
+
+# The containers that this run has closed to new clients.
+CLOSED_CONTAINERS=''
+
+close_replaced_containers() {
+    local name
+    if [ -n "$DRY" ] || [ -z "$HOLDER" ] || ! live; then return; fi
+    find_stand_ins
+    for name in $WITH_STAND_INS; do
+        if ! is_own_stand_in "$name" || ! stand_in_has "$name" serves; then continue; fi
+        close_regular_container "$name"
+        CLOSED_CONTAINERS+=" $name"
+    done
+}
+
+confirm_stand_ins() {
+    local name
+    for name in $CLOSED_CONTAINERS; do
+        wait_for_requests "$name" "$name"
+        confirm_stand_in "$name"
+    done
+}
+
+# Compose must find one container for each service, and its port free.
+settle_successors() {
+    local name
+    if [ -n "$DRY" ]; then return; fi
+    find_stand_ins
+    for name in $WITH_STAND_INS; do
+        find_stand_in_ports "$name" || continue
+        if ! stand_in_has "$name" stays; then
+            # Either of them can be the first port.
+            ports_alternate "$OLD_PORT" "$NEW_PORT" || ports_alternate "$NEW_PORT" "$OLD_PORT" || end_stand_in "$name"
+        elif is_own_stand_in "$name" && is_held "$name"; then
+            continue
+        elif [[ "$CLOSED_CONTAINERS " == *" $name "* ]] || is_needed_stand_in "$name"; then
+            # After a restart, the container mounts the assets at their usual place.
+            if [ -e "$ETC/assets.list" ]; then run bash "$ETC/assets.sh" use; fi
+            adopt_successor "$name"
+        else
+            end_stand_in "$name"
+        fi
+    done
+}
+
+# Compose then creates such a container at its first port.
+leave_former_second_ports() {
+    local site id
+    find_moved_sites
+    for site in $MOVED_SITES; do
+        if ports_alternate "${site%=*}" "${site#*=}"; then continue; fi
+        if id=$(container_with_port tcp "${site#*=}"); then report_text restarts "${NAME_OF[$id]}"; fi
+        record_site_port "${site%=*}" "${site%=*}"
+    done
+}
+
+# --- stand-ins that stay ---------------------------------------------------------------------------------------------
+# Owns their creation, and the moment in which one becomes the regular container.
+#
+# Compose keeps a container whose labels have its project, its service and the hash of its definition. But it never creates
+# a second one with these labels, and Docker cannot change them. So Compose creates a draft that never starts, and the
+# stand-in is a copy of that draft with the right labels.
+
+# Only the containers of compose.yaml can start first.
+REGULAR_PROJECT=rancher-gen-person
+
+# It fails, and says why, if the container needs a temporary stand-in.
+start_successor() { # CONTAINER
+    local told reason='' image hashes start=(docker start "$STAND_IN$1")
+    find_stand_in_ports "$1" || return 1
+    if ! can_stay "$1" || ! create_draft "$1" || ! copy_draft "$1"; then
+        remove_draft "$1"
+        say "  note: the new $1 starts twice, because $reason"
+        return 1
+    fi
+    if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
+    change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
+}
+
+# The next functions are the steps of `start_successor`, and work on its variables.
+
+can_stay() { # CONTAINER: sets `reason` if it fails
+    find_stand_in_folder "$1"
+    if find_stand_in_setting "$1" found-by; then
+        reason="clients could find it by its $SETTING before it is healthy"
+    elif [[ -n ${CLIENTS[*]-} && " ${CLIENTS[*]#* } " == *" $1 "* ]]; then
+        reason='the containers that connect to its name would have to restart for another address'
+    elif ! has_same_files "$1"; then
+        reason='the old container still uses the files that change'
+    fi
+    [ -z "$reason" ]
+}
+
+create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
+    local pipe tagged
+    find_image_name "$1"
+    image=$IMAGE_NAME tagged=$IMAGE_NAME
+    if find_pinned_tag "$1"; then tagged=$PINNED_TAG; fi
+    mark_stand_in "$1" draft.yaml "services:
+  $DRAFT:
+    extends: {file: \"$HERE/compose.yaml\", service: \"$1\"}
+    container_name: \"$DRAFT.$1\"
+    image: \"$tagged\"
+    depends_on: !reset []"
+    # The two calls take equally long, so they run at the same time.
+    exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
+    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" || reason="Compose cannot prepare it: $(tail -n1 <<<"$told" | without_secrets)"
+    IFS= read -rd '' -u "$pipe" hashes
+    exec {pipe}<&-
+    [ -z "$reason" ]
+}
+
+# The successor mounts the installed files, so these have to be those of its version.
+has_same_files() { # CONTAINER
+    local copy
+    if [[ "${PUT[*]-} ${DROP[*]-}" == *"$ETC/files/$1/"* ]]; then return 1; fi
+    if [ ! -e "$STAND_IN_FOLDER/prepare.sh" ]; then return 0; fi
+    change_quietly run_with_secrets bash "$STAND_IN_FOLDER/prepare.sh" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)"
+    for copy in "$STAND_IN_FOLDER/secrets/$STAND_IN"*; do
+        [ ! -e "$copy" ] || has_secret_file "${copy##*/"$STAND_IN"}" "$copy" || return 1
+    done
+}
+
+# shellcheck disable=SC2016,SC2086 # the inner bash expands the text in single quotes
+compose_with_draft() { # CONTAINER ARGUMENTS
+    find_encoded_secrets
+    run_with_secrets bash -ac 'for file in "$0" "$1"; do [ ! -e "$file" ] || . "$file"; done; export "$2"; exec "${@:3}"' \
+        "$ENCODED_SECRETS" "$STAND_IN_FOLDER/secrets/encoded.env" "$PORT_VARIABLE$FIRST_PORT=$NEW_PORT" \
+        $COMPOSE -p "$DRAFT-$NEW_PORT" --project-directory "$ETC" -f "$HERE/compose.yaml" -f "$STAND_IN_FOLDER/draft.yaml" "${@:2}"
+}
+
+copy_draft() { # CONTAINER: sets `reason` if it fails
+    local name value draft_hash='' regular_hash='' code=0
+    while read -r name value; do
+        if [ "$name" = "$DRAFT" ]; then draft_hash=$value; elif [ "$name" = "$1" ]; then regular_hash=$value; fi
+    done <<<"$hashes"
+    read_blueprint "$DRAFT.$1"
+    if [[ -z $regular_hash || ${BLUEPRINT[hash]} != "$draft_hash" ]]; then
+        reason='this version of Compose would not recognise its container'
+    elif [[ ${BLUEPRINT[body]} != *"\"HostPort\":\"$NEW_PORT\""* ]]; then
+        reason='its template of compose.yaml fixes its host port'
+    elif [[ ! ${BLUEPRINT[log_driver]} =~ ^(json-file|local|none)$ ]]; then
+        reason="the log driver ${BLUEPRINT[log_driver]} would keep the name of the stand-in"
+    fi
+    [ -z "$reason" ] || return 1
+
+    edit_blueprint com.docker.compose.project "$REGULAR_PROJECT"
+    edit_blueprint com.docker.compose.project.config_files "$ETC/compose.yaml"
+    edit_blueprint com.docker.compose.service "$1"
+    edit_blueprint com.docker.compose.config-hash "$regular_hash"
+    mark_stand_in "$1" stays "${BLUEPRINT[policy]}"
+    save_stand_in_marks "$1"
+    # A container keeps the name by which its image was found. The tag goes back at once, because a reboot would follow it.
+    if find_image "$image" && [ "$IMAGE_ID" != "${BLUEPRINT[image_id]}" ]; then
+        local BORROWED_TAG=("$IMAGE_ID" "$image")
+        add_tag "${BLUEPRINT[image_id]}" "$image"
+    fi
+    change_quietly create_from_blueprint "$STAND_IN$1" "$image" || code=1
+    return_tag
+    if [ "$code" = 0 ]; then return; fi
+    reason="Docker cannot copy its definition: $(tail -n1 <<<"$told" | without_secrets)"
+    change_quietly docker rm -fv "$STAND_IN$1" || stop_if_unreached "$told"
+    unmark_stand_in "$1" stays
+    return 1
+}
+
+remove_draft() { # CONTAINER
+    local told
+    change_quietly docker rm -fv "$DRAFT.$1" || stop_if_unreached "$told"
+}
+
+# At each point of this, job.sh can tell after a reboot which of the two containers counts: the regular one, while it exists.
+adopt_successor() { # CONTAINER
+    local told policy
+    say "  replace $1 with its stand-in"
+    stand_in_has "$1" stays && policy=$FILE_TEXT
+    find_stand_in_ports "$1"
+    stand_in_runs "$1" || give_up_stand_in "$1" "has ended with exit code ${FACT[code]}"
+    if facts_of "$1"; then
+        waiting_for "the old $1 to stop" '' change_quietly docker stop "$1" || die "the old $1 cannot be stopped: $told"
+    fi
+    find_stand_in_setting "$1" port
+    record_site_port "${SETTING%% *}" "$NEW_PORT"
+    change_quietly docker update "--restart=$policy" "$STAND_IN$1" || die "the new $1 cannot get its restart policy: $told"
+    # After an interruption, either can be gone already.
+    change_quietly docker rm "$1" "$DRAFT.$1" || only_lacks "$told" || die "the old $1 cannot be removed: $told"
+    change_quietly docker rename "$STAND_IN$1" "$1" || die "the new $1 cannot get its name: $told"
+    FACTS[$1]=${FACTS[$STAND_IN$1]} FACTS[$STAND_IN$1]=''
+    release_ports "$1"
+    forget_stand_in "$1"
+}
+
 # --- install.sh --backup ---------------------------------------------------------------------------------------------
 # Owns the steps of `rancher-gen restore`.
 
@@ -10131,12 +10823,30 @@ backup_option() { # WORDS
     backup_action ${words[@]+"${words[@]}"}
 }
 
-# --- install.sh --drain and --undrain --------------------------------------------------------------------------------
+# --- install.sh --drain, --undrain and --follow ----------------------------------------------------------------------
 # Owns the check of their operands.
 
-drain_option() { # ADDRESS SECONDS
-    if ! live || [[ ! "$*" =~ ^[0-9]+(\.[0-9]+){3}\ (0|[1-9][0-9]*)$ ]]; then usage; fi
-    if [ "$ACTION" = drain ]; then drain_node "$1" "$2"; else undrain_node "$1" "$2"; fi
+# shellcheck disable=SC2086 # addresses
+drain_option() { # ADDRESS,ADDRESS SECONDS
+    local address until
+    if ! live || [[ ! ",$*" =~ ^(,[0-9]+(\.[0-9]+){3})+\ (0|[1-9][0-9]*)$ ]]; then usage; fi
+    if [ "$ACTION" = undrain ]; then
+        undrain_nodes "$2" ${1//,/ }
+        return
+    fi
+    for address in ${1//,/ }; do drain_node "$address" "$2"; done
+    if [ -n "$DRY" ]; then return; fi
+    # The sessions of all targets end at the same time.
+    until=$((SECONDS + $2))
+    for address in ${1//,/ }; do
+        if is_drained "$address"; then wait_for_sessions "$address" "$((until > SECONDS ? until - SECONDS : 0))"; fi
+    done
+}
+
+# shellcheck disable=SC2086 # switches
+follow_option() { # ADDRESS:OLD-PORT:NEW-PORT, with commas between them. Without any, it only waits for the end of a reload
+    if ! live || [[ -n $1 && ! ",$1" =~ ^(,[0-9]+(\.[0-9]+){3}(:[0-9]+){2})+$ ]]; then usage; fi
+    if [ -z "$DRY" ]; then follow_switches ${1//,/ }; fi
 }
 
 # --- the way back ---------------------------------------------------------------------------------------------------
@@ -10298,10 +11008,14 @@ install_all() {
     local firewall='' names before
     # Jobs come first, because a service must not get its new version before its job has succeeded.
     run_due_jobs
+    # The proxies have left these containers a moment ago. Their last requests end during the next steps.
+    close_replaced_containers
     # Whatever can refuse comes before the first change of a file or a service.
     prepare
     hold_waiting
     refuse_wrong_data
+    # A version that fails with its first clients is never installed.
+    confirm_stand_ins
     announce_installation
     # Nothing else changes before somebody has seen that the new rules let them in.
     if stops_for_confirmation; then return 0; fi
@@ -10836,7 +11550,8 @@ write_records() {
             record_machine
             record_identities
             forget_restores
-            keep_running_builds
+            # An installation under this lock has kept them, except for those of the jobs that ran after it.
+            if [[ ! -e $HERE.installed || -n $INSTALLED_JOBS ]] || ! has_running_builds; then keep_running_builds; fi
             # An installation that has failed leaves none, although its services can recover.
             if ! has_running_builds; then record_running_builds; fi
             ;;
@@ -10910,6 +11625,8 @@ inspect_all() {
     report_reboot_need
     report_acme
     report_state
+    report_second_ports
+    report_memory_for_stand_ins
     report_empty_data
     report_tunnel
     report_versions
@@ -10931,7 +11648,7 @@ inspect_all() {
 # Prints `locked` during the steps of a deployment, the number, the result and the `rollback-to` of the last `deployment`,
 # and the lines of `problem`, `undecided` and `advise_on`.
 list_problems() {
-    local number
+    local deployment
     if ! live; then die "--problems is for the running host, without --root"; fi
     ACTION=status
     # shellcheck disable=SC2086
@@ -10941,8 +11658,22 @@ list_problems() {
     report_acme
     run_checks
     if read_lock && [ "${LOCK_STATE-}" != planning ]; then echo locked; fi
-    if number=$(last_deployment number); then echo "deployment$TAB$number$TAB$(last_deployment result)$TAB$(last_deployment rollback-to)"; fi
+    if deployment=$(last_deployment number result rollback-to); then echo "deployment$TAB$deployment"; fi
     printf %s "$PROBLEM_LINES$ADVICE_LINES"
+}
+
+# `history` and `rollback` choose from these, and should not wait for Docker or a health check.
+report_records() {
+    # Without a record, only its services tell which cluster a node belongs to.
+    if ! record_is_valid; then
+        status_all
+        return
+    fi
+    right_environment
+    report_cluster_record
+    report_machine
+    report_retention
+    if is_installed; then report installed true && report_history; fi
 }
 
 status_all() {
@@ -10954,6 +11685,64 @@ status_all() {
     report_acme
     run_checks
     report_kubernetes
+}
+
+# --- install.sh --stand-in and --beside ------------------------------------------------------------------------------
+# Owns the order of the steps with which a stand-in gets the clients.
+
+check_starts_first() { # CONTAINER
+    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
+}
+
+start_stand_in() { # CONTAINER
+    check_starts_first "$1"
+    prepare
+    launch_stand_in "$1" temporary || return 0
+    await_stand_in "$1" "$STEADY"
+    open_stand_in "$1"
+    await_remote_proxies "$1"
+    close_regular_container "$1"
+    wait_for_requests "$1" "$1"
+    confirm_stand_in "$1"
+    report changed true
+    say "$NODE: the stand-in serves until an installation has replaced $1"
+}
+
+# Each step covers all containers before the next one begins, so they boot together.
+run_beside() { # STEP,STEP CONTAINER,CONTAINER
+    local step name
+    if [[ ! ",$1" =~ ^(,(start|observe|serve|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
+    for name in ${2//,/ }; do check_starts_first "$name"; done
+    if [[ $1 == *start* ]]; then prepare_stand_ins; fi
+    for step in ${1//,/ }; do
+        for name in ${2//,/ }; do run_step_beside "$step" "$name"; done
+    done
+    return 0
+}
+
+# The host has passed its checks under this lock, and the installation repeats them before a service changes.
+prepare_stand_ins() {
+    if [ ! -e "$HERE.checked" ] || [ -d "$HERE/files" ]; then
+        prepare
+        return
+    fi
+    choose_mode
+    load_secrets
+    check_neighbours || docker_cannot_tell
+    provide_pinned_builds
+}
+
+run_step_beside() { # STEP CONTAINER
+    if [ "$1" = start ]; then
+        launch_stand_in "$2" staying || return 0
+        is_own_stand_in "$2" || give_up_stand_in "$2" 'has no second port on this node yet'
+    fi
+    if [ -n "$DRY" ] || ! is_own_stand_in "$2"; then return; fi
+    case $1 in
+    observe) await_stand_in "$2" "$STEADY" ;;
+    serve) await_stand_in "$2" 0 && open_stand_in "$2" ;;
+    withdraw) stand_in_has "$2" alone || end_stand_in "$2" ;;
+    esac
 }
 
 # --- install.sh --test-alert -----------------------------------------------------------------------------------------
@@ -11003,6 +11792,7 @@ uninstall_all() {
     for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done
     if live && has_engine; then
         end_stand_ins
+        forget_site_ports
         remove_one_offs
         remove_started
         remove_network

@@ -224,9 +224,28 @@ start_without_dependencies() { # NAMES
     if [ -n "${present[*]-}" ]; then docker start "${present[@]}" || docker start "${present[@]}"; fi # never empty
 }
 
+# A stand-in that can stay has the labels of its regular container, and Compose would remove either of them.
+# This settles the pairs that a reboot has left, and prints the containers whose stand-in still runs.
+settle_stand_ins() {
+    local folder name stand_in
+    for folder in "$STATE"/stand-ins/*; do
+        name=${folder##*/} stand_in=rancher-gen-stand-in.${folder##*/}
+        ask_docker inspect --type=container -f '{{index .Config.Labels "com.docker.compose.service"}} {{.State.Running}}' "$stand_in" || continue
+        if [ "$ANSWER" = "$name false" ]; then
+            docker rm "$stand_in" >&2 || return
+        elif [ "$ANSWER" != "$name true" ]; then
+            continue
+        elif exists "$name"; then
+            echo "$name"
+        else
+            docker rename "$stand_in" "$name" >&2 || return
+        fi
+    done
+}
+
 # A held container that exists starts with its old definition. Compose would create it anew.
 guard() { # COMMAND...
-    local whole=("$@") command=() free=() start name all waiting
+    local whole=("$@") command=() free=() start name all waiting paired
     if [ "$2" = wait ]; then
         waiting=$(waiting_for_data "$3") || exit
         if { is_held "$3" && ! exists "$3"; } || { [ -n "$waiting" ] && ! container_runs "$3"; }; then exec sleep infinity; fi
@@ -237,6 +256,10 @@ guard() { # COMMAND...
     all=$(sed -n 's/^    container_name: //p' "$2" | tr -d '"')
     # shellcheck disable=SC2086 # names of containers
     waiting=$(waiting_for_data $all) || exit
+    if [ -d "$STATE/stand-ins" ]; then
+        paired=$(settle_stand_ins) || exit
+        waiting+=${paired:+$'\n'$paired}
+    fi
     if [ ! -s "$STATE/held" ] && [ -z "$waiting" ]; then exec "${whole[@]}"; fi # never empty
     command+=("${@:1:4}")
     start=("${command[@]}") # never empty

@@ -1,0 +1,1 @@
+../../../shop-1/stand-ins/web/compose.yaml
