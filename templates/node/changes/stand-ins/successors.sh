@@ -113,7 +113,7 @@ remove_draft() { # CONTAINER
     change_quietly docker rm -fv "$DRAFT.$1" || stop_if_unreached "$told"
 }
 
-# At each point of this, job.sh can tell after a reboot which of the two containers counts: the regular one, while it exists.
+# job.sh relies on this order after a reboot: the stand-in counts as soon as it has a restart policy.
 adopt_successor() { # CONTAINER
     local told policy
     say "  replace $1 with its stand-in"
