@@ -138,7 +138,15 @@ fn long_list_of_interruptions_leaves_a_version_that_serves() {
     let mut site = Site::new(System::Debian12, 1, "1 2");
     let mut versions = ["1", "2"];
     site.cluster.deploy(&site.file("1"), "");
-    for words in ["system dial-stdio", "start", "stop web", "update", "rm web", "rename"] {
+    let table = [
+        ("update", "the new version serves"),
+        ("rm web", "the new version serves"),
+        ("rename", "no stand-in runs"),
+        ("start", "the new version runs without clients"),
+        ("stop web", "the new version serves"),
+        ("system dial-stdio", "no stand-in runs"),
+    ];
+    for (words, status) in table {
         for loses_power in [false, true] {
             let [old, new] = versions;
             let shim = FATAL_DOCKER.replace("WORDS", words);
@@ -149,6 +157,7 @@ fn long_list_of_interruptions_leaves_a_version_that_serves() {
             let mut visitors = site.visitors("POST", 10, &site.addresses);
             site.cluster.deploy_fails(&site.file(new), "", "n-1");
             site.cluster.run("n-1", "[ ! -e /usr/local/bin/docker ]");
+            assert_says(&site.cluster.ends_with(1, "status"), status);
             if loses_power {
                 visitors.finish();
                 site.cluster.off("n-1");

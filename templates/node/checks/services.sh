@@ -54,11 +54,18 @@ report_jobs() {
 }
 
 report_stand_ins() {
-    local name
+    local name role
     find_stand_ins
     for name in $WITH_STAND_INS; do
         report_text stand-ins "$name"
-        problem update "$name" "the update of $name has not finished, and its stand-in still runs"
+        if ! facts_of "$STAND_IN$name" || [ "${FACT[running]}" != true ]; then
+            role='no stand-in runs'
+        elif stand_in_has "$name" serves || switch_rules "$name/" >/dev/null; then
+            role="the new version serves from $STAND_IN$name"
+        else
+            role='the new version runs without clients'
+        fi
+        problem update "$name" "the update of $name has not finished: $role"
     done
     for name in "${!FACTS[@]}"; do
         if [ -e "$HERE/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi

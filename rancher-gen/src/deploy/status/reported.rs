@@ -29,7 +29,7 @@ impl NodeReport<'_> {
             instances.push(self.instance(&health.name, health.problem.clone()));
         }
         for job in &self.state.jobs {
-            instances.push(self.instance(&job.name, self.problem_of_job(&job.name)));
+            instances.push(self.instance(&job.name, self.reported_reason(ProblemKind::Job, &job.name)));
         }
         for name in &self.state.held {
             instances.retain(|instance| instance.name != *name);
@@ -97,10 +97,10 @@ impl NodeReport<'_> {
         if wanted == running { None } else { Some(wanted) }
     }
 
-    fn problem_of_job(&self, job: &str) -> Option<String> {
+    fn reported_reason(&self, kind: ProblemKind, name: &str) -> Option<String> {
         let mut problems = self.state.problems.iter();
-        let problem = problems.find(|problem| problem.kind == ProblemKind::Job && problem.name == job)?;
-        // The text is also that of an alert, so it starts with `job NAME: `.
+        let problem = problems.find(|problem| problem.kind == kind && problem.name == name)?;
+        // The text is also that of an alert, so it starts with its subject, such as `job NAME: `.
         let (_, reason) = problem.text.split_once(": ")?;
         Some(reason.to_owned())
     }
@@ -115,7 +115,10 @@ impl NodeReport<'_> {
     }
 
     fn problem_with_stand_in(&self, container: &str) -> String {
-        let unfinished = "it has the stand-in of an unfinished update".to_owned();
+        let unfinished = match self.reported_reason(ProblemKind::Update, container) {
+            Some(role) => format!("its update has not finished, and {role}"),
+            None => "its update has not finished".to_owned(),
+        };
         match self.state.health.unhealthy().find(|(name, _)| *name == container) {
             Some((_, reason)) => format!("{reason}; {unfinished}"),
             None => unfinished,

@@ -15,6 +15,8 @@ use crate::remote::protocol::maintenance::RestartServices;
 
 const ACTION: &str = "restart";
 
+const NEW_FILES_REMAIN: &str = "the nodes have the new files: a container that has not restarted yet would read them after a crash or a reboot";
+
 pub(in crate::deploy) struct Restart {
     node: NodeId,
     services: Vec<ServiceChange>,
@@ -57,6 +59,18 @@ impl Step for Restart {
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
+        let mut result = self.take_turn(context, number);
+        if let Err(errors) = &mut result
+            && self.cause == RestartCause::NewFiles
+        {
+            errors.push(NEW_FILES_REMAIN.to_owned());
+        }
+        result
+    }
+}
+
+impl Restart {
+    fn take_turn(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         peers::check(context, self.node, &self.services)?;
         self.stand_ins.run(context, number)?;
         self.drain.run(context, number)?;
@@ -65,9 +79,7 @@ impl Step for Restart {
             self.drain.rejoin(context, Readiness::Complete)
         })
     }
-}
 
-impl Restart {
     fn restart(&self, context: &StepContext<'_>) -> Result<(), Errors> {
         let host = context.host(self.node);
         match self.cause {

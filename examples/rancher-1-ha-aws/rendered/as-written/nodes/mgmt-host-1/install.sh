@@ -6512,11 +6512,18 @@ report_jobs() {
 }
 
 report_stand_ins() {
-    local name
+    local name role
     find_stand_ins
     for name in $WITH_STAND_INS; do
         report_text stand-ins "$name"
-        problem update "$name" "the update of $name has not finished, and its stand-in still runs"
+        if ! facts_of "$STAND_IN$name" || [ "${FACT[running]}" != true ]; then
+            role='no stand-in runs'
+        elif stand_in_has "$name" serves || switch_rules "$name/" >/dev/null; then
+            role="the new version serves from $STAND_IN$name"
+        else
+            role='the new version runs without clients'
+        fi
+        problem update "$name" "the update of $name has not finished: $role"
     done
     for name in "${!FACTS[@]}"; do
         if [ -e "$HERE/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
@@ -10765,7 +10772,7 @@ remove_draft() { # CONTAINER
     change_quietly docker rm -fv "$DRAFT.$1" || stop_if_unreached "$told"
 }
 
-# At each point of this, job.sh can tell after a reboot which of the two containers counts: the regular one, while it exists.
+# job.sh relies on this order after a reboot: the stand-in counts as soon as it has a restart policy.
 adopt_successor() { # CONTAINER
     local told policy
     say "  replace $1 with its stand-in"

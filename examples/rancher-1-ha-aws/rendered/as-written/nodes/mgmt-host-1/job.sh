@@ -227,19 +227,21 @@ start_without_dependencies() { # NAMES
 # A stand-in that can stay has the labels of its regular container, and Compose would remove either of them.
 # This settles the pairs that a reboot has left, and prints the containers whose stand-in still runs.
 settle_stand_ins() {
-    local folder name stand_in
+    local folder name stand_in running policy service
     for folder in "$STATE"/stand-ins/*; do
         name=${folder##*/} stand_in=rancher-gen-stand-in.${folder##*/}
-        ask_docker inspect --type=container -f '{{index .Config.Labels "com.docker.compose.service"}} {{.State.Running}}' "$stand_in" || continue
-        if [ "$ANSWER" = "$name false" ]; then
+        ask_docker inspect --type=container -f '{{.State.Running}}|{{.HostConfig.RestartPolicy.Name}}|{{index .Config.Labels "com.docker.compose.service"}}' "$stand_in" || continue
+        IFS='|' read -r running policy service <<<"$ANSWER"
+        if [ "$service" != "$name" ]; then continue; fi
+        if [ "$running" = false ]; then
             docker rm "$stand_in" >&2 || return
-        elif [ "$ANSWER" != "$name true" ]; then
             continue
-        elif exists "$name"; then
-            echo "$name"
-        else
-            docker rename "$stand_in" "$name" >&2 || return
         fi
+        # It gets a restart policy after the old container has stopped. Docker starts both at boot.
+        if [ "${policy:-no}" != no ] && exists "$name"; then
+            { docker stop "$name" && docker rm "$name"; } >&2 || return
+        fi
+        if exists "$name"; then echo "$name"; else docker rename "$stand_in" "$name" >&2 || return; fi
     done
 }
 
