@@ -138,15 +138,16 @@ fn long_list_of_interruptions_leaves_a_version_that_serves() {
     let mut site = Site::new(System::Debian12, 1, "1 2");
     let mut versions = ["1", "2"];
     site.cluster.deploy(&site.file("1"), "");
+    // Before the switch, `deploy` itself removes the stand-in.
     let table = [
-        ("update", "the new version serves"),
-        ("rm web", "the new version serves"),
-        ("rename", "no stand-in runs"),
-        ("start", "the new version runs without clients"),
-        ("stop web", "the new version serves"),
-        ("system dial-stdio", "no stand-in runs"),
+        ("system dial-stdio", false, "all services are healthy"),
+        ("start", false, "all services are healthy"),
+        ("stop web", true, "the new version serves"),
+        ("update", true, "the new version serves"),
+        ("rm web", true, "the new version serves"),
+        ("rename", true, "no stand-in runs"),
     ];
-    for (words, status) in table {
+    for (words, has_switched, status) in table {
         for loses_power in [false, true] {
             let [old, new] = versions;
             let shim = FATAL_DOCKER.replace("WORDS", words);
@@ -157,12 +158,12 @@ fn long_list_of_interruptions_leaves_a_version_that_serves() {
             let mut visitors = site.visitors("POST", 10, &site.addresses);
             site.cluster.deploy_fails(&site.file(new), "", "n-1");
             site.cluster.run("n-1", "[ ! -e /usr/local/bin/docker ]");
-            assert_says(&site.cluster.ends_with(1, "status"), status);
+            assert_says(&site.cluster.ends_with(i32::from(has_switched), "status"), status);
             if loses_power {
                 visitors.finish();
                 site.cluster.off("n-1");
                 site.cluster.on("n-1");
-                let expected = if ["system dial-stdio", "start"].contains(&words) { old } else { new };
+                let expected = if has_switched { new } else { old };
                 eventually(&format!("version {expected} after {words}"), || {
                     site.answers(&site.addresses) == [expected]
                 });

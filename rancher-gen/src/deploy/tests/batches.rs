@@ -30,12 +30,14 @@ fn sizes(plan: &Plan, action: &str) -> Vec<usize> {
     steps.chunk_by(|left, right| left == right).map(<[usize]>::len).collect()
 }
 
+/// The nodes, the keys and --at-once; then the steps with stand-ins, and those with installations.
+type Case<'a> = (usize, &'a str, usize, &'a [usize], &'a [usize]);
+
 #[test]
 fn one_node_goes_first_and_batches_keep_two_thirds() {
     let stopping_site = format!("{SITE}, update: stop-first");
     let writing_site = format!("{SITE}, volumes: 'data:/data'");
-    let table: [(usize, &str, usize, &[usize], &[usize]); 12] = [
-        // The nodes, the keys and --at-once; then the steps with stand-ins, and those with installations.
+    let table: [Case<'_>; 12] = [
         (1, SITE, 0, &[1], &[1]),
         (3, SITE, 0, &[3, 1, 2], &[1, 2]),
         (12, SITE, 0, &[12, 1, 11], &[1, 11]),

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::document::Quorum;
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{NodeId, ServiceId, ServiceKind, Topology};
+use rancher_topology::topology::{LoadBalancer, NodeId, ServiceId, ServiceKind, Topology};
 
 use crate::deploy::plan::PlanInput;
 use crate::deploy::step::{Change, Effect, ServiceChange};
@@ -114,7 +114,7 @@ impl Batch {
     fn keeps_capacity(&self, topology: &Topology) -> bool {
         // One replica is lost in any order.
         let is_bearable = |lost: usize, all: usize| lost <= 1 || lost * SHARE <= all;
-        let mut groups = topology.load_balancers.iter().flat_map(|balancer| balancer.target_groups());
+        let mut groups = topology.load_balancers.iter().flat_map(LoadBalancer::target_groups);
         self.lost_replicas.iter().all(|(id, lost)| is_bearable(*lost, topology[*id].placement.len()))
             && groups.all(|group| {
                 is_bearable(

@@ -198,8 +198,9 @@ pub(super) fn notes(input: PlanInput<'_>, schedule: &Schedule) -> BTreeSet<Strin
     for change in schedule.installations() {
         let node = &input.topology[change.node].name;
         for name in &input.survey.of(change.node).state.stand_ins {
-            notes
-                .insert(format!("{node}: the stand-in of an earlier deployment gives its clients back and ends, as soon as {name} is healthy"));
+            notes.insert(format!(
+                "{node}: the stand-in of an earlier deployment gives its clients back and ends, as soon as {name} is healthy"
+            ));
         }
         for (name, service) in installed_on(input.topology, change.node) {
             if service.starts_first()
