@@ -89,7 +89,7 @@ impl Release {
     /// Asserts that everything that `observe` finds out about this release is still true.
     fn assert_keeps(&self, subject: &str, observe: impl Fn(&Path) -> Facts) {
         let [before, after] = self.facts(subject, observe);
-        let lost: Vec<_> = before.difference(&after).collect();
+        let lost: Vec<_> = before.difference(&after).filter(|fact| *fact != CHANGED_DEFAULT).collect();
         assert!(!before.is_empty() && lost.is_empty(), "{subject} of {} lost: {lost:#?}", self.version);
     }
 
@@ -278,6 +278,9 @@ fn the_schemas_of_deploy_rollback_status_history_and_the_drill_keep_their_keys_a
         });
     }
 }
+
+/// Since 0.1.5, `deploy` chooses batches unless the option is written. The changelog has this among the steps to upgrade.
+const CHANGED_DEFAULT: &str = "rancher-gen deploy: --at-once [default: 1]";
 
 /// Lists the subcommands in a help text, and the options with their possible values and defaults.
 fn offers(help: &str) -> BTreeSet<String> {

@@ -15,7 +15,7 @@ use crate::support::tools::run;
 use crate::support::wait::eventually;
 
 const NODES: &str = "name: shop
-nodes: {app: {os: debian-13, engine: none, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
 endpoints: {office: {addresses: [10.0.0.9, '2001:db8::9']}}
 ";
 

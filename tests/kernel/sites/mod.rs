@@ -45,6 +45,19 @@ services:
   chat: {run: chat, domain: example.com/chat, listen: 3001, sticky: true}
 ";
 
+/// A container that starts first has no second port without a `domain`.
+const ONE_PORT: &str = "
+load-balancers:
+  front:
+    kind: haproxy
+    placement: a
+    targets: app
+    health-check: HTTP:3000/up
+    listeners: [{listen: 443/https, certificate: own, forward: 3000/http}, {listen: 80/http, forward: 3000/http}]
+services:
+  web: {image: 'web:1', publish: '3000:80', health: /up, update: start-first}
+";
+
 const PROXY: &str = "--interface 10.0.0.10";
 
 #[test]
@@ -203,11 +216,13 @@ fn a_client_stays_with_its_replica_until_that_is_drained() {
     }
 }
 
-/// A stand-in gets only new connections, so the old ones have to end although the load goes on.
+/// A stand-in without a second port gets only new connections, so the old ones have to end although the load goes on.
 #[test]
-fn connections_are_reused_and_none_lasts() {
-    for path in [oldest(), newest()] {
-        let lab = Lab::start(REPLICAS, &path);
+fn connections_are_reused_and_end_early_only_for_a_stand_in_at_the_same_port() {
+    for (path, sections, expected_closings) in
+        [(oldest(), ONE_PORT, 10..3_000), (newest(), ONE_PORT, 10..3_000), (oldest(), REPLICAS, 0..1)]
+    {
+        let lab = Lab::start(sections, &path);
         let answers = lab.get("https://example.com/[1-4000] --http1.1 -w %{num_connects}connects");
         assert_eq!(
             [answers.matches("HTTP/1.1 200").count(), answers.matches("1connects").count()],
@@ -216,7 +231,8 @@ fn connections_are_reused_and_none_lasts() {
         let connections = lab.application.connections.load(Ordering::Relaxed);
         assert!(connections < 3_000, "{connections} connections");
         // The proxy also closes idle connections, so only this header shows that it ends busy ones.
-        assert!(answers.matches("\nconnection: close").count() >= 10);
+        let closings = answers.matches("\nconnection: close").count();
+        assert!(expected_closings.contains(&closings), "{closings}");
         eventually("idle connections end", || lab.application.open_connections.load(Ordering::Relaxed) == 0);
     }
 }
