@@ -219,6 +219,15 @@ fn files_of_0_1_4_keep_their_host_ports_and_the_definitions_of_their_containers(
     assert_keeps_definitions(&V0_1_4);
 }
 
+/// Compose compares definitions after it has expanded their variables. A node of an earlier release sets none for a port.
+fn with_first_ports(definitions: &str) -> String {
+    let Some((before, variable)) = definitions.split_once("${RANCHER_GEN_PORT_") else {
+        return definitions.to_owned();
+    };
+    let (default, after) = variable.split_once(":-").unwrap().1.split_once('}').unwrap();
+    format!("{before}{default}{}", with_first_ports(after))
+}
+
 /// The host ports are a part of the definitions.
 fn assert_keeps_definitions(release: &Release) {
     let sites = top().join("tests/released/0.1.3/sites.yaml").to_str().unwrap().to_owned();
@@ -230,7 +239,7 @@ fn assert_keeps_definitions(release: &Release) {
         assert_eq!(now.code, Some(0), "{}", now.err);
         let after = definitions(&folder.path().join("now"));
         for (path, before) in definitions(&folder.path().join("released")) {
-            assert_eq!(after.get(&path), Some(&before), "{path} of {file}");
+            assert_eq!(after.get(&path).map(|text| with_first_ports(text)), Some(before), "{path} of {file}");
             compared += 1;
         }
     }
