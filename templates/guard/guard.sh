@@ -2,7 +2,7 @@
 # Guards the firewall and the data of this node between deployments. Rendered by rancher-gen, the same on every node.
 # The rendered units call this script:
 #
-#   guard.sh round             bring a lost firewall back, notice the first files of a folder, and start the services whose data has arrived
+#   guard.sh round             bring a lost firewall or tunnel back, notice the first files of a folder, and start the services whose data has arrived
 #   guard.sh before-docker     keep Docker from starting the containers whose data is missing
 #   guard.sh waiting NAMES     print the containers among these that have to wait for their data
 #   guard.sh may-start NAME    fail if the data of a host process, a job or a container is missing
@@ -37,6 +37,8 @@ DOCKER_ROOT=''
 . node/system/mtu.sh
 
 . node/state/identities.sh
+
+. node/state/mesh.sh
 
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 
@@ -166,12 +168,18 @@ may_save() { # SERVICE
 # If the creation fails here, the caller's own command creates the network, or tells why it cannot.
 create_networks() {
     local mtu words
-    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu); then return 0; fi
+    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu rgen-mesh); then return 0; fi
     while IFS=$TAB read -ra words; do
         if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty
     done <"$HERE/networks.list"
     return 0
+}
+
+# An installer can be changing the tunnel.
+repair_mesh() {
+    if ! has_mesh || ! installed_mesh fault >/dev/null; then return 0; fi
+    { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK"
 }
 
 main() { # ACTION OPERANDS
@@ -183,6 +191,7 @@ main() { # ACTION OPERANDS
     case ${1-} in
     round)
         if [ -e "$FIREWALL" ]; then bash "$FIREWALL" repair || code=1; fi
+        repair_mesh || code=1
         notice_first_files
         start_waiting
         return "$code"

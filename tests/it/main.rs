@@ -60,6 +60,7 @@ mod kubernetes;
 mod kubernetes_model;
 mod library;
 mod map;
+mod mesh;
 mod modules;
 mod node_settings;
 mod node_tables;

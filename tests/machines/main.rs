@@ -49,6 +49,7 @@ mod import;
 mod jobs;
 mod kubernetes;
 mod maintenance;
+mod mesh;
 mod one_node;
 mod operation;
 mod pair;

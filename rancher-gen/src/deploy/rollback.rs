@@ -295,13 +295,13 @@ fn placements_after_moves<'a>(
         let old_nodes = service.placement.iter().map(|node| old[*node].name.as_str());
         let nodes = placements.entry(&service.name).or_insert_with(|| old_nodes.collect());
         nodes.remove(name_of_node_at(old, from.address)?);
-        nodes.insert(name_of_node_at(old, new[*to].address)?);
+        nodes.insert(name_of_node_at(old, new[*to].machine_address)?);
     }
     Some(placements)
 }
 
 fn name_of_node_at(topology: &Topology, address: Ipv4Addr) -> Option<&str> {
-    topology.nodes.iter().find(|node| node.address == address).map(|node| node.name.as_str())
+    topology.nodes.iter().find(|node| node.machine_address == address).map(|node| node.name.as_str())
 }
 
 /// Returns a topology file in which a service has this `placement`.

@@ -97,7 +97,7 @@ impl Output for Ansible {
         let peers = rollout::peers(topology);
         let node = |id: NodeId| Node {
             name: topology[id].name.to_string(),
-            address: Raw::number(topology[id].address),
+            address: Raw::number(topology[id].machine_address),
             user: (*topology.network.provider == Provider::Aws)
                 .then(|| topology.pool_of(id).platform().image.as_ref().map(|image| image.user))
                 .flatten(),

@@ -37,11 +37,12 @@ impl Bundle {
         });
         let name = host.name.split('@').next().unwrap_or_default();
         let environment = quoted(host.environment.as_deref().unwrap_or_default());
-        let settings = format!(
+        let mut settings = format!(
             "NODE={}\nADDRESSES={}\nMODES=managed\nENVIRONMENT={environment}\n",
             quoted(name),
-            host.address
+            host.node_address()
         );
+        settings.extend(host.mesh_address.map(|_| format!("MACHINE_ADDRESS={}\n", host.address)));
         let mut bundle = Self::default();
         bundle.add(host, "install.sh", Arc::clone(&SCRIPT), 0o755);
         bundle.add(host, "node.conf", settings.into(), 0o644);

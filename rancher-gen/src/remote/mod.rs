@@ -81,7 +81,10 @@ impl Access {
 #[serde(rename_all = "kebab-case")]
 pub struct Host {
     pub name: String,
+    /// The address that identifies the machine. It stays when a cluster gets a mesh.
     pub address: Ipv4Addr,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) mesh_address: Option<Ipv4Addr>,
     /// The environment that it has to belong to.
     pub environment: Option<String>,
     /// The login user, if the topology decides it.
@@ -103,7 +106,8 @@ impl Host {
         let is_aws = *topology.network.provider == Provider::Aws;
         Self {
             name: topology[node].name.to_string(),
-            address: topology[node].address,
+            address: topology[node].machine_address,
+            mesh_address: topology.wireguard.as_ref().map(|_| topology[node].address),
             environment: topology.environment.as_deref().map(str::to_owned),
             user: output::ssh::user(topology, topology.pool_of(node)).filter(|_| is_aws),
             jump: output::ssh::jump_host(topology, node),
@@ -111,6 +115,11 @@ impl Host {
             has_successor: false,
             destination: topology.ssh_destination(node),
         }
+    }
+
+    /// Returns the address at which the other nodes reach its services.
+    pub(crate) fn node_address(&self) -> Ipv4Addr {
+        self.mesh_address.unwrap_or(self.address)
     }
 
     /// Returns the nodes of a topology, except those with a name in `skip`.
@@ -132,6 +141,7 @@ impl Host {
         Self {
             name,
             address,
+            mesh_address: None,
             environment,
             user: user.flatten(),
             jump: jump.flatten(),
@@ -151,6 +161,7 @@ pub fn by_name(
     let host = Host {
         name: name.to_owned(),
         address: Ipv4Addr::UNSPECIFIED,
+        mesh_address: None,
         environment: None,
         user: None,
         jump: None,

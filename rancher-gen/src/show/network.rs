@@ -3,7 +3,7 @@
 use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
-use rancher_topology::topology::{External, Origin};
+use rancher_topology::topology::{External, Origin, Wireguard};
 
 use super::Shown;
 use super::values::{Fields, count, from, known, text, traffic, word};
@@ -113,4 +113,14 @@ fn rule(policy: &SecurityPolicy, peer_key: &str, rule: &EffectiveRule) -> Shown 
     own.maybe("purpose", rule.purpose.as_ref().map(text));
     own.truth("optional", rule.optional);
     from(rule.origin, own.done())
+}
+
+pub(super) fn wireguard(mesh: &Wireguard) -> Shown {
+    let mut fields = Fields::default();
+    fields.add("kind", text(&"wireguard"));
+    fields.add("cidr", known(&mesh.cidr, text));
+    fields.add("port", known(&mesh.port, |port| Shown::Number((*port).into())));
+    fields.add("interface", text(&Wireguard::INTERFACE));
+    fields.add("unit", text(&Wireguard::UNIT));
+    fields.done()
 }

@@ -77,6 +77,7 @@ pub(super) fn pool(topology: &Topology, pool: &Pool) -> Shown {
             let node = &topology[*id];
             let mut own = Fields::default();
             own.add("address", text(&node.address));
+            own.maybe("mesh-endpoint", topology.wireguard.as_ref().map(|mesh| text(&mesh.endpoint(*id))));
             if node.index != position {
                 own.add("index", count(node.index));
             }

@@ -7,7 +7,7 @@ use super::Shown;
 use super::databases::database;
 use super::kubernetes::kubernetes;
 use super::load_balancers::load_balancer;
-use super::network::{external, groups, network};
+use super::network::{external, groups, network, wireguard};
 use super::nodes::pool;
 use super::services::service;
 use super::values::{Fields, count, known, number, text, traffic, word};
@@ -22,6 +22,7 @@ pub fn resolved(topology: &Topology) -> Shown {
     all.list("renamed-from", topology.renamed_from.iter().map(text));
     all.add("deploy", known(&topology.deploy, word));
     all.add("network", network(topology));
+    all.maybe("mesh", topology.wireguard.as_ref().map(wireguard));
     all.named(
         "overlays",
         topology.overlays.iter().map(|overlay| {

@@ -17,7 +17,7 @@ use crate::policy::{
     DirectRouting, HostAdmission, HostPolicy, Reason, SecurityPolicy, host_policies, published_ports,
 };
 use crate::scalar::Ports;
-use crate::topology::{NodeId, SubnetId, Topology};
+use crate::topology::{Wireguard, NodeId, SubnetId, Topology};
 
 /// The maximum number of rules to test for removal.
 const MOST_TRIED: usize = 32;
@@ -145,19 +145,23 @@ fn with_names(topology: &Topology, node: NodeId, names: &[String]) -> Vec<HostIn
     };
     let node = &topology[node];
     let mut all = vec![named("lo", true)];
-    for (at, name) in names.iter().enumerate() {
+    for (at, name) in names.iter().filter(|name| !name.starts_with(Wireguard::INTERFACE)).enumerate() {
         let mut interface = named(name, false);
         let prefix = topology[node.subnet].cidr.prefix_len();
-        if let (0, Ok(own)) = (at, Ipv4Net::new(node.address, prefix)) {
+        if let (0, Ok(own)) = (at, Ipv4Net::new(node.machine_address, prefix)) {
             interface
                 .broadcasts
                 .extend((!topology.network.is_derived()).then(|| std::net::IpAddr::from(own.broadcast())));
             interface.addresses.push(IpNet::V4(own));
-            interface.addresses.extend(node.other_addresses().map(IpNet::from));
+            let others = node.other_addresses().filter(|address| *address != node.machine_address);
+            interface.addresses.extend(others.map(IpNet::from));
             let link = std::net::Ipv6Addr::new(0xFE80, 0, 0, 0, 0, 0, 0, 1);
             interface.addresses.extend(IpNet::new(link.into(), 64).ok());
         }
         all.push(interface);
+    }
+    if topology.wireguard.is_some() {
+        all.push(HostInterface { addresses: vec![IpNet::V4(node.address.into())], ..named(Wireguard::INTERFACE, false) });
     }
     all
 }
@@ -237,7 +241,8 @@ pub fn host(
         all.filter(|name| patterns.is_empty() || patterns.iter().any(|pattern| pattern.matches(name)))
             .collect()
     } else {
-        policy.interfaces.iter().map(|name| &**name).collect()
+        let tunnel = topology.wireguard.as_ref().map(|_| Wireguard::INTERFACE);
+        policy.interfaces.iter().map(|name| &**name).chain(tunnel).collect()
     };
     let has = |name: &&&str| interfaces.iter().any(|one| one.name == ***name);
     let missing_interfaces: Vec<String> =

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::collections::CollectBTree as _;
-use crate::topology::{Alerts, NodeId, Process, Service, Topology};
+use crate::topology::{Alerts, NodeId, Process, Service, Topology, Wireguard};
 
 /// A live systemd unit.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,6 +80,7 @@ pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(Strin
     let mut live: BTreeMap<&str, &LiveUnit> =
         live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect_btree();
     let mut found = watcher(topology, &live);
+    found.extend(tunnel(topology, &live).into_iter().map(|difference| (Wireguard::UNIT.to_owned(), difference)));
     for (instance, process) in topology.processes_on(node) {
         let service = &topology[topology[instance].service];
         let own = match live.remove(process.unit.as_str()) {
@@ -109,7 +110,23 @@ fn watcher(topology: &Topology, live: &BTreeMap<&str, &LiveUnit>) -> Vec<(String
             (Some(_), false) => vec![UnitDifference::Unknown],
             (None, true) if has_only_services => vec![UnitDifference::NotShown(vec!["ActiveState"])],
             (None, true) => vec![UnitDifference::Missing],
-            (Some(unit), true) => {
+            (Some(unit), true) => stopped_or_disabled(unit),
+        };
+        found.extend(own.into_iter().map(|one| (name.clone(), one)));
+    }
+    found
+}
+
+fn tunnel(topology: &Topology, live: &BTreeMap<&str, &LiveUnit>) -> Vec<UnitDifference> {
+    match (live.get(Wireguard::UNIT), &topology.wireguard) {
+        (None, None) => Vec::new(),
+        (Some(_), None) => vec![UnitDifference::Unknown],
+        (None, Some(_)) => vec![UnitDifference::Missing],
+        (Some(unit), Some(_)) => stopped_or_disabled(unit),
+    }
+}
+
+fn stopped_or_disabled(unit: &LiveUnit) -> Vec<UnitDifference> {
                 let differs = |(name, expected): (&'static str, &str)| match unit.properties.get(name) {
                     None => Some(UnitDifference::NotShown(vec![name])),
                     Some(live) => (live != expected).then(|| UnitDifference::Property {
@@ -123,11 +140,6 @@ fn watcher(topology: &Topology, live: &BTreeMap<&str, &LiveUnit>) -> Vec<(String
                     .filter_map(differs)
                     .collect()
             }
-        };
-        found.extend(own.into_iter().map(|one| (name.clone(), one)));
-    }
-    found
-}
 
 fn failure(job: &LiveUnit) -> Option<UnitDifference> {
     let live = job.properties.get("ActiveState").filter(|state| *state == "failed")?.clone();

@@ -68,11 +68,11 @@ fn nodes(old: &Topology, new: &Topology) -> Vec<Pair<NodeId>> {
         new.node_ids().map(|id| (&new[id].name, former(id), id)),
     );
     let gone = named.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
-    let mut gone: BTreeMap<_, NodeId> = gone.map(|id| (old[id].address, id)).collect_btree();
+    let mut gone: BTreeMap<_, NodeId> = gone.map(|id| (old[id].machine_address, id)).collect_btree();
     let mut all: Vec<Pair<NodeId>> = Vec::new();
     for (before, after) in named {
         match (before, after) {
-            (None, Some(id)) => all.push((gone.remove(&new[id].address), Some(id))),
+            (None, Some(id)) => all.push((gone.remove(&new[id].machine_address), Some(id))),
             (Some(_), None) => {}
             both => all.push(both),
         }

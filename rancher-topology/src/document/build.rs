@@ -8,7 +8,7 @@ use std::str::FromStr;
 use indexmap::IndexMap;
 use ipnet::Ipv4Net;
 
-use super::{
+use super::{MeshKind, NodeMesh, 
     ConfigFile, Database, DatabasePassword, DatabaseUser, Document, Environment, FromModel, Health, Host,
     HttpProbe, InboundRule, Listener, LoadBalancer, Named, Network, OneOrMany, OutboundRule, Pool, Probe,
     Scope, SecretFile, Service, Spanned, Subnet, TrafficTo,
@@ -51,7 +51,7 @@ constructor! {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     Document(name: Name, network: Network) {name: name.into(), network: network.into()}
-    title overlays bridges nodes endpoints security_groups databases load_balancers starters products services registries
+    title mesh overlays bridges nodes endpoints security_groups databases load_balancers starters products services registries
     acme alerts backups logging deploy tunnels kubernetes rancher_1 assert allow environments chosen tags written_keys renamed_from
 }
 
@@ -78,7 +78,13 @@ constructor! {
 constructor! {
     /// Creates a node for the `hosts` of a pool.
     Host(address: Ipv4Addr) {address: address.into()}
-    public ssh zone index
+    public ssh zone index mesh_address
+}
+
+constructor! {
+    /// Creates a mesh with the default range and port.
+    NodeMesh(kind: MeshKind) {kind: kind.into()}
+    cidr port
 }
 
 impl Pool {

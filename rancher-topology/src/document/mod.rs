@@ -25,6 +25,7 @@ mod forms;
 mod kubernetes;
 mod logging;
 mod merge;
+mod mesh;
 mod needs;
 mod network;
 mod nodes;
@@ -66,6 +67,7 @@ pub use external::External;
 pub use files::ConfigFile;
 pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
 pub use logging::Logging;
+pub use mesh::{MeshKind, NodeMesh};
 pub use needs::{
     FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductPeers,
     ProductReady, ProductSetting, SettingPlace,
@@ -114,6 +116,11 @@ pub struct Document {
     /// Default: the addresses of the nodes, and no others. For such a network, `service-network` can stand alone here.
     #[schemars(schema_with = "schema::network")]
     pub network: Spanned<Network>,
+    /// Encrypts all traffic between the nodes: `mesh: wireguard`, or `{kind: wireguard, cidr: 10.77.0.0/16}`. Each node then
+    /// has its address in the tunnel. It needs `hosts` in all pools, and no ranges under `network`.
+    #[serde(default)]
+    #[schemars(schema_with = "schema::mesh")]
+    pub mesh: Option<Spanned<NodeMesh>>,
     /// Overlay networks, which connect containers on different nodes.
     #[serde(default)]
     pub overlays: Named<Overlay>,

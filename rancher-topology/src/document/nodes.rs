@@ -129,6 +129,9 @@ pub struct Host {
     /// Default: the position under `hosts`, counted from 1.
     #[serde(default)]
     pub index: Option<Spanned<u32>>,
+    /// Its address in the tunnel of `mesh`: `10.213.0.7`. Default: one that follows from `address` alone.
+    #[serde(default)]
+    pub mesh_address: Option<Spanned<Ipv4Addr>>,
 }
 
 /// An encrypted EBS volume for each node of a pool.

@@ -245,6 +245,12 @@ pub(super) fn acme(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [generator.subschema_for::<super::Acme>(), { "type": "string", "pattern": "^https://" }] })
 }
 
+/// A mesh, or only its kind.
+pub(super) fn mesh(generator: &mut SchemaGenerator) -> Schema {
+    let forms = [generator.subschema_for::<super::NodeMesh>(), generator.subschema_for::<super::MeshKind>()];
+    json_schema!({ "anyOf": forms })
+}
+
 /// The nodes of a pool, each also as its address.
 pub(super) fn named_hosts(generator: &mut SchemaGenerator) -> Schema {
     let forms = [generator.subschema_for::<Host>(), host_address(generator)];

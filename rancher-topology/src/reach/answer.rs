@@ -111,6 +111,8 @@ pub struct Hop {
     pub ports: PortRange,
     /// The listener at the destination, if any.
     pub taken_by: Option<String>,
+    /// The outer packet, if `mesh` encrypts this hop: `203.0.113.17 -> 198.51.100.42:51820/udp`.
+    pub wireguard: Option<String>,
     /// The rules that allow this hop.
     pub admitted: Vec<Admitted>,
     /// The reasons why this hop is blocked.

@@ -64,8 +64,30 @@ impl Reach<'_> {
             };
             path = path.from(kind, source, destination, ports.range);
         }
+        if let Some(last) = path.last() {
+            last.wireguard = self.outer_packet(client, server);
+        }
         self.gates_on(&mut path, client, server, ports);
         path
+    }
+
+    /// Describes the packet that carries a connection between two nodes of a mesh.
+    fn outer_packet(&self, client: &ReachEndpoint, server: &ReachEndpoint) -> Option<String> {
+        let mesh = self.topology.wireguard.as_ref()?;
+        let nodes_of = |endpoint: &ReachEndpoint| match endpoint {
+            ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id)) => self.topology[*id].listening_nodes().to_vec(),
+            _ => Vec::from_iter(self.node(endpoint)),
+        };
+        let (mut senders, receivers) = (nodes_of(client), nodes_of(server));
+        // A client uses the proxy on its own node, and a proxy needs no tunnel for a target there.
+        senders.retain(|node| !receivers.contains(node));
+        if senders.is_empty() || receivers.is_empty() {
+            return None;
+        }
+        let [from, to] = [senders, receivers].map(|nodes| {
+            nodes.iter().map(|node| mesh.endpoint(*node).ip().to_string()).collect::<Vec<_>>().join(" or ")
+        });
+        Some(format!("{from} -> {to}:{}/udp", *mesh.port))
     }
 
     /// Gives the last hop, from a load balancer to `target`, the source with which the client arrived.

@@ -92,6 +92,7 @@ pub(super) fn hop(kind: HopKind, source: String, destination: String, ports: Por
         destination,
         ports,
         taken_by: None,
+        wireguard: None,
         admitted: Vec::new(),
         refused: Vec::new(),
         doubts: Vec::new(),

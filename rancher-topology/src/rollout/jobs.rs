@@ -24,6 +24,9 @@ pub struct JobRun {
 /// schedule needs no step.
 #[must_use]
 pub fn needs_deploy(topology: &Topology) -> Option<String> {
+    if topology.wireguard.is_some() {
+        return Some("only `rancher-gen deploy` exchanges the keys of the mesh".to_owned());
+    }
     if let Some(id) =
         topology.node_ids().find(|id| topology.ssh_destination(*id) != topology[*id].address.to_string())
     {

@@ -54,7 +54,7 @@ impl Topology {
             let mut addresses: Vec<IpAddr> = match own.virtual_address() {
                 Some(address) => vec![address.into()],
                 None if nodes().all(|node| node.public.is_empty()) => {
-                    nodes().map(|node| node.address.into()).collect()
+                    nodes().map(|node| node.machine_address.into()).collect()
                 }
                 None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
             };

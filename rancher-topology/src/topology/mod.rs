@@ -46,6 +46,7 @@ mod stop_first;
 mod target_group;
 mod unique_names;
 mod vpc;
+mod wireguard;
 
 use std::ops::Index;
 
@@ -95,6 +96,7 @@ pub use services::{
 pub(crate) use stop_first::StopFirstReason;
 pub use target_group::{ListenerRule, TargetGroup};
 pub(crate) use vpc::one_per_zone;
+pub use wireguard::Wireguard;
 
 use crate::document::Scheme;
 pub use crate::provider::arn::partition;
@@ -174,6 +176,8 @@ pub struct Topology {
     pub environment: Option<Name>,
     /// The cluster's network.
     pub network: Network,
+    /// The encrypted network between the nodes, from the key `mesh`.
+    pub wireguard: Option<Wireguard>,
     /// The tool that deploys the rendered files to the nodes.
     pub deploy: Known<crate::document::Deploy>,
     /// The network's subnets.

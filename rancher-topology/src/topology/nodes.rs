@@ -39,7 +39,7 @@ pub struct Pool {
     pub tags: Vec<(Key, String)>,
     /// The named external interfaces. [`Self::interface_patterns`] also covers the defaults without a name.
     pub interfaces: Known<Vec<Name>>,
-    /// The prefixes of the external interfaces, if the instance type decides their names.
+    /// The prefixes of the external interfaces, if the instance type decides their names, or that of the mesh.
     pub(crate) interface_prefixes: &'static [&'static str],
     /// The address ranges of the engine's bridge networks, or of the pods and services of Kubernetes.
     pub container_networks: Known<Vec<Ipv4Net>>,
@@ -121,8 +121,10 @@ pub struct Node {
     pub pool: PoolId,
     /// Its number in the pool, which no other node there has: the `index` of its host, or else its position from 1.
     pub index: usize,
-    /// The node's address. It is unique and inside the subnet.
+    /// The node's address. It is unique and inside the subnet. With `mesh`, it is the address in the tunnel.
     pub address: Ipv4Addr,
+    /// The written address, which identifies the machine. It differs from `address` only with `mesh`.
+    pub machine_address: Ipv4Addr,
     /// The known addresses at which the internet reaches the node, IPv4 first. `address` can be among them.
     pub public: Vec<IpAddr>,
     /// The stated destination for ssh.
@@ -177,7 +179,7 @@ impl Topology {
         let node = &self[node];
         let public = node.public.first().filter(|_| self.bastion().is_none_or(|pool| pool == node.pool));
         let plain =
-            node.ssh.clone().unwrap_or_else(|| public.copied().unwrap_or(node.address.into()).to_string());
+            node.ssh.clone().unwrap_or_else(|| public.copied().unwrap_or(node.machine_address.into()).to_string());
         let (user, host) = plain.split_at(plain.rfind('@').map_or(0, |at| at + 1));
         match *self[node.pool].ssh_port {
             port if port == PortNumber::SSH.get() || plain.starts_with("ssh://") => plain,

@@ -209,6 +209,7 @@ fn drop_fixes_of_derived(document: &Document, findings: &mut [Diagnostic]) {
         services().flat_map(|own| &own.placement).map(|own| own.span).collect_btree();
     let is_derived = |span: &Span| {
         document.kubernetes.as_ref().is_some_and(|cluster| Kubernetes::is_at(cluster, *span))
+            || document.mesh.as_ref().is_some_and(|mesh| mesh.kind.span == *span)
             || domains.contains(span)
             || span.start == span.end && placements.contains(span)
     };

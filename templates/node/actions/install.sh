@@ -12,6 +12,7 @@ install_all() {
     close_replaced_containers
     # Whatever can refuse comes before the first change of a file or a service.
     prepare
+    require_mesh
     hold_waiting
     refuse_wrong_data
     # A version that fails with its first clients is never installed.

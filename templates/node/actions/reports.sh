@@ -12,6 +12,7 @@ report_state() {
     docker_is_stopped || read_state_of_containers
     report_cluster_record
     report_machine
+    report_mesh
     report_data
     report_lost_data
     report_restores
@@ -64,6 +65,7 @@ inspect_all() {
     report_memory_for_stand_ins
     report_empty_data
     report_tunnel
+    report_mesh_change
     report_versions
     run_checks
     install_all

@@ -17,7 +17,12 @@ installed_here() {
 
 uninstall_all() {
     local target kept=() folders=()
-    if ! has_list; then say "$NODE: nothing is installed here" && return; fi
+    if ! has_list; then
+        # A first deployment can have stopped after the exchange of the keys.
+        leave_mesh
+        say "$NODE: nothing is installed here"
+        return
+    fi
     if live; then installed_here; fi
     ! has_empty_list || die "the list of installed files in $STATE is empty, so nothing tells which files to remove. Run install.sh --accept edited-files, and then --uninstall"
     # Docker would start the containers later, without the firewall.
@@ -36,6 +41,7 @@ uninstall_all() {
         remove_started
         remove_network
     fi
+    leave_mesh
     if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
     say "$NODE: files"
     while IFS= read -r target; do

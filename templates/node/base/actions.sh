@@ -36,6 +36,7 @@ declare -A ACTIONS=(
     [undrain]='2 drain_option changes'
     [beside]='2 run_beside changes'
     [follow]='1 follow_option changes'
+    [mesh]='1 mesh_action changes'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
     [await-servers]='1 await_servers changes'

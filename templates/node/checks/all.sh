@@ -5,6 +5,7 @@
 CHECKS=(
     'check_machine status'
     'check_firewall status'
+    'check_mesh status'
     'check_memory status'
     'check_docker_rules deploy'
     'check_data deploy'

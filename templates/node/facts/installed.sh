@@ -87,12 +87,12 @@ right_host() {
     local address remedy='--any-host skips this check'
     right_environment
     if [ -n "$ANY_HOST" ]; then return; fi
-    for address in $ADDRESSES; do
+    for address in ${MACHINE_ADDRESS:-$ADDRESSES}; do
         if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
     done
     # The programs that call this script have no such option.
     if [ -n "$WITH_RESULT" ]; then remedy="check \`address\` and \`ssh\` of the host in the topology file"; fi
-    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); $remedy"
+    die "this host is not $NODE: it has none of its addresses (${MACHINE_ADDRESS:-$ADDRESSES}); $remedy"
 }
 
 # Prints the unit that restarts a container in place of Docker.

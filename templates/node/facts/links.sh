@@ -5,7 +5,7 @@
 # A peer to which this node sends keepalives needs no rule, and Tailscale opens its way from the inside too.
 report_tunnel() {
     local device dump port endpoint allowed keepalive
-    read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
+    read -r _ device _ < <(ip -o addr show to "${MACHINE_ADDRESS:-${ADDRESSES%% *}}" 2>/dev/null) || return 0
     # The first line has the private key, which stays in this variable.
     if ! command -v wg >/dev/null || ! dump=$(wg show "$device" dump 2>/dev/null); then
         if file_has_line "/sys/class/net/$device/uevent" DEVTYPE=wireguard; then

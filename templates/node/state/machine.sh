@@ -18,7 +18,7 @@ lacks_address() { # ADDRESS
 }
 
 record_machine() {
-    local address=${ADDRESSES%% *}
+    local address=${MACHINE_ADDRESS:-${ADDRESSES%% *}}
     if lacks_address "$address"; then address=''; fi
     find_system_id
     put_setting "$MACHINE_RECORD" "$DIGEST $address"

@@ -30,6 +30,7 @@ values:
     traffic-to: ["internet:587", "app:2222"]
   Document:
     name: [another]
+    mesh: [{kind: wireguard}]
     acme: [{directory: "https://ca.example.com/directory"}]
     backups: [{to: "s3://shop-backups"}]
     alerts: [{webhook: {secret: HOOK}}]
@@ -56,7 +57,8 @@ values:
     access: [{session-manager: true}]
     data-disk: [{size: 100, mount: /srv}]
     tags: [{Team: shop}]
-  Host: {address: [10.0.1.77], public: [203.0.113.99], ssh: [deploy@box.example.com], zone: [hall-2], index: [7]}
+  Host: {address: [10.0.1.77], public: [203.0.113.99], ssh: [deploy@box.example.com], zone: [hall-2], index: [7], mesh-address: [10.213.0.7]}
+  NodeMesh: {cidr: [10.77.0.0/16], port: [51830]}
   Access: {read-buckets: [shop-assets], write-buckets: [shop-uploads]}
   DataDisk: {size: [200], mount: [/mnt/data], snapshots: [3]}
   External: {addresses: [192.0.2.0/24], host: [other.example.com], ports: [465]}
@@ -223,6 +225,7 @@ exceptions:
   # The walk does not enter these.
   skipped:
     Document.environments: each other key is also tried in an environment
+    NodeMesh.kind: it has only one value
     Build BuildSecret: only `deploy` builds, and no rendered file depends on the source; `build.rs` tests each key
     ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductSetting
     : they are facts about a program, which apply by the settings of a service; `products/needs.rs` tests each column
@@ -252,7 +255,7 @@ exceptions:
   # Changed alone, these give only findings.
   findings:
     Document.assert Network.stated-subnets: they are claims, which `validate` checks
-    ? Network.id Subnet.id SecurityGroup.id Bridge.create-options Access.ecr Access.logs Access.session-manager TrafficToMapping.through Tunnel.key Database.password Listener.health-check-host Listener.redirect Service.product-role Service.cluster Service.features Service.observed-on Service.restart-limit ConfigFile.source Tunnel.carries Tunnel.entry Kubernetes.datastore Rancher1.load-balancer
+    ? Host.mesh-address Network.id Subnet.id SecurityGroup.id Bridge.create-options Access.ecr Access.logs Access.session-manager TrafficToMapping.through Tunnel.key Database.password Listener.health-check-host Listener.redirect Service.product-role Service.cluster Service.features Service.observed-on Service.restart-limit ConfigFile.source Tunnel.carries Tunnel.entry Kubernetes.datastore Rancher1.load-balancer
     : they need a second key, which the finding names
   # A text that looks like a variable is right here.
   variable:

@@ -108,3 +108,15 @@ fn data_outlasts_an_interruption_edits_a_reboot_and_the_loss_of_its_node() {
     assert_says(&sql("select * from members"), "4711");
     eventually("the page", || page() == "version 1.0.0");
 }
+
+#[test]
+fn a_running_trial_gets_the_mesh_and_keeps_its_machines() {
+    let laptop = club();
+    let directions = laptop.ends_with(0, "trial up");
+    laptop.edit("topology.yaml", "nodes:", "mesh: wireguard\nnodes:");
+    assert_says(&laptop.ends_with(0, "deploy --trial --yes"), "joins the mesh as 10.213.");
+    assert_says(&laptop.follow(&directions, "ssh", "wg show rgen-mesh endpoints"), "203.0.113.201:51820");
+    laptop.edit("topology.yaml", "    traffic-to: db\n", "    traffic-to: db\n    requires: db\n");
+    laptop.ends_with(0, "deploy --trial --yes");
+    laptop.drill(0);
+}

@@ -139,6 +139,9 @@ pub struct Packet {
     /// The listener at the destination.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taken_by: Option<String>,
+    /// The outer packet, if `mesh` encrypts this hop.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wireguard: Option<String>,
     /// The rules that allow this hop.
     pub admitted_by: Vec<By>,
     /// The reasons why this hop is blocked.
@@ -208,6 +211,7 @@ impl Packet {
             None => format!("{} (derived from the declared flows)", by.rule),
         });
         rules
+            .chain(self.wireguard.iter().map(|packet| format!("WireGuard encrypts it: {packet}")))
             .chain(self.doubts.iter().map(|doubt| format!("unknown: {doubt}")))
             .chain(self.refused.iter().map(|refusal| format!("blocked: {refusal}")))
             .chain(self.arrival.clone())
@@ -394,6 +398,7 @@ fn packet(analysis: &Analysis<'_>, hop: &Hop, next: Option<&Hop>, ports: Option<
         destination: hop.destination.clone(),
         port: hop.ports.to_string(),
         taken_by: hop.taken_by.clone(),
+        wireguard: hop.wireguard.clone(),
         admitted_by: by.collect(),
         refused: hop.refused.iter().map(|refusal| refusal.words.clone()).collect(),
         doubts: hop.doubts.clone(),

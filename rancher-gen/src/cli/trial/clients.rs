@@ -74,11 +74,11 @@ impl<'t> Clients<'t> {
 pub(super) fn outer_address(topology: &Topology, node: NodeId) -> Ipv4Addr {
     match topology[node].public.first() {
         Some(IpAddr::V4(address)) => *address,
-        _ => topology[node].address,
+        _ => topology[node].machine_address,
     }
 }
 
 pub(super) fn is_in_cluster(topology: &Topology, address: Ipv4Addr) -> bool {
-    topology.nodes.iter().any(|node| node.address == address || node.public.contains(&address.into()))
+    topology.nodes.iter().any(|node| [node.address, node.machine_address].contains(&address) || node.public.contains(&address.into()))
         || topology.haproxies().any(|(_, proxy)| proxy.virtual_address() == Some(address))
 }

@@ -66,7 +66,7 @@ impl Trial {
         let off: Vec<&str> = topology
             .nodes
             .iter()
-            .filter(|node| is_off(node.address))
+            .filter(|node| is_off(node.machine_address))
             .map(|node| node.name.as_str())
             .collect();
         let off = if off.is_empty() { String::new() } else { format!("; switched off: {}", listed(&off)) };
@@ -180,7 +180,7 @@ impl Trial {
 
         let containers = self.containers()?;
         let container_of = |node: NodeId| {
-            containers.iter().find(|container| container.address == Some(topology[node].address))
+            containers.iter().find(|container| container.address == Some(topology[node].machine_address))
         };
         let nodes: Vec<NodeId> = topology.node_ids().collect();
         let new: Vec<&str> = nodes
@@ -211,7 +211,7 @@ impl Trial {
         image: &str,
     ) -> Result<Option<String>, Failure> {
         let Some(container) = existing else {
-            let container = self.create_node(&node.name, node.address, image)?;
+            let container = self.create_node(&node.name, node.machine_address, image)?;
             container.switch_on()?;
             return Ok(Some(container.name));
         };
@@ -241,7 +241,7 @@ impl Trial {
     pub(in crate::cli) fn remove_former_nodes(&self, topology: &Topology) -> Result<(), Failure> {
         for container in self.containers()? {
             if let Some(address) = container.address
-                && topology.nodes.iter().all(|node| node.address != address)
+                && topology.nodes.iter().all(|node| node.machine_address != address)
             {
                 tell(&format!(
                     "removing the former container of {}, because the file no longer has {address}\n",

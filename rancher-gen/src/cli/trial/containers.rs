@@ -16,7 +16,7 @@ pub(super) const PROXY_PORT: &str = "8888";
 
 /// What systemd, the firewall and the inner Docker need beyond Docker's defaults. A node can neither open a disk of the
 /// host, nor load a module, nor set the clock.
-const NODE_OPTIONS: [&str; 15] = [
+const NODE_OPTIONS: [&str; 16] = [
     "--cap-add=SYS_ADMIN",
     "--cap-add=NET_ADMIN",
     "--cap-add=SYS_PTRACE",
@@ -27,6 +27,8 @@ const NODE_OPTIONS: [&str; 15] = [
     "--security-opt=apparmor=unconfined",
     "--cgroupns=private",
     "--tmpfs=/run:exec",
+    // wireguard-go needs /dev/net/tun, which only some versions of runc allow by default.
+    "--device-cgroup-rule=c 10:200 rwm",
     // On an overlay, the inner Docker would silently fall back to its slow driver `vfs`.
     "--volume=/var/lib/docker",
     "--volume=/var/lib/containerd",

@@ -149,7 +149,7 @@ struct FoundNode {
 impl NodeArgs {
     fn find(&self) -> Result<FoundNode, Failure> {
         let topology = self.input.topology()?;
-        let address = topology[find::node(&self.node, &topology)?].address;
+        let address = topology[find::node(&self.node, &topology)?].machine_address;
         let trial = Trial::enter(&self.input, &topology)?;
         let Some(container) = trial.node_container(address)? else {
             return Err(Failure::said(Exit::No, format!("the trial has no node {} yet", self.node))

@@ -16,7 +16,7 @@ pub(super) fn files(topology: &Topology) -> BTreeMap<String, String> {
     let clients = Clients::of(topology);
     let mut files = BTreeMap::from([("internet.conf".to_owned(), internet(topology, &clients))]);
     for node in topology.node_ids() {
-        let address = topology[node].address;
+        let address = topology[node].machine_address;
         files.insert(format!("nodes/{address}"), of_node(topology, node));
 
         // ssh comes from an administrator's address, so it has to pass the node's firewall.
@@ -36,7 +36,9 @@ pub(super) fn files(topology: &Topology) -> BTreeMap<String, String> {
 
 fn of_node(topology: &Topology, node: NodeId) -> String {
     let pool = topology.pool_of(node);
-    let ranges: Vec<String> = topology.network.ranges.iter().map(ToString::to_string).collect();
+    // The mesh brings its own routes.
+    let ranges = if topology.wireguard.is_some() { &[][..] } else { &topology.network.ranges };
+    let ranges: Vec<String> = ranges.iter().map(ToString::to_string).collect();
     [
         variable("NAME", &topology[node].name),
         variable("PUBLIC", &outer_address(topology, node).to_string()),

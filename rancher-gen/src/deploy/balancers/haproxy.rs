@@ -56,6 +56,18 @@ pub(in crate::deploy) fn proxies_in_front_of(
     proxies
 }
 
+/// Returns the addresses under which proxies know a machine. There are two while the mesh is turned on or off.
+fn target_addresses(survey: &Survey, host: &Host) -> Vec<Ipv4Addr> {
+    let machine = survey.machines.iter().find(|machine| machine.host.address == host.address);
+    let mut addresses = vec![host.node_address()];
+    for address in machine.and_then(|machine| machine.state.mesh_address).into_iter().chain([host.address]) {
+        if !addresses.contains(&address) && survey.members().any(|(_, proxy)| proxy.state.targets.contains(&address)) {
+            addresses.push(address);
+        }
+    }
+    addresses
+}
+
 pub(in crate::deploy) struct Haproxies<'a> {
     nodes: &'a dyn Nodes,
     topology: &'a Topology,
@@ -104,12 +116,13 @@ impl<'a> Haproxies<'a> {
     fn shares<'h>(&self, hosts: &[&'h Host]) -> Vec<Share<'h>> {
         let mut shares: Vec<Share<'h>> = Vec::new();
         for &host in hosts {
-            for proxy in proxies_in_front_of(self.topology, self.survey, host.address) {
+            let addresses = target_addresses(self.survey, host);
+            for proxy in proxies_in_front_of(self.topology, self.survey, host.node_address()) {
                 if let Some(share) = shares.iter_mut().find(|share| share.proxy.node == proxy.node) {
                     share.proxy.drain_seconds = share.proxy.drain_seconds.max(proxy.drain_seconds);
-                    share.targets.push(host.address);
+                    share.targets.extend(&addresses);
                 } else {
-                    shares.push(Share { proxy, targets: vec![host.address], first: host });
+                    shares.push(Share { proxy, targets: addresses.clone(), first: host });
                 }
             }
         }
@@ -124,7 +137,13 @@ impl<'a> Haproxies<'a> {
     /// Returns the nodes that are out. It fails if one should pass a check, and does not.
     fn undrain(&self, hosts: &[&Host], wait: Wait) -> Result<(), String> {
         let mut hosts = hosts.to_vec();
-        hosts.retain(|host| locked(&self.drained).remove(&host.address));
+        hosts.retain(|host| {
+            let mut was_drained = false;
+            for address in target_addresses(self.survey, host) {
+                was_drained |= locked(&self.drained).remove(&address);
+            }
+            was_drained
+        });
         let mut failing_listeners = BTreeSet::new();
         for result in on_all(&self.shares(&hosts), |share| self.undrain_on(share, wait)) {
             failing_listeners.extend(result?);
@@ -182,7 +201,7 @@ impl<'a> Haproxies<'a> {
 
 impl Balancer for Haproxies<'_> {
     fn leave(&self, hosts: &[&Host]) -> Result<(), String> {
-        locked(&self.drained).extend(hosts.iter().map(|host| host.address));
+        locked(&self.drained).extend(hosts.iter().map(|host| host.node_address()));
         on_all(&self.shares(hosts), |share| self.drain_on(share)).into_iter().collect()
     }
 

@@ -126,6 +126,9 @@ impl Cluster {
         if !node.is_locked {
             return Err(Problem::failed(format!("{request:?} has arrived without the lock")));
         }
+        if let Some(reply) = node.tunnel.answer(request, &node.new) {
+            return Ok(reply);
+        }
         if let Some(reply) = answer_about_data(node, request) {
             return Ok(reply);
         }

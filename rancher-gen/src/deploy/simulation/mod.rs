@@ -5,6 +5,7 @@
 pub(super) mod containers;
 pub(super) mod files;
 mod machines;
+mod mesh;
 pub(super) mod node;
 pub(super) mod processes;
 

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::files::{Files, below, definitions, image_in, rows};
+use super::mesh::Tunnel;
 use crate::output::second_ports;
 use crate::remote::protocol::changes::{ComposeFile, InstalledPath, PendingChanges};
 use crate::remote::protocol::encode;
@@ -50,6 +51,7 @@ pub(in crate::deploy) struct Node {
     pub(super) is_unconfirmed: bool,
     pub(in crate::deploy) is_locked: bool,
     pub(super) installed_address: Option<Ipv4Addr>,
+    pub(in crate::deploy) tunnel: Tunnel,
 
     /// The free KiB, if they are limited.
     #[cfg(test)]
@@ -115,6 +117,8 @@ impl Node {
             #[cfg(test)]
             addresses: self.addresses.clone(),
             installed_address: self.installed_address,
+            mesh_address: self.tunnel.address(),
+            mesh_members: self.tunnel.members.clone(),
             topology: self.topology_name(),
             data: self.claims(),
             cluster: self.records.get("cluster").and_then(|json| serde_json::from_str(json).ok()),
@@ -142,6 +146,7 @@ impl Node {
             changed: wanted != installed || !self.is_installed() || self.is_unfinished || self.is_unconfirmed,
             wanted: definitions(&wanted).into_keys().collect(),
             firewall: self.has_new_rules(),
+            joins_mesh: !self.tunnel.is_current(&self.new),
             interrupted: self.is_unfinished,
             outdated: self.outdated(),
             second_ports: second_ports::in_folder(wanted.keys().map(String::as_str)),

@@ -133,7 +133,7 @@ fn has_replicas(topology: &Topology, container: &str) -> bool {
 }
 
 fn is_target(topology: &Topology, survey: &Survey, host: &Host) -> bool {
-    if !proxies_in_front_of(topology, survey, host.address).is_empty() {
+    if !proxies_in_front_of(topology, survey, host.node_address()).is_empty() {
         return true;
     }
     let of_aws = topology.load_balancers.iter().filter(|balancer| balancer.haproxy.is_none());

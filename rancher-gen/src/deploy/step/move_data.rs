@@ -66,7 +66,7 @@ impl MoveData {
         for host in hosts {
             let mut sentences = Vec::new();
             for DataMove { folder, from, to, remaining_users } in distinct_copies(&Vec::from_iter(&moves)) {
-                if topology[*to].address == host.address {
+                if topology[*to].machine_address == host.address {
                     sentences.push(format!("copies {} from {}", folder.path, from.name));
                 } else if from.address == host.address {
                     sentences.push(format!("copies {} to {}", folder.path, topology[*to].name));

@@ -23,6 +23,7 @@ use crate::remote::protocol::changes::{ComposeFile, InstalledPath, PendingChange
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::jobs::JobState;
 use crate::remote::protocol::kubernetes::{Member, Registered};
+use crate::remote::protocol::mesh::{MeshMember, PublicKey};
 use crate::remote::protocol::reports::Inspection;
 use crate::remote::protocol::state::{ClusterRecord, Container, DataClaim, InstanceHealth, NodeState, Usage};
 use crate::rollout::changed_files_of;
@@ -31,7 +32,8 @@ use crate::rollout::changed_files_of;
 pub type Files = BTreeMap<String, Arc<str>>;
 
 /// The starts of the names in a node's folder that `install.sh` only reads.
-const NOT_INSTALLED: [&str; 11] = [
+const NOT_INSTALLED: [&str; 12] = [
+    "mesh/",
     "install.sh",
     "node.conf",
     "probe.sh",
@@ -65,14 +67,14 @@ struct NodeFolders<'a> {
 /// one build.
 pub(in crate::deploy) fn survey(old: &Topology, files: &Files, version: &Version) -> Survey {
     let new = &version.topology;
-    let nodes = old.node_ids().map(|node| (old[node].address, node)).collect();
+    let nodes = old.node_ids().map(|node| (old[node].machine_address, node)).collect();
     let cluster = HealthyCluster { old, files, version, nodes, lost: lost_machines(old, new) };
     let mut machines = cluster.machines();
     if let Some(machine) = machines.iter_mut().min_by_key(|machine| !machine.state.installed) {
         machine.state.cluster = Some(cluster_record(old));
     }
     // This comes before the record is read: that of another cluster must not lead to its machines.
-    if let Some(mismatch) = identity::compare(old, new, &new.nodes.iter().map(|node| node.address).collect())
+    if let Some(mismatch) = identity::compare(old, new, &new.nodes.iter().map(|node| node.machine_address).collect())
     {
         for machine in machines.iter_mut().filter(|machine| machine.state.installed) {
             identity::exclude(machine, mismatch.clone());
@@ -94,7 +96,7 @@ impl HealthyCluster<'_> {
     fn machines(&self) -> Vec<Machine> {
         let new = &self.version.topology;
         let pairs =
-            new.node_ids().filter_map(|node| Some((node, self.node_at(new[node].address)?))).collect();
+            new.node_ids().filter_map(|node| Some((node, self.node_at(new[node].machine_address)?))).collect();
         let changes = changed_files_of(&pairs, (self.old, self.files), (new, &self.version.tree));
         let mut machines = Vec::new();
         for node in new.node_ids() {
@@ -129,6 +131,7 @@ impl HealthyCluster<'_> {
         };
         add_running_services(&mut state, self.old, old_node);
         add_data_and_roles(&mut state, self.old, old_node);
+        add_mesh(&mut state, self.old, old_node);
         state
     }
 
@@ -156,7 +159,7 @@ impl HealthyCluster<'_> {
     /// Returns the answer of a new node to `--inspect`.
     fn inspect(&self, node: NodeId, changes: Option<&ChangedFiles>) -> Inspection {
         let new = &self.version.topology;
-        let old_node = self.node_at(new[node].address);
+        let old_node = self.node_at(new[node].machine_address);
         let folders = NodeFolders {
             old: old_node.map(|old_node| self.old_folder(old_node)).unwrap_or_default(),
             new: self.new_folder(node),
@@ -172,6 +175,7 @@ impl HealthyCluster<'_> {
         let mut pending = PendingChanges {
             changed: firewall,
             firewall,
+            joins_mesh: differing.iter().any(|name| name.starts_with("mesh/")),
             pull: !has_downloads || differing.contains("disk.sh"),
             due_jobs: Vec::from_iter(jobs::due(folders.old_text(jobs::LIST), folders.new_text(jobs::LIST))),
             empty_data: self.empty_data(node, &state),
@@ -222,7 +226,7 @@ impl HealthyCluster<'_> {
     /// True if Terraform replaces the machine of a new node, and this folder stays on its data disk.
     fn is_on_kept_disk(&self, node: NodeId, path: &str) -> bool {
         let new = &self.version.topology;
-        let Some(old_node) = self.nodes.get(&new[node].address) else { return false };
+        let Some(old_node) = self.nodes.get(&new[node].machine_address) else { return false };
         self.lost.contains(old_node)
             && is_on_data_disk(new, node, path)
             && is_on_data_disk(self.old, *old_node, path)
@@ -276,7 +280,7 @@ fn setting<'s>(settings: &'s str, key: &str) -> Option<&'s str> {
 
 fn cluster_record(topology: &Topology) -> ClusterRecord {
     ClusterRecord {
-        nodes: topology.nodes.iter().map(|node| (node.name.to_string(), node.address)).collect(),
+        nodes: topology.nodes.iter().map(|node| (node.name.to_string(), node.machine_address)).collect(),
         ssh: BTreeMap::new(),
         data: recorded::lines(&folders(topology)),
     }
@@ -346,6 +350,14 @@ fn add_data_and_roles(state: &mut NodeState, topology: &Topology, node: NodeId) 
     }
 }
 
+fn add_mesh(state: &mut NodeState, topology: &Topology, node: NodeId) {
+    let Some(mesh) = &topology.wireguard else { return };
+    state.mesh_address = Some(topology[node].address);
+    for member in topology.node_ids() {
+        state.mesh_members.push(MeshMember::of(topology, mesh, member, PublicKey::invented(member.position())));
+    }
+}
+
 fn add_changed_files(pending: &mut PendingChanges, folders: &NodeFolders<'_>, differing: &BTreeSet<&str>) {
     for &name in differing {
         if NOT_INSTALLED.iter().any(|start| name.starts_with(start)) {
@@ -373,6 +385,9 @@ fn downloads(topology: &Topology, node: NodeId) -> BTreeSet<String> {
         } else if service.is_container() {
             downloads.insert(service.image.clone());
         }
+    }
+    if topology.wireguard.is_some() {
+        downloads.insert("wireguard-tools".to_owned());
     }
     if topology.alert_secrets(node).next().is_some() {
         downloads.insert("curl".to_owned());

@@ -139,7 +139,7 @@ pub(super) fn compare(
     let old_programs = programs(old);
     let running = RunningCluster {
         name: Some(old.name.as_str()),
-        keeps_machines: old.nodes.iter().all(|node| addresses.contains(&node.address)),
+        keeps_machines: old.nodes.iter().all(|node| addresses.contains(&node.machine_address)),
         keeps_programs: old.environment == topology.environment && old_programs == programs(topology),
         programs: old_programs,
     };
@@ -150,6 +150,7 @@ pub(super) fn compare(
 pub(super) fn exclude(machine: &mut Machine, mismatch: Mismatch) {
     machine.state.cluster = None;
     machine.state.installed_address = None;
+    machine.state.mesh_members.clear();
     machine.record = None;
     machine.history = History::default();
     machine.mismatch = Some(mismatch);

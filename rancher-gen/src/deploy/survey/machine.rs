@@ -63,7 +63,7 @@ pub(in crate::deploy) enum Mismatch {
 
 impl Machine {
     pub(in crate::deploy) fn new(
-        host: Host,
+        mut host: Host,
         node: Option<NodeId>,
         answer: Result<Inspection, Problem>,
     ) -> Self {
@@ -72,6 +72,9 @@ impl Machine {
             Err(problem) => (problem.partial_reply(), Some(problem)),
         };
         state.data.sort();
+        if node.is_none() {
+            host.mesh_address = state.mesh_address;
+        }
         // A record that cannot be read is as good as none.
         let record = state.record.take().and_then(|json| serde_json::from_str(&json).ok());
         let history = state.history.take().and_then(|json| serde_json::from_str(&json).ok());

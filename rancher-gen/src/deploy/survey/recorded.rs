@@ -150,5 +150,5 @@ fn address_of(name: &str, record: &ClusterRecord, topology: &Topology) -> Option
     if let Some(address) = record.nodes.get(name) {
         return Some(*address);
     }
-    topology.node_named(name).map(|node| topology[node].address)
+    topology.node_named(name).map(|node| topology[node].machine_address)
 }

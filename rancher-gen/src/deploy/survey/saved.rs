@@ -212,13 +212,13 @@ fn assign_nodes(topology: &Topology, machines: &mut [Machine]) -> Result<(), Err
         let Some(machine) = machines.get_mut(id.position()) else {
             return Err(invalid(format!("it has no machine for the node {}", node.name)));
         };
-        if machine.host.name != node.name.as_str() || machine.host.address != node.address {
+        if machine.host.name != node.name.as_str() || machine.host.address != node.machine_address {
             return Err(invalid(format!(
                 "it has the machine {} ({}) in the place of the node {} ({})",
                 machine.host.name.escape_debug(),
                 machine.host.address,
                 node.name,
-                node.address
+                node.machine_address
             )));
         }
         machine.node = Some(id);

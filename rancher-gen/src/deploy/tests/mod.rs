@@ -14,6 +14,7 @@ mod jobs;
 mod kubernetes;
 mod maintenance;
 mod members;
+mod mesh;
 mod moves;
 mod promises;
 mod public;

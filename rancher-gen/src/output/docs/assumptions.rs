@@ -126,6 +126,10 @@ fn network(topology: &Topology) -> Vec<Row> {
     if topology.subnets.iter().any(|subnet| subnet.private) {
         all.known("NAT gateways", &topology.network.nat, ToString::to_string);
     }
+    if let Some(mesh) = &topology.wireguard {
+        all.known("range of the mesh", &mesh.cidr, ToString::to_string);
+        all.known("port of the mesh", &mesh.port, ToString::to_string);
+    }
     if topology.uses_service_network() {
         all.known("service network", &topology.network.service_network, ToString::to_string);
     }

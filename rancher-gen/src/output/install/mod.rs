@@ -9,6 +9,7 @@ mod claims;
 mod disk;
 mod engine;
 mod kubernetes;
+mod mesh;
 mod ports;
 mod process;
 mod volumes;
@@ -43,6 +44,7 @@ struct Conf {
     node: String,
     environment: Option<String>,
     addresses: String,
+    machine_address: Option<String>,
     kernel_modules: Option<&'static str>,
     selinux_booleans: Option<&'static str>,
     modes: String,
@@ -186,6 +188,7 @@ impl Output for Install {
             node: topology[node].name.to_string(),
             environment: topology.environment.as_ref().map(ToString::to_string),
             addresses: topology[node].address.to_string(),
+            machine_address: topology.wireguard.as_ref().map(|_| topology[node].machine_address.to_string()),
             kernel_modules: topology.pool_of(node).platform().kernel_modules,
             // Without it, HAProxy may bind and connect to a few web ports only. Source: fedora-selinux/selinux-policy, rhcs.te.
             selinux_booleans: topology
@@ -226,6 +229,7 @@ impl Output for Install {
         alerts::render(cx, node, out)?;
         backups::render(cx, node, out)?;
         disk::render(cx, node, out)?;
+        mesh::render(cx, node, out)?;
         super::haproxy::acme::render_timer(cx, node, out)?;
         certificates::render_list(topology, node, out)?;
         super::held::render_list(topology, node, out)?;

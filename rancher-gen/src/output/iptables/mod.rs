@@ -95,7 +95,7 @@ impl Output for Iptables {
         let conf = Conf {
             node: name.to_string(),
             interfaces: names(host.interface_patterns.iter().map(ToString::to_string).collect()),
-            addresses: topology[node].address.to_string(),
+            addresses: topology[node].machine_address.to_string(),
             sets: names(sets::named(host).into_keys().collect()),
             forwards_ipv6: compose::bridges(topology, topology.instances_on(node)).into_iter().any(has_ipv6),
         };

@@ -35,7 +35,7 @@ pub(super) struct Zone {
 pub(super) struct Subnet {
     pub(super) id: SubnetId,
     pub(super) name: String,
-    /// `private`, `public` or nothing.
+    /// `private`, `public`, `WireGuard` or nothing.
     pub(super) kind: &'static str,
     pub(super) columns: Range<usize>,
 }
@@ -117,6 +117,7 @@ impl Columns {
         let kind = match (subnet.private, *topology.network.provider) {
             (true, _) => "private",
             (false, Provider::Aws) => "public",
+            (false, _) if topology.wireguard.is_some() => "WireGuard",
             (false, _) => "",
         };
         self.subnets.push(Subnet { id, name: subnet.name.to_string(), kind, columns: first..self.all.len() });

@@ -10,6 +10,8 @@ pub(crate) struct PendingChanges {
     pub(crate) changed: bool,
     /// True if the firewall gets other rules.
     pub(crate) firewall: bool,
+    /// True if its tunnel is missing, damaged, outdated or not yet proven. The node cannot judge its list of members.
+    pub(crate) joins_mesh: bool,
     /// True if images or packages are missing.
     pub(crate) pull: bool,
     /// True if an earlier installation replaced files, and may not have reached all containers.

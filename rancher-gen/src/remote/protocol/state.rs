@@ -12,6 +12,7 @@ use super::images::{StoredBuild, TaggedBuild};
 use super::jobs::JobState;
 use super::kubernetes::Member;
 use super::lock::Lock;
+use super::mesh::MeshMember;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
@@ -27,6 +28,10 @@ pub(crate) struct NodeState {
     pub(crate) architecture: String,
     /// It is reported only by an inspection, if the node's address is on WireGuard.
     pub(crate) tunnel_peers: Vec<TunnelPeer>,
+    /// Its address in the mesh that it has joined. That comes before its installation.
+    pub(crate) mesh_address: Option<Ipv4Addr>,
+    /// Its peers there, and the node itself.
+    pub(crate) mesh_members: Vec<MeshMember>,
     /// It is reported only with `--reboot-need`.
     pub(crate) needs_reboot: bool,
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::{acme, backups, balancer, encode, failure, images, installation, jobs, kubernetes, lock, moves};
-use super::{records, reports};
+use super::{mesh, records, reports};
 use crate::template::Templates;
 
 fn keys(reply: &impl Serialize) -> BTreeSet<String> {
@@ -52,6 +52,7 @@ fn the_installer_reports_exactly_the_keys_of_the_replies() {
         keys(&balancer::ReturnedTarget::default()),
         keys(&backups::BackupList::default()),
         keys(&backups::StillStopped::default()),
+        keys(&mesh::ProvidedKey::default()),
         keys(&acme::AccountKey::default()),
         keys(&records::WrittenRecords::default()),
     ];

@@ -9,6 +9,7 @@
 //! | a rule with `port: [80/tcp, 443/tcp]` | one rule for each port |
 //! | `files: {PATH: TEXT}` | `files: [{path: PATH, text: TEXT}]` |
 //! | `build: FOLDER` | `build: {context: FOLDER}` |
+//! | `mesh: KIND` | `mesh: {kind: KIND}` |
 //! | `acme: URL` | `acme: {directory: URL}` |
 //! | `health: /up`, `health: {probe: /up}` | `health: {probe: {http: {port: PORT, path: /up}}}` |
 //!
@@ -76,6 +77,10 @@ pub(super) fn unfold(tree: &mut Tree, client_port: super::ClientPort) -> Unfolde
     forms.each(forms.tree.root, &["acme"], |forms, value| {
         forms.text(value)?;
         Some(Kind::Mapping(vec![(forms.part(value, None, "directory"), value)]))
+    });
+    forms.each(forms.tree.root, &["mesh"], |forms, value| {
+        forms.text(value)?;
+        Some(Kind::Mapping(vec![(forms.part(value, None, "kind"), value)]))
     });
     forms.add_omitted_keys();
     Unfolded { errors: forms.errors, corrected: forms.corrected.into_values().collect() }

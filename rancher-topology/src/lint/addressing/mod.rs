@@ -14,6 +14,7 @@ mod stated_subnets;
 mod subnet_outside_network;
 mod subnet_overlap;
 mod virtual_address_apart;
+mod wireguard_mesh;
 
 use ipnet::Ipv4Net;
 
@@ -28,6 +29,7 @@ pub const FAMILY: Family = Family {
         &subnet_overlap::LINT,
         &address_outside_subnet::LINT,
         &virtual_address_apart::LINT,
+        &wireguard_mesh::LINT,
         &duplicate_address::LINT,
         &node_count::LINT,
         &container_network_collision::LINT,

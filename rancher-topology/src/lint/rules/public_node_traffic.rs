@@ -35,7 +35,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Error,
     summary: "A connection between two nodes uses public addresses.",
     reason: "Nothing encrypts the traffic between nodes. Over public addresses, other people's routers can read and change \
-        it, and the firewall can trust only the source address. Most providers offer a private network, and WireGuard \
+        it, and the firewall can trust only the source address. Most providers offer a private network, and `mesh: wireguard` \
         makes one between providers. If a server uses TLS, allow this finding in that service and in its clients. Until then, `traffic-to` publishes no port and adds no name.",
     source: "CWE-319, Cleartext Transmission of Sensitive Information.",
     bad: with_hosts!("      one: 203.0.113.17\n      two: 198.51.100.42\n"),
@@ -85,8 +85,8 @@ pub(super) fn public_flows<'c>(cx: &'c Context<'_>) -> Vec<(&'c Flow, [NodeId; 2
 }
 
 /// The advice that takes all connections between nodes off the internet.
-pub(super) const PRIVATE_ADDRESSES: &str = "write each node's private address in `address`, and the public one in `public`. \
-    Without a private network, connect the nodes with WireGuard, and write their addresses in the tunnel";
+pub(super) const PRIVATE_ADDRESSES: &str = "write `mesh: wireguard` at the top level, which encrypts all traffic between the nodes. \
+    With a private network, write each node's private address in `address` instead, and the public one in `public`";
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let (topology, mut reported) = (cx.topology, BTreeSet::new());

@@ -71,7 +71,7 @@ impl Resolver<'_> {
         let (help, is_used) = ("set `port` of `alerts` to a free port", topology.nodes.len() > 1);
         if *port == 0 {
             self.contradiction(span, "0 is not a port", help);
-        } else if let Some(owner) = owner_of(topology, *port).filter(|_| is_used) {
+        } else if let Some(owner) = owner_of(topology, Protocol::Tcp, *port).filter(|_| is_used) {
             self.contradiction(span, format!("the alerts need port {}, which `{owner}` uses", *port), help);
         }
         is_used.then_some(port)
@@ -83,17 +83,17 @@ fn traffic(word: Name, to: TrafficTarget, port: u16, span: Span) -> Traffic {
     Traffic { word, to, ports, through: None, scope: Scope::EveryNode, span }
 }
 
-/// Returns the name of a program that listens on a TCP port of some node.
-fn owner_of(topology: &Topology, port: u16) -> Option<&str> {
+/// Returns the name of a program that listens on a port of some node.
+pub(super) fn owner_of(topology: &Topology, wanted: Protocol, port: u16) -> Option<&str> {
     let service = topology.services.iter().find(|service| {
         let on_host = service.listen.iter().filter(|_| service.network == ServiceNetwork::Host);
         let published = service.publish.iter().filter(|own| !own.is_on_loopback());
         on_host
             .map(|own| (own.protocol, own.range))
             .chain(published.map(|own| (own.protocol, own.host)))
-            .any(|(protocol, range)| protocol == Protocol::Tcp && range.contains(port))
+            .any(|(protocol, range)| protocol == wanted && range.contains(port))
     });
-    let is_ssh = topology.pools.iter().any(|pool| *pool.ssh_port == port);
+    let is_ssh = wanted == Protocol::Tcp && topology.pools.iter().any(|pool| *pool.ssh_port == port);
     service.map(|own| own.name.as_str()).or(is_ssh.then_some("sshd"))
 }
 

@@ -55,6 +55,7 @@ mod tunnels;
 mod units;
 mod update;
 mod vpc;
+mod wireguard;
 
 use std::collections::BTreeSet;
 
@@ -96,6 +97,7 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
     let expanded =
         kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
     let expanded = backups::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
+    let expanded = wireguard::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let document = expanded.as_ref().unwrap_or(document);
     let mut resolver = Resolver { diagnostics: errors, ..Resolver::new(document, lost) };
     let topology = resolver.topology();
@@ -175,6 +177,7 @@ impl<'d> Resolver<'d> {
             meshes,
             backups: None,
             instances: Vec::new(),
+            wireguard: None,
             acme: None,
             alerts: None,
             kubernetes: None,
@@ -202,6 +205,7 @@ impl<'d> Resolver<'d> {
             products::needs::apply(document, &mut topology);
         }
         topology.alerts = self.alerts(&topology);
+        topology.wireguard = self.wireguard(&topology);
         self.updates(&mut topology);
         self.vpc(&topology);
         self.distinct_domains(&topology);

@@ -8,7 +8,7 @@ use super::hosts::{as_public, ssh_port};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Provider};
 use crate::scalar::Name;
-use crate::topology::{Known, Network, Node, NodeId, Pool, PoolId, Subnet};
+use crate::topology::{Known, Network, Node, NodeId, Pool, PoolId, Subnet, Wireguard};
 
 /// The maximum number of nodes in a topology.
 pub(super) const MOST_NODES: usize = 100_000;
@@ -101,6 +101,7 @@ impl Resolver<'_> {
                 pool: *pool,
                 index,
                 address,
+                machine_address: address,
                 public: Vec::from_iter(as_public(address).filter(|_| network.is_derived())),
                 ssh: None,
                 subnet,
@@ -245,6 +246,9 @@ impl Resolver<'_> {
         }
         let interface_prefixes = if self.is_on_aws() && spec.interfaces.is_none() {
             os.platform().interface_prefixes_on_aws
+        } else if self.document.mesh.is_some() && spec.interfaces.as_ref().is_some_and(|names| !names.is_empty()) {
+            // As a prefix, it lets the firewall load before the interface exists.
+            &[Wireguard::INTERFACE]
         } else {
             &[]
         };
@@ -268,7 +272,7 @@ impl Resolver<'_> {
                     || vec![Name::literal(first)],
                     "this operating system's first interface on AWS; the firewall does not load if the name differs",
                 )
-            } else if !interface_prefixes.is_empty() {
+            } else if self.is_on_aws() && !interface_prefixes.is_empty() {
                 Known::assumed(
                     Vec::new(),
                     "the firewall covers all Ethernet interfaces, because the instance type decides their names",

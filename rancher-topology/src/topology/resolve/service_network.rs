@@ -17,7 +17,7 @@ const PREFIX: u8 = 22;
 pub(super) const PRIVATE: [&str; 3] = ["172.16.0.0/16", "10.0.0.0/8", "100.64.0.0/10"];
 
 /// A peer with a shorter prefix, such as `10.0.0.0/8`, means "any private address" rather than a real network.
-const SHORTEST_PEER: u8 = 13;
+pub(super) const SHORTEST_PEER: u8 = 13;
 
 impl Resolver<'_> {
     /// Returns the configured range, or else a range that the topology does not use.
@@ -54,7 +54,8 @@ impl Document {
         if !self.network.is_derived() {
             return vec![self.network.cidr.clone()];
         }
-        let listed = self.nodes.values().flat_map(|pool| pool.hosts.values()).map(|host| &host.address);
+        let hosts = self.nodes.values().flat_map(|pool| pool.hosts.values());
+        let listed = hosts.map(|host| host.mesh_address.as_ref().unwrap_or(&host.address));
         let moving = self.load_balancers.values().filter_map(|own| own.address.as_ref());
         let mut all: Vec<_> =
             listed.chain(moving).map(|own| Spanned::new(own.value.into(), own.span)).collect();
@@ -73,6 +74,11 @@ impl Document {
     /// Returns all ranges and addresses in use, except the service network.
     pub(super) fn ranges(&self) -> Vec<Ipv4Net> {
         let mut taken: Vec<Ipv4Net> = self.network_ranges().iter().map(|range| range.value).collect();
+        if let Some(mesh) = &self.mesh {
+            taken.push(*mesh.range());
+            let hosts = self.nodes.values().flat_map(|pool| pool.hosts.values());
+            taken.extend(hosts.map(|host| Ipv4Net::from(*host.address)));
+        }
         taken.extend(self.network.subnets.values().map(|subnet| subnet.cidr.value));
         taken.extend(self.overlays.values().map(|overlay| overlay.cidr.value));
         taken.extend(self.bridges.values().filter_map(|bridge| bridge.cidr.as_deref()));

@@ -54,6 +54,7 @@ needed() {
     certificates_are_valid
     lego_is_usable
     files_are_there
+    mesh_range_is_free
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
     if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi

@@ -20,6 +20,10 @@ lacks_packages() {
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
     if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || missing+=(tar); fi
     if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$ALERT_SECRETS" ]; then command -v curl >/dev/null 2>&1 || missing+=(curl ca-certificates); fi
+    if wants_mesh; then
+        command -v wg >/dev/null 2>&1 || missing+=(wireguard-tools)
+        if lacks_wireguard; then missing+=(wireguard-go); fi
+    fi
     if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then

@@ -32,7 +32,7 @@ pub(super) fn check(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
     let mut checks = Vec::new();
     for node in topology.node_ids() {
         let name = &topology[node].name;
-        let Some(container) = trial.node_container(topology[node].address)? else { continue };
+        let Some(container) = trial.node_container(topology[node].machine_address)? else { continue };
         let check = |kind, finding| Check { kind, subject: name.to_string(), finding };
         progress(&format!("switching off {name}"));
         trial.switch_off(&container)?;

@@ -9,12 +9,13 @@ use rancher_topology::rollout::planning::Outline;
 use rancher_topology::rollout::{self, Reason};
 use rancher_topology::topology::{BackupMethod, ServiceId};
 
+use super::mesh::MeshChange;
 use crate::answers::failure::words::listed;
 use crate::answers::{data, interruptions};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Consent, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::report::Plan;
-use crate::deploy::step::{StepEffect, stops_any};
+use crate::deploy::step::{StepEffect, mesh, stops_any};
 
 /// Adds what the steps interrupt or endanger, from each topology that a node runs.
 pub(in crate::deploy::plan) fn check(input: PlanInput<'_>, schedule: &mut Schedule) {
@@ -29,6 +30,7 @@ pub(in crate::deploy::plan) fn check(input: PlanInput<'_>, schedule: &mut Schedu
             // The interruptions come first, because one of their texts depends on the obstacles so far.
             transition.add_interruptions(plan);
             transition.check_addresses(plan);
+            transition.check_mesh(plan);
             transition.check_clusters(plan);
             transition.check_cache_passwords(plan);
             transition.check_databases(plan);
@@ -86,6 +88,7 @@ struct Transition<'a> {
     input: PlanInput<'a>,
     old: &'a Topology,
     outline: rollout::Plan,
+    mesh: MeshChange<'a>,
     /// The number of the step behind each position of the outline.
     step_numbers: Vec<usize>,
     /// The number of the last step that changes a node, or 0.
@@ -117,6 +120,7 @@ impl<'a> Transition<'a> {
             input,
             old,
             outline: outline.check(opens_firewalls),
+            mesh: MeshChange::between(old, input.topology),
             step_numbers,
             last_change: schedule.last_change(),
             moves_data: !schedule.moves().is_empty(),
@@ -172,7 +176,7 @@ impl<'a> Transition<'a> {
         let PlanInput { topology: new, survey, .. } = self.input;
         let mut names = Vec::new();
         for (new_node, old_node) in rollout::earlier_nodes(self.old, new) {
-            if new[new_node].address != self.old[old_node].address {
+            if new[new_node].machine_address != self.old[old_node].machine_address {
                 names.push(new[new_node].name.as_str());
             }
         }
@@ -186,6 +190,25 @@ impl<'a> Transition<'a> {
             "Clients and firewalls have the old one until their own step"
         };
         plan.add_unchecked(format!("the address of {} changes. {consequence}", listed(&names)));
+    }
+
+    fn check_mesh(&self, plan: &mut Plan) {
+        // A new tunnel disturbs nothing before the first installation, unlike the change of a running one.
+        let first_change = match plan.tasks.iter().find(|task| task.action == mesh::ACTION) {
+            Some(task) if self.old.wireguard.is_some() => task.step.min(self.step_at(0)),
+            _ => self.step_at(0),
+        };
+        for client in self.mesh.cut_clients() {
+            let reason = "its connections to other nodes can fail until both ends have the change of the mesh";
+            plan.interrupt(&client, Some(format!("{first_change} to {}", self.last_change)), reason.to_owned());
+        }
+        for name in self.mesh.broken_quorums() {
+            let reason = format!(
+                "The change of the mesh gives the voters of {name} other addresses than they have stored, so it can lose its quorum permanently.\n\
+                 Make a backup, and restore it with this file on empty servers. Or stop its clients, and change the addresses with its own tools."
+            );
+            self.refuse_interruption(name, Obstacle::new(Refusal::Voters, reason), plan);
+        }
     }
 
     fn check_clusters(&self, plan: &mut Plan) {
@@ -204,6 +227,9 @@ impl<'a> Transition<'a> {
         }
         for service in &self.outline.losing_voters {
             let name = new[*service].name.as_str();
+            if self.mesh.broken_quorums().contains(&name) {
+                continue;
+            }
             let reason = format!(
                 "{name} would lose several voters at once, and can lose its quorum permanently.\n\
                  Change one member per deployment."

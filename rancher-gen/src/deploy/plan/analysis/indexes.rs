@@ -79,7 +79,7 @@ fn index_of_data(input: PlanInput<'_>, machine: &Machine, paths: &[&str]) -> Opt
         return None;
     }
     let address = machine.former_address().unwrap_or(machine.host.address);
-    Some(installed.nodes.iter().find(|node| node.address == address)?.index)
+    Some(installed.nodes.iter().find(|node| node.machine_address == address)?.index)
 }
 
 fn describe_changes(topology: &Topology, members: &[&Member]) -> Option<String> {
@@ -151,15 +151,19 @@ fn pinned_indexes(topology: &Topology, pool: PoolId, members: &[&Member]) -> Opt
 
 /// Returns the entry of a node under `hosts`.
 fn host_line(topology: &Topology, node: &Node, index: usize) -> String {
-    let mut keys = vec![format!("address: {}", node.address)];
+    let mut keys = vec![format!("address: {}", node.machine_address)];
     let public: Vec<String> = node
         .other_addresses()
+        .filter(|address| *address != node.machine_address)
         .map(|address| if address.is_ipv6() { format!("\"{address}\"") } else { address.to_string() })
         .collect();
     match &public[..] {
         [] => {}
         [address] => keys.push(format!("public: {address}")),
         _ => keys.push(format!("public: [{}]", public.join(", "))),
+    }
+    if topology.wireguard.is_some() {
+        keys.push(format!("mesh-address: {}", node.address));
     }
     if let Some(ssh) = &node.ssh {
         keys.push(format!("ssh: \"{ssh}\""));

@@ -22,3 +22,4 @@ pub(super) mod sites;
 pub(super) mod stand_ins;
 pub(super) mod turns;
 mod versions;
+mod mesh;

@@ -97,7 +97,7 @@ fn of_machine(survey: &Survey, machine: &Machine) -> Vec<String> {
 /// Names the secrets of a machine that leaves while it is off.
 fn secrets_left_on(survey: &Survey, machine: &Machine) -> Option<String> {
     let (old, node) = survey.earlier.iter().find_map(|old| {
-        Some((old, old.node_ids().find(|node| old[*node].address == machine.host.address)?))
+        Some((old, old.node_ids().find(|node| old[*node].machine_address == machine.host.address)?))
     })?;
     let secrets = compose::secrets(old, node);
     if secrets.is_empty() {

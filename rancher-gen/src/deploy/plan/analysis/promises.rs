@@ -114,7 +114,7 @@ fn is_allowed(policy: &HostPolicy, peer: &TunnelPeer) -> bool {
 fn leads_to_other_node(topology: &Topology, node: NodeId, peer: &TunnelPeer) -> bool {
     let ranges: Vec<IpNet> = peer.allowed.split(',').filter_map(|range| range.parse().ok()).collect();
     let mut addresses =
-        topology.node_ids().filter(|id| *id != node).map(|id| IpAddr::V4(topology[id].address));
+        topology.node_ids().filter(|id| *id != node).map(|id| IpAddr::V4(topology[id].machine_address));
     addresses.any(|address| ranges.iter().any(|range| range.contains(&address)))
 }
 

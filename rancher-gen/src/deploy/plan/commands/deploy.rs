@@ -2,7 +2,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, mesh, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -20,6 +20,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     // Old and new containers run side by side from here on, and each needs its own connections.
     firewalls::open(&rollout, schedule);
 
+    // The firewalls allow the tunnel now, and no service or job of a new node has started.
+    mesh::connect(input, schedule);
+
     // A snapshot has to precede an upgrade, and an empty machine cannot join while Kubernetes knows its predecessor.
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
@@ -31,6 +34,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     // A former node serves until its successors do.
     removals::uninstall_former_nodes(&mut rollout, schedule);
+    mesh::disconnect(input, schedule);
 
     // No old container is left that a new visitor could meet.
     sites::open(input, &gated_proxies, schedule);

@@ -5,7 +5,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, removals, restore,
+    certificates, firewalls, images, installations, kubernetes, mesh, removals, restore,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -16,6 +16,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
     firewalls::open(&rollout, schedule);
+    mesh::connect(input, schedule);
 
     // A server that ran on would keep the newer state, and form a second cluster with it.
     kubernetes::stop_servers_for_restore(&rollout, schedule);
@@ -26,6 +27,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     installations::install_nodes_and_run_jobs(&mut rollout, schedule);
     installations::restart_for_new_files(&rollout, schedule);
     removals::uninstall_former_nodes(&mut rollout, schedule);
+    mesh::disconnect(input, schedule);
 
     // These restarts need all servers.
     kubernetes::restart_agents_after_restore(&rollout, schedule);

@@ -4,7 +4,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, removals, restore, sites,
+    certificates, firewalls, images, installations, kubernetes, mesh, removals, restore, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -18,6 +18,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
+    mesh::connect(input, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
     // The data is in place before any installation could start a service on an empty folder.
@@ -27,6 +28,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     installations::install_nodes_and_run_jobs(&mut rollout, schedule);
     installations::restart_for_new_files(&rollout, schedule);
     removals::uninstall_former_nodes(&mut rollout, schedule);
+    mesh::disconnect(input, schedule);
     sites::open(input, &gated_proxies, schedule);
 
     kubernetes::apply_charts(&rollout, schedule);

@@ -4,7 +4,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, mesh, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::request::Rollback;
@@ -18,6 +18,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
 
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
+    mesh::connect(input, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
     // No job is due, because the nodes were asked with `--skip-jobs`.
@@ -26,6 +27,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
 
     // These are the nodes that the newer version has added.
     removals::uninstall_former_nodes(&mut rollout, schedule);
+    mesh::disconnect(input, schedule);
     sites::open(input, &gated_proxies, schedule);
 
     kubernetes::apply_charts(&rollout, schedule);

@@ -128,7 +128,7 @@ impl NeededGate<'_> {
     fn is_for(&self, machine: &Machine) -> bool {
         let Some(haproxy) = &self.running[self.gate.balancer].haproxy else { return false };
         haproxy.nodes.iter().any(|node| {
-            let address = self.running[*node].address;
+            let address = self.running[*node].machine_address;
             address == machine.host.address || Some(address) == machine.former_address()
         })
     }

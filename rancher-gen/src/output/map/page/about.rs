@@ -55,6 +55,10 @@ impl Page<'_> {
         if !network.is_derived() {
             blocks.push(facts([("Network", format!("{}, {}", network.name, network.cidr).into())]));
         }
+        if let Some(mesh) = &self.analysis.topology.wireguard {
+            let text = format!("WireGuard encrypts all traffic between the nodes: {} on {}/udp", *mesh.cidr, *mesh.port);
+            blocks.push(facts([("Mesh", text.into())]));
+        }
         Panel::new(self.analysis.topology.name.to_string(), blocks)
     }
 

@@ -196,5 +196,5 @@ impl<'a> KubernetesCluster<'a> {
 }
 
 fn is_at(registration: &Registered, host: &Host) -> bool {
-    registration.address == host.address.to_string()
+    registration.address == host.node_address().to_string()
 }

@@ -1,0 +1,32 @@
+//! Entries that do not work with `mesh`.
+
+use crate::diagnostic::Severity;
+use crate::lint::{Found, Lint};
+
+macro_rules! with_mesh {
+    ($mesh:literal) => {
+        concat!(
+            $mesh,
+            "\
+network: {service-network: 172.16.0.0/22}
+security-groups: {}
+nodes:
+  node: {os: debian-13, engine: docker-29, hosts: {one: 203.0.113.17, two: 198.51.100.42}}
+"
+        )
+    };
+}
+
+pub(super) const LINT: Lint = Lint {
+    id: "wireguard-mesh",
+    severity: Severity::Error,
+    summary: "An entry does not work with `mesh`, or the mesh's range or port is taken.",
+    reason: "The mesh is the network of the nodes. It needs their `hosts`, a private range and a UDP port for itself. \
+             WireGuard ties each address to one key, so no virtual address can move between nodes. A bastion would make \
+             ssh depend on the tunnel.",
+    source: "wg(8), `AllowedIPs`.",
+    bad: with_mesh!("mesh: {kind: wireguard, cidr: 172.17.0.0/16}\n"),
+    good: with_mesh!("mesh: wireguard\n"),
+    instead_of: &[],
+    found: Found::Refused,
+};

@@ -1,0 +1,84 @@
+//! `mesh: wireguard` in the model and in the answers.
+
+use rancher_topology::load;
+use rancher_topology::validate::validate;
+
+use crate::support::cli::{assert_says, rancher_gen};
+
+const SITE: &str = "name: shop
+mesh: wireguard
+nodes:
+  all: {os: debian-13, engine: docker-29, hosts: {s1: 203.0.113.17, s2: 198.51.100.42}}
+endpoints:
+  admins: {addresses: 192.0.2.0/24, traffic-to: 'all:22'}
+services:
+  web: {image: 'shop:1.0.0', placement: s1, domain: shop.example.com, listen: 3000, health: /up, traffic-to: cache}
+  cache: {image: 'cache:1.0.0', placement: s2, listen: 6000}
+";
+
+fn edited(old: &str, new: &str) -> String {
+    assert!(SITE.contains(old), "{old}");
+    SITE.replace(old, new)
+}
+
+/// Running clusters have these addresses, so the expected ones must never change.
+#[test]
+fn an_address_in_the_tunnel_follows_from_the_written_one_alone() {
+    for (old, new, expected) in [
+        ("s2", "s2", "10.213.241.130 203.0.113.17:51820 203.0.113.17"),
+        ("{s1:", "{s0: 203.0.113.5, s1:", "10.213.241.130 203.0.113.17:51820 203.0.113.17"),
+        ("203.0.113.17", "{address: 203.0.113.17, mesh-address: 10.213.0.7}", "10.213.0.7 203.0.113.17:51820 203.0.113.17"),
+        ("203.0.113.17", "{address: 10.0.0.2, public: 203.0.113.17}", "10.213.164.147 203.0.113.17:51820 203.0.113.17"),
+        ("203.0.113.17", "10.0.0.2", "10.213.164.147 10.0.0.2:51820 10.0.0.2"),
+    ] {
+        let topology = load(&edited(old, new)).unwrap();
+        let node = topology.node_named("s1").unwrap();
+        let endpoint = topology.wireguard.as_ref().unwrap().endpoint(node);
+        assert_eq!(format!("{} {endpoint} {}", topology[node].address, topology.ssh_destination(node)), expected);
+    }
+}
+
+#[test]
+fn each_mistake_gives_one_error() {
+    let virtual_address = "load-balancers: {sites: {placement: all, address: 203.0.113.99}}\nservices:";
+    for (old, new, expected) in [
+        ("wireguard", "{kind: wireguard, cidr: 11.0.0.0/16}", "11.0.0.0/16 is not a private range"),
+        ("wireguard", "{kind: wireguard, cidr: 10.1.0.0/32}", "of at least 256 addresses"),
+        ("wireguard", "{kind: wireguard, cidr: 10.1.0.1/16}", "has host bits set"),
+        ("wireguard", "{kind: wireguard, cidr: 172.17.0.0/20}", "overlaps a container network of `all`"),
+        ("192.0.2.0/24", "10.213.9.0/24", "overlaps the endpoint `admins`"),
+        ("198.51.100.42", "10.213.9.9", "overlaps the address of `s2`"),
+        ("198.51.100.42", "{address: 198.51.100.42, mesh-address: 10.213.241.130}", "both have 10.213.241.130 in the mesh"),
+        ("198.51.100.42", "{address: 198.51.100.42, mesh-address: 10.0.0.1}", "not a host address of the mesh"),
+        ("listen: 6000", "publish: ['6000:6000', '51820:51820/udp']", "needs port 51820/udp, which `cache` uses"),
+        ("admins", "wireguard", "`mesh` creates the endpoint `wireguard`"),
+        ("services:", virtual_address, "a virtual address does not work"),
+        ("os:", "bastion: true, os:", "a bastion does not work"),
+        ("nodes:", "nodes:\n  more: {os: debian-13, engine: none, first-address: 203.0.113.50}", "needs the `hosts` of `more`"),
+    ] {
+        let report = validate(&edited(old, new));
+        let messages: Vec<&str> = report.findings.iter().map(|finding| finding.message.as_str()).collect();
+        assert!(report.topology.is_none() && messages.len() == 1, "{new}: {messages:?}");
+        assert_says(messages[0], expected);
+    }
+}
+
+#[test]
+fn the_answers_know_the_tunnel() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("plain.yaml"), edited("mesh: wireguard\n", "")).unwrap();
+    std::fs::write(folder.path().join("mesh.yaml"), SITE).unwrap();
+    for (words, code, expected) in [
+        ("validate plain.yaml", 1, "write `mesh: wireguard`"),
+        ("reach mesh.yaml web cache", 0, "WireGuard encrypts it: 203.0.113.17 -> 198.51.100.42:51820/udp"),
+        ("reach mesh.yaml web 198.51.100.42 --port 6000/tcp", 1, "no:"),
+        ("reach mesh.yaml internet s2 --port 51820/udp", 1, "no:"),
+        ("matrix mesh.yaml", 0, "51820/udp"),
+        ("show mesh.yaml", 0, "10.213.0.0/16"),
+    ] {
+        let ran = rancher_gen(folder.path(), &words.split(' ').collect::<Vec<_>>());
+        let printed = ran.out + &ran.err;
+        assert_eq!(ran.code, Some(code), "{words}\n{printed}");
+        assert_says(&printed, expected);
+    }
+}
