@@ -4,6 +4,7 @@ use rancher_topology::load;
 use rancher_topology::validate::validate;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::examples::{file, rendered};
 
 const SITE: &str = "name: shop
 mesh: wireguard
@@ -80,5 +81,25 @@ fn the_answers_know_the_tunnel() {
         let printed = ran.out + &ran.err;
         assert_eq!(ran.code, Some(code), "{words}\n{printed}");
         assert_says(&printed, expected);
+    }
+}
+
+#[test]
+fn the_pods_of_kubernetes_use_the_tunnel() {
+    let rke2 = include_str!("../data/kubernetes/mesh.yaml");
+    let k3s = rke2.replace("rke2r1", "k3s1").replace("rke2", "k3s");
+    for (text, path, setting) in [
+        (rke2, "rke2-server/files/var/lib/rancher/rke2/server/manifests/rancher-gen-canal.yaml", "iface: rgen-mesh"),
+        (&k3s, "k3s-server/files/etc/rancher/k3s/config.yaml", "flannel-iface: \"rgen-mesh\""),
+    ] {
+        assert_says(file(&rendered(text).tree, &format!("nodes/s1/processes/{path}")), setting);
+    }
+    for (text, expected) in [
+        (format!("{rke2}  cni: calico"), "`cni: calico` does not work with `mesh`"),
+        (format!("{k3s}  server-config: {{flannel-iface: eth0}}"), "`mesh` sets `flannel-iface`"),
+        (rke2.replace("k8s.example.com", "203.0.113.99"), "a virtual address does not work with `mesh`"),
+        (rke2.replace("k8s.example.com", "203.0.113.999"), "`203.0.113.999` is neither an IP address nor a load balancer"),
+    ] {
+        assert!(validate(&text).findings.iter().any(|finding| finding.message == expected), "{expected}");
     }
 }

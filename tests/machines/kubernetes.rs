@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use crate::mesh;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System, on_machines};
 use crate::support::examples::top;
@@ -186,4 +187,40 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     lab.operate("remove", "server-3 --yes");
     lab.assert_nodes(&all[..3], "v1.34.3");
     lab.0.run("server-3", "! pgrep -x 'etcd|kube-apiserver|busybox'");
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn rented_servers_form_a_cluster_over_the_mesh_under_a_dns_name() {
+    let topology = include_str!("../data/kubernetes/mesh.yaml");
+    let mut lab = Lab(Cluster::with_system(System::Debian12WithoutDocker, &mesh::PEOPLE, &mesh::SERVERS));
+    for (name, _) in mesh::SERVERS {
+        mesh::prepare(&lab.0, name);
+        lab.prepare(name);
+    }
+    fs::write(lab.0.desk().join("tokens"), "KUBERNETES_TOKEN=first\nKUBERNETES_AGENT_TOKEN=second\n").unwrap();
+    lab.0.deploy(topology, "--secrets tokens");
+    lab.operate("kubeconfig", "--out kubeconfig");
+    let kubeconfig = fs::read_to_string(lab.0.desk().join("kubeconfig")).unwrap();
+    assert_says(&kubeconfig, "https://k8s.example.com:6443");
+    // The lab has no DNS, so kubectl gets one of the name's addresses.
+    let server = "https://203.0.113.12:6443\n    tls-server-name: k8s.example.com";
+    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.replace("https://k8s.example.com:6443", server)).unwrap();
+    assert!(!reaches(&lab.0.stranger, "203.0.113.12/6443"));
+
+    // The founder's successor has to choose another server.
+    lab.0.replace("s1", mesh::SERVERS[0].1);
+    mesh::prepare(&lab.0, "s1");
+    lab.prepare("s1");
+    lab.0.deploy(topology, "--secrets tokens");
+    assert_eq!(lab.kubectl("get nodes --no-headers").matches(" Ready ").count(), 3);
+
+    lab.kubectl(&format!("apply -f {}", top().join("tests/data/kubernetes/web.yaml").display()));
+    lab.kubectl("rollout status daemonset/web");
+    let pod = |node: &str, field: &str| {
+        lab.kubectl(&format!("get pods -l app=web --field-selector spec.nodeName={node} -o jsonpath={{.items[0]{field}}}"))
+    };
+    let request = format!("exec {} -- /busybox wget -qO- http://{}:8000", pod("s1", ".metadata.name"), pod("s3", ".status.podIP"));
+    assert_eq!(mesh::capture(&lab.0, || assert_eq!(lab.kubectl(&request), "s3")), ["wireguard"]);
+    eventually("the ingress", || reaches(&lab.0.stranger, "203.0.113.12/80"));
 }

@@ -12,9 +12,9 @@ pub(super) fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Sho
     own.maybe("title", balancer.title.as_ref().map(text));
     own.list("renamed-from", balancer.renamed_from.iter().map(text));
     if let Some(direct) = balancer.haproxy.as_ref().filter(|own| own.is_direct) {
-        own.add("kind", text("keepalived"));
+        own.add("kind", text(if direct.virtual_address().is_some() { "keepalived" } else { "dns" }));
         own.add("placement", places(topology, &direct.nodes));
-        own.add("address", text(&direct.address));
+        own.maybe("address", direct.virtual_address().as_ref().map(text));
         own.list("ports", balancer.listeners.iter().map(|listener| text(&listener.listen)));
         return own.done();
     }

@@ -21,10 +21,10 @@ pub struct Kubernetes {
     pub version: Spanned<KubernetesVersion>,
     /// The pools of the servers: `server`. The other pools with this engine have agents.
     pub servers: OneOrMany<Spanned<Name>>,
-    /// The fixed address for the API and for joining nodes: `10.0.1.100`. It is a free IP address in the subnet of the servers, or an entry
-    /// of `load-balancers`.
+    /// The fixed address for the API and for joining nodes: `10.0.1.100`. It is a free IP address in the subnet of the servers, an entry
+    /// of `load-balancers`, or outside AWS a DNS name with the addresses of all servers: `k8s.example.com`.
     pub address: Spanned<Name>,
-    /// The address for the ports 80 and 443, in the same form. Default: the value of `address`.
+    /// The address for the ports 80 and 443: a second IP address or load balancer. Default: the value of `address`.
     #[serde(default)]
     pub ingress: Option<Spanned<Name>>,
     /// More host names or IP addresses for the certificate of the API.

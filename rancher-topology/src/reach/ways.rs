@@ -87,6 +87,9 @@ impl Reach<'_> {
         let ReachEndpoint::End(ConnectionEndpoint::Instance(instance)) = server else { return None };
         let topology = self.topology;
         let service = topology[*instance].service;
+        if topology.is_of_kubernetes(service) {
+            return None;
+        }
         let (id, _) = topology.haproxies().find(|(_, own)| own.services.contains(&service))?;
         Some(Refusal {
             cause: Cause::NothingListens,

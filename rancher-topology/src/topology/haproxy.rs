@@ -21,7 +21,8 @@ pub struct Haproxy {
     pub services: [ServiceId; 2],
     /// True if the nodes are also the targets, and serve the address themselves, as the servers of Kubernetes can.
     ///
-    /// Then `haproxy` does not run, both `services` are `keepalived`, and one node is enough.
+    /// Then `haproxy` does not run, both `services` are `keepalived`, and one node is enough. If the address is a DNS name, no
+    /// process is added, and both are the service that answers.
     pub is_direct: bool,
     /// The clients whose forwarded headers are believed.
     pub trusted_proxies: Vec<ipnet::IpNet>,

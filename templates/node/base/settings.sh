@@ -18,7 +18,7 @@ BUILT='' ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=() KERNEL_MODULES='' SEL
 MACHINE_ADDRESS=''
 # From kubernetes.conf. KUBERNETES is the name of its host process.
 KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
-K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_FIXED=() K8S_CHECKSUMS=()
+K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_ENTRANCES='' K8S_FIXED=() K8S_CHECKSUMS=()
 # By the path of a configuration file: its own mode and owner.
 declare -A MODES_OF=() OWNERS_OF=()
 

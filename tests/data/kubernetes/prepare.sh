@@ -12,7 +12,7 @@ done
 ln -sf /dev/null /dev/kmsg
 mount --make-rshared /
 # No machine has the address of this router.
-ip route replace default via 10.60.0.1
+[ -n "$(ip route show default)" ] || ip route add default via 10.60.0.1
 # A boot repeats only the steps above.
 [ "$#" != 0 ] || exit 0
 ln -s /var/lib/docker/kubernetes /opt/kubernetes

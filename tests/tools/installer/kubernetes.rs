@@ -235,3 +235,16 @@ fn a_failed_release_gets_one_new_attempt() {
         ],
     );
 }
+
+#[test]
+fn with_a_dns_name_a_node_joins_at_a_server_that_answers() {
+    check(
+        r#"K8S_ENTRANCES='a b c'; accepts_connections() { [[ $UP == *$1* ]]; }; show() { cat "$K8S_JOIN_FILE"; }"#,
+        &[
+            ("UP=bc set_join; show", "server: https://b:6443"),
+            ("UP='' set_join; show", "server: https://a:6443"),
+            ("UP=c set_join; UP=abc set_join; UP='' set_join; show", "server: https://c:6443"),
+            ("UP=c set_join; K8S_ENTRANCES='a b' UP=bc set_join; show", "server: https://b:6443"),
+        ],
+    );
+}

@@ -115,6 +115,10 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
     let topology = cx.topology;
     let (mut routers, mut proxies, mut nodes) = (Vec::new(), Vec::new(), &[][..]);
     for (id, own) in topology.haproxies().filter(|(_, own)| own.nodes.contains(&node)) {
+        // The DNS name of Kubernetes needs neither program.
+        if own.is_direct && own.virtual_address().is_none() {
+            continue;
+        }
         let balancer = &topology[id];
         // Load balancers that share a node share all their nodes.
         nodes = &own.nodes;
@@ -132,7 +136,7 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
             proxies.push(listeners::proxy(topology, balancer, own, listener)?);
         }
     }
-    let is_direct = topology.haproxies().any(|(_, own)| own.is_direct && own.nodes.contains(&node));
+    let is_direct = topology.virtual_balancers().any(|(_, own)| own.is_direct && own.nodes.contains(&node));
     let peers = nodes.iter().filter(|peer| **peer != node);
     Ok(Node {
         name: topology[node].name.to_string(),

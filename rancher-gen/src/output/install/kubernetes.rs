@@ -8,7 +8,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use rancher_topology::document::{Cni, IngressController};
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{InstanceId, Kubernetes, NodeId, Process, Topology};
+use rancher_topology::topology::{InstanceId, Kubernetes, NodeId, Process, Topology, Wireguard};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -20,6 +20,8 @@ use crate::template::{Piece, Raw};
 pub(super) const PATIENCE: u64 = 600;
 
 const ADMISSION: &str = "/etc/rancher/rke2/rancher-gen-admission.yaml";
+
+const CANAL: &str = "/var/lib/rancher/rke2/server/manifests/rancher-gen-canal.yaml";
 
 const UNMANAGED: &str = "/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf";
 
@@ -34,6 +36,8 @@ struct View<'t> {
     api: String,
     /// `None` on a server with a datastore, which needs no other server.
     join: Option<String>,
+    /// The servers to choose from, if no address leads to one that is ready.
+    entrances: String,
     has_etcd: bool,
     peers: String,
     fixed: Vec<String>,
@@ -79,10 +83,12 @@ pub(super) fn render(
         "kubernetes/kubernetes.conf.j2",
         &view,
     )?;
+    let configures_canal = topology.wireguard.is_some() && *cluster.cni == Cni::Canal && cluster.is_server(node);
     let files = [
         (format!("/etc/rancher/{}/config.yaml", view.program), "kubernetes/config.yaml.j2", true),
         (format!("/etc/systemd/system/{}", process.unit), "kubernetes/unit.service.j2", true),
         (ADMISSION.to_owned(), "kubernetes/admission.yaml.j2", cluster.cis && cluster.is_server(node)),
+        (CANAL.to_owned(), "kubernetes/canal.yaml.j2", configures_canal),
     ];
     let mut all = Vec::new();
     for (path, template, _) in files.into_iter().filter(|(.., is_needed)| *is_needed) {
@@ -140,6 +146,7 @@ fn view<'t>(
         cni: cluster.cni.as_str(),
         api: cluster.api_url(),
         join: (!is_server || !cluster.has_datastore).then(|| cluster.join_url()),
+        entrances: entrances(topology, cluster, node).join(" "),
         has_etcd: is_server && !cluster.has_datastore,
         peers: peers.collect::<Vec<_>>().join(" "),
         fixed,
@@ -149,6 +156,13 @@ fn view<'t>(
         checksums: cluster.checksums.iter().map(|(name, sum)| format!("{sum} {name}")).collect(),
         config: config.collect::<Result<_, RenderError>>()?,
     })
+}
+
+/// A DNS name also leads to servers that are dead or still empty, and to addresses outside a mesh. So nodes do not join there.
+fn entrances(topology: &Topology, cluster: &Kubernetes, node: NodeId) -> Vec<String> {
+    let servers = topology[cluster.address].listening_nodes();
+    let others = servers.iter().filter(|server| **server != node || servers.len() == 1);
+    others.map(|server| topology[*server].address.to_string()).collect()
 }
 
 /// Returns the keys of `config.yaml`. None of them lists members, so a new node restarts no other.
@@ -162,6 +176,9 @@ fn config<'t>(
     let mut keys =
         IndexMap::from([("node-name", json!(topology[node].name.as_str())), ("node-ip", json!([address]))]);
     keys.extend(cluster.cis.then(|| ("profile", json!("cis"))));
+    if topology.wireguard.is_some() && cluster.distribution == Distribution::K3s {
+        keys.insert("flannel-iface", json!(Wireguard::INTERFACE));
+    }
     let written = if cluster.is_server(node) {
         keys.insert("advertise-address", json!(address));
         keys.extend(server_keys(topology, cluster, servers));

@@ -47,6 +47,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     if !flows.any(|flow| flow.client == FlowEndpoint::Internet && flow.ports.range.contains(80)) {
         let help = if crate::provider::aws::provides(cx.document) {
             "name a public load balancer in `ingress`"
+        } else if !cx.topology[cluster.address].listening_nodes().is_empty() {
+            "add the endpoint `public: {addresses: internet, traffic-to: rancher}`"
         } else {
             "give `ingress` its own address, forward the ports 80 and 443 to it, and add the endpoint \
              `public: {addresses: internet, traffic-to: rancher}`"

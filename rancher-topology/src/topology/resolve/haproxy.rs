@@ -21,7 +21,7 @@ impl Resolver<'_> {
     pub(super) fn haproxies(&mut self, topology: &mut Topology) {
         for (id, spec) in topology.load_balancer_ids().zip(self.document.load_balancers.values()) {
             let Some(nodes) = self.haproxy_keys(topology, id, spec) else { continue };
-            let is_direct = super::kubernetes::is_virtual_address(self.document, &topology[id].name);
+            let is_direct = super::kubernetes::is_direct_address(self.document, &topology[id].name);
             let address = first(&spec.address).unwrap_or(topology[id].span);
             let place = first(&spec.placement).filter(|_| !is_direct).unwrap_or(address);
             self.haproxy_system(topology, &nodes, place);
@@ -29,9 +29,13 @@ impl Resolver<'_> {
                 self.failover_nodes(topology, &nodes, place, is_direct);
                 self.virtual_address(topology, address, &nodes);
             }
+            let services = match super::kubernetes::service_behind_name(self.document, &topology[id].name) {
+                Some(service) if spec.address.is_none() => [service; 2],
+                _ => add_processes(topology, id, &nodes, is_direct, spec.address.is_some()),
+            };
             let own = Haproxy {
                 address: spec.address.as_deref().copied().unwrap_or(Ipv4Addr::UNSPECIFIED),
-                services: add_processes(topology, id, &nodes, is_direct, spec.address.is_some()),
+                services,
                 nodes,
                 is_direct,
                 trusted_proxies: spec.trusted_proxies.iter().map(|own| own.0).collect(),

@@ -10,6 +10,8 @@ suits_the_pod_network() {
     if ufw_blocks && refuses ufw; then
         die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\` just before you try again: the node is open until the rendered firewall is loaded. If ufw allows the pod network, add --accept ufw"
     fi
+    # The rendered settings name the interface of the mesh.
+    if wants_mesh; then return; fi
     read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
     if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
         say "  note: the pod network follows the default route through ${BASH_REMATCH[1]}, but the node's address is on $own. Name $own in \`flannel-iface\` for K3s, or in a HelmChartConfig for RKE2"

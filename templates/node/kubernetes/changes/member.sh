@@ -74,11 +74,25 @@ kubernetes_can_start() {
     fi
 }
 
+# Prints the URL at which this node joins. Among K8S_ENTRANCES, it prefers a server whose API answers.
+# The present one comes first, because an agent remembers all servers only for as long as its URL stays.
+join_url() {
+    local server servers='' port=${K8S_JOIN##*:}
+    if [ -z "$K8S_ENTRANCES" ]; then echo "$K8S_JOIN" && return; fi
+    for server in $K8S_ENTRANCES; do
+        if file_has_line "$K8S_JOIN_FILE" "server: https://$server:$port"; then servers="$server $servers"; else servers+="$server "; fi
+    done
+    for server in $servers; do
+        if accepts_connections "$server" 6443; then echo "https://$server:$port" && return; fi
+    done
+    echo "https://${servers%% *}:$port"
+}
+
 # Every server has an address to join, except while it founds or restores the cluster.
 set_join() { # [alone]
     if [ -z "$K8S_JOIN" ]; then return; fi
     if [ -z "${1-}" ]; then
-        put_setting "$K8S_JOIN_FILE" "server: $K8S_JOIN"
+        put_setting "$K8S_JOIN_FILE" "server: $(join_url)"
     elif [ "$K8S_PROGRAM" = k3s ]; then
         put_setting "$K8S_JOIN_FILE" 'cluster-init: true'
     else

@@ -63,6 +63,7 @@ impl Resolver<'_> {
         }
         self.check_versions(spec);
         self.check_combinations(spec);
+        self.check_pod_network_in_mesh(spec);
         self.check_datastore(spec);
         self.check_networks(spec, topology);
         self.check_texts(spec);
@@ -96,6 +97,28 @@ impl Resolver<'_> {
                     newer.unwrap_or_default()
                 )),
             );
+        }
+    }
+
+    /// A plug-in that follows the default route would send the packets of pods past the tunnel.
+    fn check_pod_network_in_mesh(&mut self, spec: &Kubernetes) {
+        if self.document.mesh.is_none() {
+            return;
+        }
+        if let Some(cni) = &spec.cni
+            && spec.distribution() == Distribution::Rke2
+            && cni.value != Cni::Canal
+        {
+            self.error(
+                refused(format!("`cni: {}` does not work with `mesh`", cni.as_str()), cni.span)
+                    .why("only Canal is configured to send the packets of pods through the tunnel")
+                    .help("remove `cni`"),
+            );
+        }
+        for key in spec.server_config.keys().chain(spec.agent_config.keys()) {
+            if key.as_str() == "flannel-iface" {
+                self.error(refused("`mesh` sets `flannel-iface`", key.span).help("remove it here"));
+            }
         }
     }
 

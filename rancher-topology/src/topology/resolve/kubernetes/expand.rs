@@ -12,13 +12,13 @@ use crate::document::{
     Service, Spanned, TrafficTo,
 };
 use crate::scalar::{
-    Connection, Duration, EndpointKind, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber,
+    Connection, DnsName, Duration, EndpointKind, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber,
 };
-use crate::topology;
+use crate::topology::{self, ServiceId};
 
 const API_PORT: u16 = topology::Kubernetes::API_PORT;
 
-/// The names of the load balancers for an IP address in `address` and in `ingress`.
+/// The names of the load balancers for an IP address or a DNS name in `address` and in `ingress`.
 const VIRTUAL: [&str; 2] = ["kubernetes-address", "ingress-address"];
 
 /// Parses a text of this module, and gives it a location.
@@ -30,17 +30,43 @@ pub(in crate::topology::resolve) fn at<T: FromStr<Err: std::fmt::Debug>>(
     Spanned::new(text.parse().expect("derived values are valid"), span)
 }
 
+/// Returns `address` if it is a DNS name, whose records lead to the servers' own addresses.
+pub(super) fn dns_name(document: &Document, spec: &Kubernetes) -> Option<DnsName> {
+    let (_, last_label) = spec.address.rsplit_once('.')?;
+    // A mistyped IP address must stay an error. On AWS, the addresses of the servers do not last.
+    if !last_label.starts_with(char::is_alphabetic)
+        || document.load_balancers.contains_key(&spec.address)
+        || document.network.provider.as_deref() == Some(&Provider::Aws)
+    {
+        return None;
+    }
+    spec.address.to_ascii_lowercase().parse().ok()
+}
+
 /// Returns the names of the load balancers of `address` and `ingress`.
-pub(super) fn balancers(spec: &Kubernetes) -> [Spanned<Name>; 2] {
+pub(super) fn balancers(document: &Document, spec: &Kubernetes) -> [Spanned<Name>; 2] {
     let ingress = spec.ingress.as_ref().unwrap_or(&spec.address);
-    [&spec.address, ingress].map(|written| match written.parse::<Ipv4Addr>() {
+    let is_named = dns_name(document, spec).is_some();
+    [(0, &spec.address), (1, ingress)].map(|(position, written)| match written.parse::<Ipv4Addr>() {
         Ok(_) => at(VIRTUAL[usize::from(*written != spec.address)], written.span),
+        // With an entry of their own, the ports 80 and 443 can be public while the API is not.
+        Err(_) if is_named && *written == spec.address => at(VIRTUAL[position], written.span),
         Err(_) => written.clone(),
     })
 }
 
-/// Returns whether a load balancer is only an address that moves between the servers.
-pub(in super::super) fn is_virtual_address(document: &Document, name: &Name) -> bool {
+/// Returns the service that answers at a load balancer that is only the DNS name of the servers.
+pub(in super::super) fn service_behind_name(document: &Document, balancer: &Name) -> Option<ServiceId> {
+    let spec = document.kubernetes.as_ref()?;
+    let name = match VIRTUAL.iter().position(|name| *name == balancer.as_str())? {
+        0 => spec.service("server"),
+        _ => spec.ingress_service()?.to_owned(),
+    };
+    document.services.keys().position(|service| service.as_str() == name).map(ServiceId)
+}
+
+/// Returns whether a load balancer is only an address that moves between the servers, or their DNS name.
+pub(in super::super) fn is_direct_address(document: &Document, name: &Name) -> bool {
     document.kubernetes.is_some() && VIRTUAL.contains(&name.as_str())
 }
 
@@ -117,16 +143,15 @@ impl Expansion<'_> {
 
     fn listeners(&mut self) {
         let spec = self.spec;
-        let [address, ingress] = balancers(spec);
+        let [address, ingress] = balancers(&self.document, spec);
         let mut ports = vec![API_PORT, spec.distribution().join_port()];
         ports.dedup();
         let web = if spec.ingress_service().is_some() { &WEB_PORTS[..] } else { &[] };
-        match &spec.ingress {
-            Some(written) if ingress != address => {
-                self.balancer(&spec.address, &address, &ports);
-                self.balancer(written, &ingress, web);
-            }
-            _ => self.balancer(&spec.address, &address, &[&ports, web].concat()),
+        if ingress == address || (web.is_empty() && spec.ingress.is_none()) {
+            self.balancer(&spec.address, &address, &[&ports, web].concat());
+        } else {
+            self.balancer(&spec.address, &address, &ports);
+            self.balancer(spec.ingress.as_ref().unwrap_or(&spec.address), &ingress, web);
         }
     }
 
@@ -150,11 +175,12 @@ impl Expansion<'_> {
         let public = self.public_client();
         let has_api = ports.contains(&API_PORT);
         let address = written.parse::<Ipv4Addr>().ok();
+        let is_direct = written != name;
         let servers = OneOrMany(self.servers.clone());
         // The ingress controller runs on every node, so the servers can serve all ports.
-        let targets = if has_api || address.is_some() { servers.clone() } else { self.all_pools() };
+        let targets = if has_api || is_direct { servers.clone() } else { self.all_pools() };
         let kind = if self.is_on_aws() { LoadBalancerKind::Network } else { LoadBalancerKind::Haproxy };
-        if let Some(address) = address {
+        if is_direct {
             if self.is_on_aws() {
                 return self.errors.push(
                     refused("a virtual address does not work on AWS", span)
@@ -164,7 +190,7 @@ impl Expansion<'_> {
             }
             let own = LoadBalancer {
                 placement: servers,
-                address: Some(Spanned::new(address, span)),
+                address: address.map(|address| Spanned::new(address, span)),
                 targets: OneOrMany::default(),
                 ..LoadBalancer::new(name.value.clone())
             };
@@ -215,8 +241,8 @@ impl Expansion<'_> {
         self.errors.push(match nearest(name, self.document.load_balancers.keys().map(|own| own.as_str())) {
             Some(near) => error.help(format!("did you mean `{near}`?")).suggest(vec![Edit::replace(name.span, near)]),
             None => error.help(
-                "write a free IP address in a subnet that all servers share, or an entry of `load-balancers`; a DNS name \
-                 belongs under `names`",
+                "write a free IP address in a subnet that all servers share, or an entry of `load-balancers`. Outside AWS, \
+                 `address` can also be a DNS name of the servers",
             ),
         });
     }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use ipnet::Ipv4Net;
 
-pub(super) use self::expand::{at, expand, is_virtual_address};
+pub(super) use self::expand::{at, expand, is_direct_address, service_behind_name};
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Cni, IngressController, Product, ProductPort, Quorum, Spanned};
@@ -120,7 +120,7 @@ impl Resolver<'_> {
         let service =
             |name: &str| document.services.keys().position(|own| own.as_str() == name).map(ServiceId);
         let balancer = |name: Name| document.load_balancers.keys().position(|own| own.value == name);
-        let [address, ingress] = expand::balancers(spec).map(|name| balancer(name.value).map(LoadBalancerId));
+        let [address, ingress] = expand::balancers(document, spec).map(|name| balancer(name.value).map(LoadBalancerId));
         let (Some(server_service), Some(address)) = (service(&spec.service("server")), address) else {
             return;
         };
@@ -135,10 +135,11 @@ impl Resolver<'_> {
                 .extend(Rancher::TLS_SECRETS.map(Name::literal));
         }
         let fixed = &topology[address];
-        let host = fixed
-            .haproxy
-            .as_ref()
-            .map_or_else(|| fixed.host_name(&topology.network), |own| own.address.to_string());
+        let host = match (expand::dns_name(document, spec), &fixed.haproxy) {
+            (Some(name), _) => name.to_string(),
+            (None, Some(haproxy)) => haproxy.address.to_string(),
+            (None, None) => fixed.host_name(&topology.network),
+        };
         let written = spec.names.iter().map(|name| name.trim().trim_end_matches('.').to_ascii_lowercase());
         let names: indexmap::IndexSet<String> = [host.clone()].into_iter().chain(written).collect();
         let [pod_network, service_network] = spec.networks();
