@@ -46,6 +46,8 @@ is_observed() { # KEY
     node/* | */removed) ;;
     */silent) return 1 ;;
     watcher/*) ;;
+    # The message about the silent node covers the tunnels to it.
+    tunnel/checked) [ "${CONDITION[${rest#* }]-}" != silent ] ;;
     # The message about the node has named this service.
     service/checked) [[ $EXPLAINED != *" ${SERVICE_OF[-${rest#* }]-/} "* ]] ;;
     *) [ "${CONDITION[$node]}" = checked ] ;;

@@ -25,8 +25,6 @@ UNITS=/etc/systemd/system
 STATE=/var/lib/rancher-gen/mesh
 # A copy of the disk at another address thus makes a key of its own.
 KEY=$STATE/key.$MACHINE_ADDRESS
-# The time of the last change of the members, or of the start.
-CONFIGURED=/run/rancher-gen-mesh
 # WireGuard gives a session up at this age (REJECT_AFTER_TIME). With keepalives, it makes a new one every two minutes.
 SESSION_SECONDS=180
 # WireGuard repeats a handshake every 5 s.
@@ -101,7 +99,8 @@ configure() {
     { ip address replace "$ADDRESS/${RANGE#*/}" dev "$DEVICE" && ip link set "$DEVICE" mtu "$(tunnel_mtu)" up; } || die "$DEVICE cannot get its address"
     configuration | wg syncconf "$DEVICE" /dev/stdin ||
         die "$DEVICE cannot be configured. If another program uses the port ${ENDPOINT##*:}/udp, write a free one as \`port\` under \`mesh\`"
-    date +%s >"$CONFIGURED"
+    # From this time on, `silent` gives the members time for their handshakes.
+    touch "$STATE/members" || true
 }
 
 device_exists() { [ -e "/sys/class/net/$DEVICE" ]; }
@@ -161,8 +160,8 @@ without_session() { # NAMES, or nothing for all
 }
 
 silent() {
-    local since=0
-    read -r since 2>/dev/null <"$CONFIGURED"
+    local since
+    since=$(date -r "$STATE/members" +%s)
     if [ "$(($(date +%s) - since))" -ge "$HANDSHAKE_SECONDS" ]; then without_session; fi
 }
 
@@ -219,7 +218,7 @@ remove() {
     fi
     if device_exists; then ip link delete "$DEVICE"; fi
     ip route flush type unreachable "${REFUSAL[@]}"
-    rm -rf "$STATE" "$CONFIGURED"
+    rm -rf "$STATE"
 }
 
 case ${1-} in

@@ -28,14 +28,25 @@ fn an_address_in_the_tunnel_follows_from_the_written_one_alone() {
     for (old, new, expected) in [
         ("s2", "s2", "10.213.241.130 203.0.113.17:51820 203.0.113.17"),
         ("{s1:", "{s0: 203.0.113.5, s1:", "10.213.241.130 203.0.113.17:51820 203.0.113.17"),
-        ("203.0.113.17", "{address: 203.0.113.17, mesh-address: 10.213.0.7}", "10.213.0.7 203.0.113.17:51820 203.0.113.17"),
-        ("203.0.113.17", "{address: 10.0.0.2, public: 203.0.113.17}", "10.213.164.147 203.0.113.17:51820 203.0.113.17"),
+        (
+            "203.0.113.17",
+            "{address: 203.0.113.17, mesh-address: 10.213.0.7}",
+            "10.213.0.7 203.0.113.17:51820 203.0.113.17",
+        ),
+        (
+            "203.0.113.17",
+            "{address: 10.0.0.2, public: 203.0.113.17}",
+            "10.213.164.147 203.0.113.17:51820 203.0.113.17",
+        ),
         ("203.0.113.17", "10.0.0.2", "10.213.164.147 10.0.0.2:51820 10.0.0.2"),
     ] {
         let topology = load(&edited(old, new)).unwrap();
         let node = topology.node_named("s1").unwrap();
         let endpoint = topology.wireguard.as_ref().unwrap().endpoint(node);
-        assert_eq!(format!("{} {endpoint} {}", topology[node].address, topology.ssh_destination(node)), expected);
+        assert_eq!(
+            format!("{} {endpoint} {}", topology[node].address, topology.ssh_destination(node)),
+            expected
+        );
     }
 }
 
@@ -49,13 +60,29 @@ fn each_mistake_gives_one_error() {
         ("wireguard", "{kind: wireguard, cidr: 172.17.0.0/20}", "overlaps a container network of `all`"),
         ("192.0.2.0/24", "10.213.9.0/24", "overlaps the endpoint `admins`"),
         ("198.51.100.42", "10.213.9.9", "overlaps the address of `s2`"),
-        ("198.51.100.42", "{address: 198.51.100.42, mesh-address: 10.213.241.130}", "both have 10.213.241.130 in the mesh"),
-        ("198.51.100.42", "{address: 198.51.100.42, mesh-address: 10.0.0.1}", "not a host address of the mesh"),
-        ("listen: 6000", "publish: ['6000:6000', '51820:51820/udp']", "needs port 51820/udp, which `cache` uses"),
+        (
+            "198.51.100.42",
+            "{address: 198.51.100.42, mesh-address: 10.213.241.130}",
+            "both have 10.213.241.130 in the mesh",
+        ),
+        (
+            "198.51.100.42",
+            "{address: 198.51.100.42, mesh-address: 10.0.0.1}",
+            "not a host address of the mesh",
+        ),
+        (
+            "listen: 6000",
+            "publish: ['6000:6000', '51820:51820/udp']",
+            "needs port 51820/udp, which `cache` uses",
+        ),
         ("admins", "wireguard", "`mesh` creates the endpoint `wireguard`"),
         ("services:", virtual_address, "a virtual address does not work"),
         ("os:", "bastion: true, os:", "a bastion does not work"),
-        ("nodes:", "nodes:\n  more: {os: debian-13, engine: none, first-address: 203.0.113.50}", "needs the `hosts` of `more`"),
+        (
+            "nodes:",
+            "nodes:\n  more: {os: debian-13, engine: none, first-address: 203.0.113.50}",
+            "needs the `hosts` of `more`",
+        ),
     ] {
         let report = validate(&edited(old, new));
         let messages: Vec<&str> = report.findings.iter().map(|finding| finding.message.as_str()).collect();
@@ -71,7 +98,11 @@ fn the_answers_know_the_tunnel() {
     std::fs::write(folder.path().join("mesh.yaml"), SITE).unwrap();
     for (words, code, expected) in [
         ("validate plain.yaml", 1, "write `mesh: wireguard`"),
-        ("reach mesh.yaml web cache", 0, "WireGuard encrypts it: 203.0.113.17 -> 198.51.100.42:51820/udp"),
+        (
+            "reach mesh.yaml web cache --port 6000/tcp",
+            0,
+            "WireGuard encrypts it: 203.0.113.17 -> 198.51.100.42:51820/udp",
+        ),
         ("reach mesh.yaml web 198.51.100.42 --port 6000/tcp", 1, "no:"),
         ("reach mesh.yaml internet s2 --port 51820/udp", 1, "no:"),
         ("matrix mesh.yaml", 0, "51820/udp"),
@@ -89,7 +120,11 @@ fn the_pods_of_kubernetes_use_the_tunnel() {
     let rke2 = include_str!("../data/kubernetes/mesh.yaml");
     let k3s = rke2.replace("rke2r1", "k3s1").replace("rke2", "k3s");
     for (text, path, setting) in [
-        (rke2, "rke2-server/files/var/lib/rancher/rke2/server/manifests/rancher-gen-canal.yaml", "iface: rgen-mesh"),
+        (
+            rke2,
+            "rke2-server/files/var/lib/rancher/rke2/server/manifests/rancher-gen-canal.yaml",
+            "iface: rgen-mesh",
+        ),
         (&k3s, "k3s-server/files/etc/rancher/k3s/config.yaml", "flannel-iface: \"rgen-mesh\""),
     ] {
         assert_says(file(&rendered(text).tree, &format!("nodes/s1/processes/{path}")), setting);
@@ -98,7 +133,10 @@ fn the_pods_of_kubernetes_use_the_tunnel() {
         (format!("{rke2}  cni: calico"), "`cni: calico` does not work with `mesh`"),
         (format!("{k3s}  server-config: {{flannel-iface: eth0}}"), "`mesh` sets `flannel-iface`"),
         (rke2.replace("k8s.example.com", "203.0.113.99"), "a virtual address does not work with `mesh`"),
-        (rke2.replace("k8s.example.com", "203.0.113.999"), "`203.0.113.999` is neither an IP address nor a load balancer"),
+        (
+            rke2.replace("k8s.example.com", "203.0.113.999"),
+            "`203.0.113.999` is neither an IP address nor a load balancer",
+        ),
     ] {
         assert!(validate(&text).findings.iter().any(|finding| finding.message == expected), "{expected}");
     }

@@ -198,14 +198,16 @@ fn rented_servers_form_a_cluster_over_the_mesh_under_a_dns_name() {
         mesh::prepare(&lab.0, name);
         lab.prepare(name);
     }
-    fs::write(lab.0.desk().join("tokens"), "KUBERNETES_TOKEN=first\nKUBERNETES_AGENT_TOKEN=second\n").unwrap();
+    fs::write(lab.0.desk().join("tokens"), "KUBERNETES_TOKEN=first\nKUBERNETES_AGENT_TOKEN=second\n")
+        .unwrap();
     lab.0.deploy(topology, "--secrets tokens");
     lab.operate("kubeconfig", "--out kubeconfig");
     let kubeconfig = fs::read_to_string(lab.0.desk().join("kubeconfig")).unwrap();
     assert_says(&kubeconfig, "https://k8s.example.com:6443");
     // The lab has no DNS, so kubectl gets one of the name's addresses.
     let server = "https://203.0.113.12:6443\n    tls-server-name: k8s.example.com";
-    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.replace("https://k8s.example.com:6443", server)).unwrap();
+    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.replace("https://k8s.example.com:6443", server))
+        .unwrap();
     assert!(!reaches(&lab.0.stranger, "203.0.113.12/6443"));
 
     // The founder's successor has to choose another server.
@@ -218,9 +220,15 @@ fn rented_servers_form_a_cluster_over_the_mesh_under_a_dns_name() {
     lab.kubectl(&format!("apply -f {}", top().join("tests/data/kubernetes/web.yaml").display()));
     lab.kubectl("rollout status daemonset/web");
     let pod = |node: &str, field: &str| {
-        lab.kubectl(&format!("get pods -l app=web --field-selector spec.nodeName={node} -o jsonpath={{.items[0]{field}}}"))
+        lab.kubectl(&format!(
+            "get pods -l app=web --field-selector spec.nodeName={node} -o jsonpath={{.items[0]{field}}}"
+        ))
     };
-    let request = format!("exec {} -- /busybox wget -qO- http://{}:8000", pod("s1", ".metadata.name"), pod("s3", ".status.podIP"));
+    let request = format!(
+        "exec {} -- /busybox wget -qO- http://{}:8000",
+        pod("s1", ".metadata.name"),
+        pod("s3", ".status.podIP")
+    );
     assert_eq!(mesh::capture(&lab.0, || assert_eq!(lab.kubectl(&request), "s3")), ["wireguard"]);
     eventually("the ingress", || reaches(&lab.0.stranger, "203.0.113.12/80"));
 }

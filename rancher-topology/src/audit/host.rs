@@ -17,7 +17,7 @@ use crate::policy::{
     DirectRouting, HostAdmission, HostPolicy, Reason, SecurityPolicy, host_policies, published_ports,
 };
 use crate::scalar::Ports;
-use crate::topology::{Wireguard, NodeId, SubnetId, Topology};
+use crate::topology::{NodeId, SubnetId, Topology, Wireguard};
 
 /// The maximum number of rules to test for removal.
 const MOST_TRIED: usize = 32;
@@ -161,7 +161,10 @@ fn with_names(topology: &Topology, node: NodeId, names: &[String]) -> Vec<HostIn
         all.push(interface);
     }
     if topology.wireguard.is_some() {
-        all.push(HostInterface { addresses: vec![IpNet::V4(node.address.into())], ..named(Wireguard::INTERFACE, false) });
+        all.push(HostInterface {
+            addresses: vec![IpNet::V4(node.address.into())],
+            ..named(Wireguard::INTERFACE, false)
+        });
     }
     all
 }

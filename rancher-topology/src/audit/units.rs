@@ -80,7 +80,9 @@ pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(Strin
     let mut live: BTreeMap<&str, &LiveUnit> =
         live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect_btree();
     let mut found = watcher(topology, &live);
-    found.extend(tunnel(topology, &live).into_iter().map(|difference| (Wireguard::UNIT.to_owned(), difference)));
+    found.extend(
+        tunnel(topology, &live).into_iter().map(|difference| (Wireguard::UNIT.to_owned(), difference)),
+    );
     for (instance, process) in topology.processes_on(node) {
         let service = &topology[topology[instance].service];
         let own = match live.remove(process.unit.as_str()) {
@@ -127,19 +129,16 @@ fn tunnel(topology: &Topology, live: &BTreeMap<&str, &LiveUnit>) -> Vec<UnitDiff
 }
 
 fn stopped_or_disabled(unit: &LiveUnit) -> Vec<UnitDifference> {
-                let differs = |(name, expected): (&'static str, &str)| match unit.properties.get(name) {
-                    None => Some(UnitDifference::NotShown(vec![name])),
-                    Some(live) => (live != expected).then(|| UnitDifference::Property {
-                        name,
-                        live: live.clone(),
-                        expected: expected.to_owned(),
-                    }),
-                };
-                [("ActiveState", "active"), ("UnitFileState", "enabled")]
-                    .into_iter()
-                    .filter_map(differs)
-                    .collect()
-            }
+    let differs = |(name, expected): (&'static str, &str)| match unit.properties.get(name) {
+        None => Some(UnitDifference::NotShown(vec![name])),
+        Some(live) => (live != expected).then(|| UnitDifference::Property {
+            name,
+            live: live.clone(),
+            expected: expected.to_owned(),
+        }),
+    };
+    [("ActiveState", "active"), ("UnitFileState", "enabled")].into_iter().filter_map(differs).collect()
+}
 
 fn failure(job: &LiveUnit) -> Option<UnitDifference> {
     let live = job.properties.get("ActiveState").filter(|state| *state == "failed")?.clone();

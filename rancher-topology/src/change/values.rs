@@ -9,13 +9,14 @@ use crate::document::Scheme;
 use crate::policy::{Direction, RulePeer, SecurityPolicy};
 use crate::topology::{Listener, ListenerRule, LoadBalancer, Node, NodeId, Pool, SubnetId, Topology};
 
+fn mesh(topology: &Topology) -> Option<String> {
+    topology.wireguard.as_ref().map(|mesh| format!("WireGuard, {} on {}/udp", *mesh.cidr, *mesh.port))
+}
+
 pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
     let mut all = Values::of(old, new);
     let network = |topology: &Topology| Some(topology.network.extent());
     all.compare(|| "network".to_owned(), network(old), network(new));
-    let mesh = |topology: &Topology| {
-        topology.wireguard.as_ref().map(|mesh| format!("WireGuard, {} on {}/udp", *mesh.cidr, *mesh.port))
-    };
     all.compare(|| "mesh".to_owned(), mesh(old), mesh(new));
     let services = |topology: &Topology| {
         topology.uses_service_network().then(|| topology.network.service_network.to_string())

@@ -8,10 +8,10 @@ use std::str::FromStr;
 use indexmap::IndexMap;
 use ipnet::Ipv4Net;
 
-use super::{MeshKind, NodeMesh, 
+use super::{
     ConfigFile, Database, DatabasePassword, DatabaseUser, Document, Environment, FromModel, Health, Host,
-    HttpProbe, InboundRule, Listener, LoadBalancer, Named, Network, OneOrMany, OutboundRule, Pool, Probe,
-    Scope, SecretFile, Service, Spanned, Subnet, TrafficTo,
+    HttpProbe, InboundRule, Listener, LoadBalancer, MeshKind, Named, Network, NodeMesh, OneOrMany,
+    OutboundRule, Pool, Probe, Scope, SecretFile, Service, Spanned, Subnet, TrafficTo,
 };
 use crate::scalar::{Connection, DatabaseEngine, Engine, ListenerPort, Name, Os, Peer, Text, Traffic};
 

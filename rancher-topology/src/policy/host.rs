@@ -128,7 +128,8 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
                 rules.map(move |rule| (rule, destination))
             });
             let nodes = || pool.nodes.iter().map(|node| &topology[*node]);
-            let has_two_sides = topology.wireguard.is_some() || nodes().any(|node| !node.public.is_empty() && !node.has_public_peering());
+            let has_two_sides = topology.wireguard.is_some()
+                || nodes().any(|node| !node.public.is_empty() && !node.has_public_peering());
             HostPolicy {
                 private_addresses: nodes().filter(|_| has_two_sides).map(|node| node.address).collect(),
                 interfaces: pool.interfaces.value.clone(),

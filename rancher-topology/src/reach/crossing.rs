@@ -75,7 +75,9 @@ impl Reach<'_> {
     fn outer_packet(&self, client: &ReachEndpoint, server: &ReachEndpoint) -> Option<String> {
         let mesh = self.topology.wireguard.as_ref()?;
         let nodes_of = |endpoint: &ReachEndpoint| match endpoint {
-            ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id)) => self.topology[*id].listening_nodes().to_vec(),
+            ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id)) => {
+                self.topology[*id].listening_nodes().to_vec()
+            }
             _ => Vec::from_iter(self.node(endpoint)),
         };
         let (mut senders, receivers) = (nodes_of(client), nodes_of(server));

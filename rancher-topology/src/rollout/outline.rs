@@ -54,7 +54,9 @@ impl<'t> Outline<'t> {
     pub fn install<K>(&mut self, change: &Change<K>) {
         let node = change.node;
         // A name does not make an empty machine at another address the same node.
-        let is_same = |was: &&NodeId| !change.is_new || self.old[**was].machine_address == self.new[node].machine_address;
+        let is_same = |was: &&NodeId| {
+            !change.is_new || self.old[**was].machine_address == self.new[node].machine_address
+        };
         let earlier = || Some(names_on(self.old, *self.earlier.get(&node).filter(is_same)?));
         let before = self.present.remove(&node).or_else(earlier);
         let action = if before.is_some() { Action::Update(node) } else { Action::Install(node) };
@@ -97,7 +99,9 @@ impl<'t> Outline<'t> {
 
     /// Does nothing for a machine whose name goes to another one, because the installation of that one stands for both.
     pub fn uninstall(&mut self, address: Ipv4Addr) {
-        if let Some(position) = self.leaving.iter().position(|node| self.old[*node].machine_address == address) {
+        if let Some(position) =
+            self.leaving.iter().position(|node| self.old[*node].machine_address == address)
+        {
             let node = self.leaving.remove(position);
             let removed = containers_on(self.old, node).into_keys().collect();
             self.add(Action::Uninstall(node), Containers { removed, ..Containers::default() });

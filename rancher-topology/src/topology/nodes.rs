@@ -178,8 +178,10 @@ impl Topology {
     pub fn ssh_destination(&self, node: NodeId) -> String {
         let node = &self[node];
         let public = node.public.first().filter(|_| self.bastion().is_none_or(|pool| pool == node.pool));
-        let plain =
-            node.ssh.clone().unwrap_or_else(|| public.copied().unwrap_or(node.machine_address.into()).to_string());
+        let plain = node
+            .ssh
+            .clone()
+            .unwrap_or_else(|| public.copied().unwrap_or(node.machine_address.into()).to_string());
         let (user, host) = plain.split_at(plain.rfind('@').map_or(0, |at| at + 1));
         match *self[node.pool].ssh_port {
             port if port == PortNumber::SSH.get() || plain.starts_with("ssh://") => plain,

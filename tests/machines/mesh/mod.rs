@@ -87,16 +87,20 @@ fn only_encrypted_packets_cross_also_while_the_tunnel_is_dead() {
     cluster.deploy(&site, "--secrets secrets");
     assert!(cluster.deploy(&site, "").starts_with("nothing to do"));
     cluster.ends_with(0, "status --audit");
+    cluster.watch(&all, 3);
     assert_eq!(cluster.run("s1", "docker exec client cat /sys/class/net/eth0/mtu"), "1420");
     let key = cluster.run("s1", "wg show rgen-mesh private-key");
     let search = format!("grep -rlsF -D skip '{key}' /etc /run /var/lib/rancher-gen /var/log || true");
-    assert_eq!(all.map(|node| cluster.run(node, &search)), ["/var/lib/rancher-gen/mesh/key.203.0.113.11", "", ""]);
+    assert_eq!(
+        all.map(|node| cluster.run(node, &search)),
+        ["/var/lib/rancher-gen/mesh/key.203.0.113.11", "", ""]
+    );
 
     let kinds = capture(&cluster, || {
         assert!(downloads(&cluster, "s1") && downloads(&cluster, "s3"));
         cluster.run("s1", &format!("systemctl stop {UNIT}"));
         assert!(!downloads(&cluster, "s1"));
-        cluster.watch(&all, 4);
+        cluster.watch(&["s1"], 5);
         assert_says(&hook.texts().concat(), "s1: the WireGuard tunnel is down");
         assert_says(&cluster.ends_with(1, "status"), "s1: the WireGuard tunnel is down");
         assert_says(&cluster.deploy(&site, ""), "sets up its tunnel again");

@@ -35,7 +35,10 @@ services:
 "#;
 
 fn club() -> Laptop {
-    let laptop = Laptop::new();
+    club_on(Laptop::new())
+}
+
+fn club_on(laptop: Laptop) -> Laptop {
     laptop.write("topology.yaml", FILE);
     laptop.build_application("example/club", "1.0.0");
     laptop.build_database("postgres:17.6");
@@ -111,7 +114,7 @@ fn data_outlasts_an_interruption_edits_a_reboot_and_the_loss_of_its_node() {
 
 #[test]
 fn a_running_trial_gets_the_mesh_and_keeps_its_machines() {
-    let laptop = club();
+    let laptop = club_on(Laptop::with_installed_packages());
     let directions = laptop.ends_with(0, "trial up");
     laptop.edit("topology.yaml", "nodes:", "mesh: wireguard\nnodes:");
     assert_says(&laptop.ends_with(0, "deploy --trial --yes"), "joins the mesh as 10.213.");

@@ -24,7 +24,9 @@ pub(in crate::cli) fn collect(
     node: NodeId,
 ) -> Result<Vec<Answer>, Failure> {
     let own = Host::of(topology, node);
-    let has_units = topology.alerts.is_some() || topology.wireguard.is_some() || topology.processes_on(node).next().is_some();
+    let has_units = topology.alerts.is_some()
+        || topology.wireguard.is_some()
+        || topology.processes_on(node).next().is_some();
     let has_engine = topology.pool_of(node).has_docker();
     let inspect = format!(
         "{NEEDS_DOCKER}\nids=$(docker ps -aq); if [ -n \"$ids\" ]; then docker inspect $ids; else echo []; fi"

@@ -79,6 +79,7 @@ pub(super) fn outer_address(topology: &Topology, node: NodeId) -> Ipv4Addr {
 }
 
 pub(super) fn is_in_cluster(topology: &Topology, address: Ipv4Addr) -> bool {
-    topology.nodes.iter().any(|node| [node.address, node.machine_address].contains(&address) || node.public.contains(&address.into()))
-        || topology.haproxies().any(|(_, proxy)| proxy.virtual_address() == Some(address))
+    topology.nodes.iter().any(|node| {
+        [node.address, node.machine_address].contains(&address) || node.public.contains(&address.into())
+    }) || topology.haproxies().any(|(_, proxy)| proxy.virtual_address() == Some(address))
 }

@@ -222,10 +222,11 @@ impl Trial {
         Ok(Some(container.name.clone()))
     }
 
-    /// Downloads the packages of the host processes, so that the installer finds them without a network.
+    /// Downloads the packages of the host processes and the mesh, so that the installer finds them without a network.
     fn fetch_packages(&self, topology: &Topology, image: &str) -> Result<(), Failure> {
         let processes = topology.services.iter().filter_map(|service| service.process.as_ref());
-        let names = processes.flat_map(|process| &process.packages).map(String::as_str);
+        let of_mesh = topology.wireguard.iter().flat_map(|_| ["wireguard-tools", "wireguard-go"]);
+        let names = processes.flat_map(|process| &process.packages).map(String::as_str).chain(of_mesh);
         let names: Vec<&str> =
             names.filter(|name| !images::has_package(name)).collect::<BTreeSet<_>>().into_iter().collect();
         if names.is_empty() || self.read("packages/names")?.trim() == names.join(" ") {

@@ -61,7 +61,9 @@ fn target_addresses(survey: &Survey, host: &Host) -> Vec<Ipv4Addr> {
     let machine = survey.machines.iter().find(|machine| machine.host.address == host.address);
     let mut addresses = vec![host.node_address()];
     for address in machine.and_then(|machine| machine.state.mesh_address).into_iter().chain([host.address]) {
-        if !addresses.contains(&address) && survey.members().any(|(_, proxy)| proxy.state.targets.contains(&address)) {
+        if !addresses.contains(&address)
+            && survey.members().any(|(_, proxy)| proxy.state.targets.contains(&address))
+        {
             addresses.push(address);
         }
     }

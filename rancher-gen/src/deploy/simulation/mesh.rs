@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::Value;
 
 use super::files::{Files, below, value};
-use crate::remote::protocol::mesh::{AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey, ProvidedKey, PublicKey};
+use crate::remote::protocol::mesh::{
+    AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey, ProvidedKey, PublicKey,
+};
 use crate::remote::protocol::{Done, NodeRequest, encode};
 
 const FOLDER: &str = "mesh/";
@@ -32,7 +34,8 @@ impl Tunnel {
     pub(super) fn answer(&mut self, request: &dyn NodeRequest, folder: &Files) -> Option<Value> {
         static KEYS: AtomicUsize = AtomicUsize::new(0);
         if request.is::<ProvideKey>() {
-            let key = self.key.get_or_insert_with(|| PublicKey::invented(KEYS.fetch_add(1, Ordering::Relaxed)));
+            let key =
+                self.key.get_or_insert_with(|| PublicKey::invented(KEYS.fetch_add(1, Ordering::Relaxed)));
             return Some(encode(&ProvidedKey { key: key.clone() }));
         }
         if let Some(JoinMesh { members }) = request.downcast() {

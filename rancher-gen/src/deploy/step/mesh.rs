@@ -44,7 +44,8 @@ impl ConnectMesh {
         let members = Mutex::new(self.absent_members.clone());
         at_once(&self.nodes, |(node, _)| {
             let key = context.ask(context.host(*node), &ProvideKey)?.key;
-            locked(&members).extend(topology.wireguard.as_ref().map(|mesh| MeshMember::of(topology, mesh, *node, key)));
+            locked(&members)
+                .extend(topology.wireguard.as_ref().map(|mesh| MeshMember::of(topology, mesh, *node, key)));
             Ok(())
         })?;
         let mut members = locked(&members).clone();

@@ -74,7 +74,8 @@ pub(in crate::deploy) fn survey(old: &Topology, files: &Files, version: &Version
         machine.state.cluster = Some(cluster_record(old));
     }
     // This comes before the record is read: that of another cluster must not lead to its machines.
-    if let Some(mismatch) = identity::compare(old, new, &new.nodes.iter().map(|node| node.machine_address).collect())
+    if let Some(mismatch) =
+        identity::compare(old, new, &new.nodes.iter().map(|node| node.machine_address).collect())
     {
         for machine in machines.iter_mut().filter(|machine| machine.state.installed) {
             identity::exclude(machine, mismatch.clone());
@@ -95,8 +96,10 @@ impl HealthyCluster<'_> {
     /// Returns the nodes of the new topology with their answers.
     fn machines(&self) -> Vec<Machine> {
         let new = &self.version.topology;
-        let pairs =
-            new.node_ids().filter_map(|node| Some((node, self.node_at(new[node].machine_address)?))).collect();
+        let pairs = new
+            .node_ids()
+            .filter_map(|node| Some((node, self.node_at(new[node].machine_address)?)))
+            .collect();
         let changes = changed_files_of(&pairs, (self.old, self.files), (new, &self.version.tree));
         let mut machines = Vec::new();
         for node in new.node_ids() {
@@ -354,7 +357,12 @@ fn add_mesh(state: &mut NodeState, topology: &Topology, node: NodeId) {
     let Some(mesh) = &topology.wireguard else { return };
     state.mesh_address = Some(topology[node].address);
     for member in topology.node_ids() {
-        state.mesh_members.push(MeshMember::of(topology, mesh, member, PublicKey::invented(member.position())));
+        state.mesh_members.push(MeshMember::of(
+            topology,
+            mesh,
+            member,
+            PublicKey::invented(member.position()),
+        ));
     }
 }
 

@@ -11,7 +11,8 @@ const NO_MESH: &str = "allow: {public-node-traffic: a test}";
 
 /// Each host is a letter and the end of its address.
 fn text(mesh: &str, hosts: &str) -> String {
-    let hosts: Vec<String> = hosts.split(' ').map(|host| format!("{}: 203.0.113.{}", &host[..1], &host[1..])).collect();
+    let hosts: Vec<String> =
+        hosts.split(' ').map(|host| format!("{}: 203.0.113.{}", &host[..1], &host[1..])).collect();
     format!(
         "name: shop\n{mesh}\nnodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{{}}}}}}}
 services:
@@ -137,9 +138,10 @@ fn the_machines_keep_their_data_when_the_mesh_comes_and_goes() {
     let [plain, meshed] = [NO_MESH, MESH].map(|mesh| version_of(text(mesh, "a1 b2")));
     let nodes = running(&plain);
     let joins = format!("joins the mesh as {} | install", meshed.topology.nodes[0].address);
-    for (old, new, expected, keys) in
-        [(&plain, &meshed, joins.as_str(), 2), (&meshed, &plain, "install | removes its tunnel and its key", 0)]
-    {
+    for (old, new, expected, keys) in [
+        (&plain, &meshed, joins.as_str(), 2),
+        (&meshed, &plain, "install | removes its tunnel and its key", 0),
+    ] {
         for plan in [crate::deploy::plan(old, new, &options()), succeed(&nodes, new, "")] {
             assert_eq!((outline(&plan).as_str(), refusals(&plan).as_str()), (expected, ""));
             let cut = plan.interruptions.iter().filter(|interruption| interruption.reason.contains("mesh"));
@@ -151,7 +153,8 @@ fn the_machines_keep_their_data_when_the_mesh_comes_and_goes() {
 
 #[test]
 fn the_voters_of_a_quorum_do_not_change_their_addresses() {
-    let quorum = "  votes: {image: 'votes:1', placement: n, quorum: majority, listen: 7001, traffic-to: votes}";
+    let quorum =
+        "  votes: {image: 'votes:1', placement: n, quorum: majority, listen: 7001, traffic-to: votes}";
     let [old, new] = [NO_MESH, MESH].map(|mesh| version_of(text(mesh, "a1 b2 c3") + quorum));
     let (outcome, printed) = deploy(&running(&old), &new, &options());
     assert_eq!(refusals(&outcome.schedule.plan), "voters --interrupt votes");

@@ -83,7 +83,8 @@ pub(super) fn render(
         "kubernetes/kubernetes.conf.j2",
         &view,
     )?;
-    let configures_canal = topology.wireguard.is_some() && *cluster.cni == Cni::Canal && cluster.is_server(node);
+    let configures_canal =
+        topology.wireguard.is_some() && *cluster.cni == Cni::Canal && cluster.is_server(node);
     let files = [
         (format!("/etc/rancher/{}/config.yaml", view.program), "kubernetes/config.yaml.j2", true),
         (format!("/etc/systemd/system/{}", process.unit), "kubernetes/unit.service.j2", true),

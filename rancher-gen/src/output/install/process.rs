@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
@@ -16,7 +17,7 @@ use rancher_topology::rollout::planning::KnownFaults;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::scalar::{FileMode, FileOwner, Name};
 use rancher_topology::topology::{
-    EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, Topology,
+    EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, ServiceKind, Topology,
 };
 
 use crate::output::{Context, RenderError, Rendering, compose, haproxy, secrets, systemd};
@@ -64,6 +65,20 @@ fn files(
         all.push(File { path, written, text, mode: FileMode::READABLE, owner: FileOwner::default() });
     }
     Ok(all)
+}
+
+/// Returns the node's address if the settings of a process have addresses of the mesh. Unlike a new member, a new mesh has to
+/// restart it, because all its old addresses end. A reload is enough for `haproxy`.
+fn address_in_mesh(topology: &Topology, instance: InstanceId, contents: &BTreeSet<String>) -> Option<String> {
+    let mesh = topology.wireguard.as_ref()?;
+    if topology[topology[instance].service].kind == ServiceKind::Balancer {
+        return None;
+    }
+    let is_separator = |character: char| !character.is_ascii_digit() && character != '.';
+    let mut words = contents.iter().flat_map(|text| text.split(is_separator));
+    let has_address =
+        words.any(|word| word.parse::<Ipv4Addr>().is_ok_and(|address| mesh.cidr.contains(&address)));
+    if has_address { Some(topology[topology[instance].node].address.to_string()) } else { None }
 }
 
 fn folder(topology: &Topology, instance: InstanceId) -> String {
@@ -159,6 +174,7 @@ pub(super) fn render(
         let mode = if mode.is_executable() { Mode::Executable } else { Mode::Plain };
         out.file(&file_path(topology, instance, &path), text, mode)?;
     }
+    definition.extend(address_in_mesh(topology, instance, &contents));
     let earlier = earlier(topology, instance);
     set("starts", if earlier.iter().any(|first| topology[*first].is_container()) { "late" } else { "early" });
     if earlier.into_iter().any(|first| needs_quorum(topology, first)) {

@@ -228,7 +228,9 @@ fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
             all => all.join(", "),
         },
         Subject::Balancer(id) => match (&topology[id].haproxy, *topology[id].kind) {
-            (Some(own), _) if own.is_direct && own.virtual_address().is_none() => "DNS name of the servers".to_owned(),
+            (Some(own), _) if own.is_direct && own.virtual_address().is_none() => {
+                "DNS name of the servers".to_owned()
+            }
             (Some(own), _) if own.is_direct => format!("keepalived at {}", own.address),
             (Some(own), _) if own.virtual_address().is_none() => "HAProxy".to_owned(),
             (Some(own), _) => format!("HAProxy at {}", own.address),

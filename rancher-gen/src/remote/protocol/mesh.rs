@@ -19,7 +19,12 @@ pub(crate) struct MeshMember {
 
 impl MeshMember {
     pub(crate) fn of(topology: &Topology, mesh: &Wireguard, node: NodeId, key: PublicKey) -> Self {
-        Self { name: topology[node].name.to_string(), address: topology[node].address, endpoint: mesh.endpoint(node), key }
+        Self {
+            name: topology[node].name.to_string(),
+            address: topology[node].address,
+            endpoint: mesh.endpoint(node),
+            key,
+        }
     }
 
     /// Returns the values that WireGuard gets. The name is only for messages.

@@ -246,9 +246,11 @@ impl Resolver<'_> {
         }
         let interface_prefixes = if self.is_on_aws() && spec.interfaces.is_none() {
             os.platform().interface_prefixes_on_aws
-        } else if self.document.mesh.is_some() && spec.interfaces.as_ref().is_some_and(|names| !names.is_empty()) {
+        } else if self.document.mesh.is_some()
+            && spec.interfaces.as_ref().is_some_and(|names| !names.is_empty())
+        {
             // As a prefix, it lets the firewall load before the interface exists.
-            &[Wireguard::INTERFACE]
+            &[Wireguard::INTERFACE][..]
         } else {
             &[]
         };

@@ -133,7 +133,8 @@ fn assign_addresses(document: &mut Document, range: Ipv4Net, errors: &mut Vec<Di
             errors.push(error.help(format!("choose one inside {range}")));
         }
         // Two hosts with the same written address have their own error.
-        if let Some((other, other_machine, other_span)) = owners.insert(address, (name, machine_address, span))
+        if let Some((other, other_machine, other_span)) =
+            owners.insert(address, (name, machine_address, span))
             && other_machine != machine_address
         {
             let message = format!("nodes `{other}` and `{}` both have {address} in the mesh", name.value);
@@ -153,7 +154,8 @@ fn endpoints(document: &Document) -> Vec<Ipv4Addr> {
 }
 
 fn public_address(host: &Host) -> Option<Ipv4Addr> {
-    let mut addresses = as_public(*host.address).into_iter().chain(host.public.iter().map(|public| public.value));
+    let mut addresses =
+        as_public(*host.address).into_iter().chain(host.public.iter().map(|public| public.value));
     addresses.find_map(|address| if let IpAddr::V4(address) = address { Some(address) } else { None })
 }
 
@@ -165,11 +167,14 @@ fn add_endpoint(document: &mut Document, mesh: &NodeMesh, errors: &mut Vec<Diagn
         let error = Diagnostic::error("reserved-name", message, written.span);
         return errors.push(error.help("remove this one, or rename it if it belongs to another tunnel"));
     }
-    let mut endpoint = External { title: Some(at("The nodes, outside their tunnel", span)), ..External::default() };
-    endpoint.addresses.extend(endpoints(document).iter().map(|address| at(&address.to_string(), span)));
+    let mut endpoint =
+        External { title: Some(at("The nodes, outside their tunnel", span)), ..External::default() };
+    endpoint.addresses.0.extend(endpoints(document).iter().map(|address| at(&address.to_string(), span)));
     for pool in document.nodes.keys() {
         let Ok(to) = format!("pool:{}:{}/udp", pool.value, *mesh.udp_port()).parse() else { continue };
-        endpoint.traffic_to.push(Spanned::new(TrafficTo { to, through: None, scope: Scope::EveryNode }, span));
+        endpoint
+            .traffic_to
+            .push(Spanned::new(TrafficTo { to, through: None, scope: Scope::EveryNode }, span));
     }
     if !endpoint.addresses.is_empty() {
         document.endpoints.insert(name, Spanned::new(endpoint, span));

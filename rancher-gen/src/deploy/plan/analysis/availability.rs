@@ -116,11 +116,14 @@ impl<'a> Transition<'a> {
             }
             step_numbers.resize(outline.position(), number);
         }
+        let mut outline = outline.check(opens_firewalls);
+        let mesh = MeshChange::between(old, input.topology);
+        mesh.drop_explained(&mut outline.interruptions);
         Self {
             input,
             old,
-            outline: outline.check(opens_firewalls),
-            mesh: MeshChange::between(old, input.topology),
+            outline,
+            mesh,
             step_numbers,
             last_change: schedule.last_change(),
             moves_data: !schedule.moves().is_empty(),
@@ -199,8 +202,13 @@ impl<'a> Transition<'a> {
             _ => self.step_at(0),
         };
         for client in self.mesh.cut_clients() {
-            let reason = "its connections to other nodes can fail until both ends have the change of the mesh";
-            plan.interrupt(&client, Some(format!("{first_change} to {}", self.last_change)), reason.to_owned());
+            let reason =
+                "its connections to other nodes can fail until both ends have the change of the mesh";
+            plan.interrupt(
+                &client,
+                Some(format!("{first_change} to {}", self.last_change)),
+                reason.to_owned(),
+            );
         }
         for name in self.mesh.broken_quorums() {
             let reason = format!(

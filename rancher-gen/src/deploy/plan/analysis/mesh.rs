@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
 use rancher_topology::document::{Quorum, Scope};
+use rancher_topology::failure::Thing;
 use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route};
+use rancher_topology::rollout::{Interruption, Reason};
 use rancher_topology::topology::NodeId;
 
 /// The difference between the meshes of two topologies.
@@ -17,7 +19,8 @@ pub(super) struct MeshChange<'a> {
 
 impl<'a> MeshChange<'a> {
     pub(super) fn between(old: &'a Topology, new: &'a Topology) -> Self {
-        let addresses: BTreeMap<_, _> = new.nodes.iter().map(|node| (node.machine_address, node.address)).collect();
+        let addresses: BTreeMap<_, _> =
+            new.nodes.iter().map(|node| (node.machine_address, node.address)).collect();
         let changes = |node: &NodeId| {
             addresses.get(&old[*node].machine_address).is_some_and(|address| *address != old[*node].address)
         };
@@ -52,10 +55,11 @@ impl<'a> MeshChange<'a> {
         }
         for flow in FlowGraph::of(old).flows() {
             let (from, to) = (self.nodes_of(flow.client), self.nodes_of(flow.server));
-            let crosses = flow.scope == Scope::EveryNode
+            let crosses = flow.scope != Scope::OwnNode
                 && !matches!(flow.route, Route::Bridge | Route::Loopback)
                 && from.iter().any(|client| to.iter().any(|server| server != client));
-            let is_hit = restarts_tunnels || from.iter().chain(to).any(|node| self.readdressed.contains(node));
+            let is_hit =
+                restarts_tunnels || from.iter().chain(to).any(|node| self.readdressed.contains(node));
             if crosses && is_hit && !matches!(flow.client, FlowEndpoint::Pool(_)) {
                 clients.insert(flow.client.name(old).to_owned());
             }
@@ -63,11 +67,24 @@ impl<'a> MeshChange<'a> {
         clients
     }
 
+    /// The model takes the new addresses for servers that move, and would give the cut clients a remedy for that.
+    pub(super) fn drop_explained(&self, interruptions: &mut Vec<Interruption>) {
+        let cut_clients = self.cut_clients();
+        interruptions.retain(|interruption| match (interruption.thing, &interruption.reason) {
+            (Thing::Service(client), Reason::StaleMembers { .. } | Reason::Blocked(_)) => {
+                !cut_clients.contains(self.new[client].name.as_str())
+            }
+            _ => true,
+        });
+    }
+
     fn nodes_of(&self, endpoint: FlowEndpoint) -> &'a [NodeId] {
         match endpoint {
             FlowEndpoint::Pool(id) => &self.old[id].nodes,
             FlowEndpoint::Service(id) => &self.old[id].placement,
-            FlowEndpoint::LoadBalancer(id) => self.old[id].haproxy.as_ref().map_or(&[], |haproxy| &haproxy.nodes),
+            FlowEndpoint::LoadBalancer(id) => {
+                self.old[id].haproxy.as_ref().map_or(&[], |haproxy| &haproxy.nodes)
+            }
             FlowEndpoint::Internet | FlowEndpoint::External(_) | FlowEndpoint::Database(_) => &[],
         }
     }

@@ -29,7 +29,8 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     for node in rollout::order(topology).into_iter().rev() {
         let machine = survey.of(node);
         // A first installation can have stopped after the mesh or the firewall.
-        let has_files = machine.state.installed || machine.state.installed_address.or(machine.state.mesh_address).is_some();
+        let has_files = machine.state.installed
+            || machine.state.installed_address.or(machine.state.mesh_address).is_some();
         if has_files && !machine.is_skipped {
             schedule.append(topology, UninstallNode::with_its_cluster(machine));
         }

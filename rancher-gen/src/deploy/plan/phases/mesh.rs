@@ -45,7 +45,8 @@ pub(in crate::deploy::plan) fn disconnect(input: PlanInput<'_>, schedule: &mut S
         let nodes: Vec<NodeId> = joined.map(|(node, _)| node).collect();
         if !nodes.is_empty() {
             schedule.append(topology, RemoveMesh { nodes });
-            let warning = "this version has no `mesh`, so WireGuard no longer encrypts the traffic between the nodes";
+            let warning =
+                "this version has no `mesh`, so WireGuard no longer encrypts the traffic between the nodes";
             schedule.plan.warnings.push(warning.to_owned());
         }
         return;
@@ -70,15 +71,20 @@ fn skipped_members(survey: &Survey) -> Vec<MeshMember> {
 
 /// A former node serves until it is uninstalled, unless its successor has taken its `mesh-address`.
 fn leaving_members(survey: &Survey) -> Vec<MeshMember> {
-    let mut members: Vec<MeshMember> = former_nodes(survey).filter_map(|machine| known_member(survey, machine)).collect();
-    members.retain(|member| survey.members().all(|(_, machine)| machine.host.mesh_address != Some(member.address)));
+    let mut members: Vec<MeshMember> =
+        former_nodes(survey).filter_map(|machine| known_member(survey, machine)).collect();
+    members.retain(|member| {
+        survey.members().all(|(_, machine)| machine.host.mesh_address != Some(member.address))
+    });
     members
 }
 
 /// Returns the entry that the other nodes have for a machine. A node that has missed deployments can have a revoked one.
 fn known_member(survey: &Survey, machine: &Machine) -> Option<MeshMember> {
     let witnesses = survey.members().map(|(_, witness)| witness);
-    let newest = witnesses.filter(|witness| !witness.state.mesh_members.is_empty()).max_by_key(|witness| witness.history.serial)?;
+    let newest = witnesses
+        .filter(|witness| !witness.state.mesh_members.is_empty())
+        .max_by_key(|witness| witness.history.serial)?;
     Some(MeshMember { name: machine.host.name.clone(), ..entry_for(machine, newest)?.clone() })
 }
 
@@ -93,7 +99,7 @@ fn describe_change(survey: &Survey, machine: &Machine, absent_members: &[MeshMem
     }
     let present = survey.members().map(|(_, peer)| (peer.host.name.as_str(), entry_for(peer, peer)));
     let absent = absent_members.iter().map(|member| (member.name.as_str(), Some(member)));
-    let mut surplus: BTreeSet<_> = machine.state.mesh_members.iter().map(|member| member.peer()).collect();
+    let mut surplus: BTreeSet<_> = machine.state.mesh_members.iter().map(MeshMember::peer).collect();
     let mut added = Vec::new();
     for (name, member) in present.chain(absent) {
         if !member.is_some_and(|member| surplus.remove(&member.peer())) {

@@ -56,7 +56,10 @@ impl Page<'_> {
             blocks.push(facts([("Network", format!("{}, {}", network.name, network.cidr).into())]));
         }
         if let Some(mesh) = &self.analysis.topology.wireguard {
-            let text = format!("WireGuard encrypts all traffic between the nodes: {} on {}/udp", *mesh.cidr, *mesh.port);
+            let text = format!(
+                "WireGuard encrypts all traffic between the nodes: {} on {}/udp",
+                *mesh.cidr, *mesh.port
+            );
             blocks.push(facts([("Mesh", text.into())]));
         }
         Panel::new(self.analysis.topology.name.to_string(), blocks)

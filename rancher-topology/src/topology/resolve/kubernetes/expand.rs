@@ -12,7 +12,8 @@ use crate::document::{
     Service, Spanned, TrafficTo,
 };
 use crate::scalar::{
-    Connection, DnsName, Duration, EndpointKind, HealthTarget, ListenerPort, ListenerProtocol, Name, PortNumber,
+    Connection, DnsName, Duration, EndpointKind, HealthTarget, ListenerPort, ListenerProtocol, Name,
+    PortNumber,
 };
 use crate::topology::{self, ServiceId};
 

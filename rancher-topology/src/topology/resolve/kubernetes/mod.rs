@@ -120,7 +120,8 @@ impl Resolver<'_> {
         let service =
             |name: &str| document.services.keys().position(|own| own.as_str() == name).map(ServiceId);
         let balancer = |name: Name| document.load_balancers.keys().position(|own| own.value == name);
-        let [address, ingress] = expand::balancers(document, spec).map(|name| balancer(name.value).map(LoadBalancerId));
+        let [address, ingress] =
+            expand::balancers(document, spec).map(|name| balancer(name.value).map(LoadBalancerId));
         let (Some(server_service), Some(address)) = (service(&spec.service("server")), address) else {
             return;
         };
