@@ -41,6 +41,19 @@ count_failures() {
     done
 }
 
+# A reporter that is cut off takes all others for dead, and must not send the visitors to itself alone.
+advise_on_records() { # NODE
+    local name silent=0
+    for name in "${!CONDITION[@]}"; do
+        if [ "${CONDITION[$name]}" = silent ]; then silent=$((silent + 1)); fi
+    done
+    if ((2 * silent < ${#ADDRESS_OF[@]})); then
+        echo "Remove ${RECORDS_OF[$1]}."
+    else
+        echo "$NODE may be cut off itself. Remove ${RECORDS_OF[$1]} only if the sites fail there."
+    fi
+}
+
 describe_problem() { # KEY NODE KIND NAME: sets LINE
     local meaning='' delay=''
     case $3 in
@@ -49,6 +62,7 @@ describe_problem() { # KEY NODE KIND NAME: sets LINE
     esac
     if [ -n "$meaning" ] && [ "$FAILURES" -gt 1 ]; then meaning+=' The other failures can stop more.'; fi
     case $3 in
+    node) if [ -n "${RECORDS_OF[$2]-}" ]; then meaning+=" $(advise_on_records "$2")"; fi ;;
     watcher) meaning="Problems of $2 go unnoticed." ;;
     backup) meaning='Newer data would be lost with its disk.' ;;
     job) case $4 in check-backup-*) meaning='The newest backup may not restore.' ;; esac ;;
@@ -65,7 +79,7 @@ describe_end() { # KEY NODE KIND: sets LINE
     if is_promise "$3"; then text=${text%%. *}; fi
     case ${ADDRESS_OF[$2]:+present}/$3 in
     /*) LINE="RESOLVED: $2 has left the topology." ;;
-    */node) LINE="RESOLVED: $2 answers again." ;;
+    */node) LINE="RESOLVED: $2 answers again.${RECORDS_OF[$2]:+ Once it is healthy, restore ${RECORDS_OF[$2]}.}" ;;
     *) LINE="RESOLVED. The problem was: $text." ;;
     esac
 }

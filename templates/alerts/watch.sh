@@ -16,7 +16,7 @@ TAB=$'\t'
 
 # From node.conf.
 NODE='' ENVIRONMENT='' CLUSTER='' WEBHOOK='' HEARTBEAT='' PORT='' REPORTERS=''
-declare -A ADDRESS_OF=() NODE_MEANS=() NODE_STOPS=() SERVICE_OF=() SERVICE_MEANS=()
+declare -A ADDRESS_OF=() NODE_MEANS=() NODE_STOPS=() RECORDS_OF=() SERVICE_OF=() SERVICE_MEANS=()
 
 . secrets/insert.sh
 

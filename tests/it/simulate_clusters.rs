@@ -330,7 +330,7 @@ db                kept  a second member has each write before it is confirmed
 
 note: a proxy that cannot serve still accepts connections, so its visitors do
       not try another address. Remove its DNS record, or put a balancer in front
-      whose health check requests a page that uses the dependencies
+      that checks /.well-known/proxy-ready
 
 note: the instances of app that cannot work still get requests, unless a health
       check asks for their dependencies

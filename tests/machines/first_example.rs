@@ -55,7 +55,7 @@ fn the_first_example_forms_its_cluster() {
     cluster.deploy_fails(
         &newer,
         "--skip mgmt-host-3",
-        "cannot be checked on mgmt-host-3 On mgmt-host-1, mgmt-host-2, rancher-ha-cattle",
+        "rancher-ha-zk could lose its last instance or its quorum",
     );
 
     // The starter needs the names of the containers.

@@ -36,12 +36,16 @@ pub(super) fn find(topology: &Topology, service: &str, node: Option<&str>) -> Re
         return Err(failure.and("use kubectl: `rancher-gen kubernetes kubeconfig` fetches its configuration"));
     }
     let only = node.map(|name| rancher_gen::find::node(name, topology)).transpose()?;
-    let nodes = topology.node_ids().filter(|node| only.is_none_or(|only| only == *node));
+    // After `deploy --skip`, such a node has the job and its log.
+    let spare = only.filter(|node| {
+        topology[id].runs_once() && topology[id].job.iter().any(|job| job.spare_nodes.contains(node))
+    });
+    let nodes = topology.node_ids().filter(|node| spare.is_some() || only.is_none_or(|only| only == *node));
     let instances =
         nodes.flat_map(|node| topology.instances_on(node)).filter(|one| topology[**one].service == id);
     let all: Vec<Instance> = instances
         .map(|one| Instance {
-            host: Host::of(topology, topology[*one].node),
+            host: Host::of(topology, spare.unwrap_or(topology[*one].node)),
             name: topology.container_name(*one).to_string(),
             unit: (topology[id].process.as_ref().map(|process| process.unit.clone()))
                 .or_else(|| topology[id].is_job().then(|| format!("{}{service}.service", Job::UNIT_PREFIX))),

@@ -22,15 +22,15 @@ use super::{Failure, Format, audit};
   rancher-gen status cluster.yaml --audit
   rancher-gen status cluster.yaml --format json | jq .services
 
-It changes nothing, and takes no lock. Times are in UTC. `rancher-gen schema
-status` prints the JSON Schema.
+It changes nothing, and takes no lock. It requests each site through each of its
+proxies. Times are in UTC. `rancher-gen schema status` prints the JSON Schema.
 
 Exit codes:
   0  all nodes answer, and all services are healthy
-  1  a node does not answer, a service is not healthy, a firewall, data or a
-     version is not the deployed one, a timer is stopped, a domain lacks a valid
-     certificate, a backup is overdue, the alerts do not work, or the audit
-     found drift
+  1  a node does not answer, a service is not healthy, a site fails, a firewall,
+     data or a version is not the deployed one, a timer is stopped, a domain
+     lacks a valid certificate, a backup is overdue, the alerts do not work, or
+     the audit found drift
   5  the result of the audit is unknown")]
 pub(super) struct Args {
     #[command(flatten)]
@@ -111,6 +111,7 @@ fn audit_nodes(cluster: &Cluster<'_>, topology: &Topology, status: &mut Status) 
 
 fn human(status: &Status) -> String {
     let mut text = instances_table(status);
+    text += &sites_table(status);
     text += &Certificate::tables(&status.certificates);
     for holder in &status.deployments {
         text += &paragraph("note: ", &running_deployment(holder));
@@ -155,6 +156,21 @@ fn instances_table(status: &Status) -> String {
         rows.insert(position, unreported_row(instance));
     }
     table(["SERVICE", "NODE", "VERSION", "STARTED", "STATE"], &rows)
+}
+
+fn sites_table(status: &Status) -> String {
+    if status.sites.is_empty() {
+        return String::new();
+    }
+    let mut rows = Vec::new();
+    for site in &status.sites {
+        let answer = match &site.problem {
+            Some(problem) => format!("FAILS: it {problem}"),
+            None => site.status.unwrap_or_default().to_string(),
+        };
+        rows.push([site.url.clone(), site.node.clone(), answer]);
+    }
+    table(["SITE", "PROXY", "ANSWER"], &rows)
 }
 
 fn reported_row(instance: &InstanceStatus) -> [String; 5] {

@@ -63,7 +63,7 @@ pub use request::{Maintenance, Operation, Options, Reboot, Source};
 pub use rollback::Earlier;
 pub use secrets::Secrets;
 pub use simulation::SimulatedNodes;
-pub use status::{Absence, InstanceStatus, JobResult, Status, UnreportedInstance};
+pub use status::{Absence, InstanceStatus, JobResult, SiteStatus, Status, UnreportedInstance};
 #[doc(hidden)]
 pub use step::drill::{Difference, Drill};
 #[doc(hidden)]

@@ -23,7 +23,7 @@ pub(super) const GUARD: &str = "/bin/bash /etc/rancher-gen/job.sh guard ";
 ///
 /// It covers the texts as written, and no rendered file. So it is the same on all nodes, and neither a new member of
 /// another service nor a new release of rancher-gen runs the job again.
-pub(super) fn version(topology: &Topology, job: &Service) -> String {
+pub(crate) fn version(topology: &Topology, job: &Service) -> String {
     let options = &job.options;
     let mut parts =
         BTreeSet::from([format!("image {}", job.image), format!("command {}", job.command.join("\0"))]);

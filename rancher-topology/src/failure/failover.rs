@@ -47,7 +47,9 @@ impl Simulation<'_> {
     }
 
     /// Returns the nodes of a load balancer at which visitors arrive.
-    pub(super) fn visited_nodes(&self, balancer: LoadBalancerId) -> Vec<NodeId> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn visited_nodes(&self, balancer: LoadBalancerId) -> Vec<NodeId> {
         let topology = self.topology;
         let Some(haproxy) = &topology[balancer].haproxy else { return Vec::new() };
         let mut nodes = haproxy.nodes.clone();

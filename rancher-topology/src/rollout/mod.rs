@@ -28,6 +28,7 @@ mod rounds;
 mod settings;
 mod shared_data;
 mod sites;
+mod spare_nodes;
 mod stand_ins;
 mod timeline;
 mod unchecked;

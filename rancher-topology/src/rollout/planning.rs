@@ -24,6 +24,7 @@ pub use super::outline::Outline;
 pub use super::rounds::has_rounds;
 pub use super::shared_data::{DividedData, divided_data};
 pub use super::sites::opened_sites;
+pub use super::spare_nodes::with_jobs_on_spare_nodes;
 pub use super::stand_ins::{is_switched, switched_ports, volumes_that_stop_first};
 
 /// The effect on a container or a host process.

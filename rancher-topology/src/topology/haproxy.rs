@@ -33,6 +33,8 @@ impl Haproxy {
     pub const CONFIG: &str = "/etc/haproxy/haproxy.cfg";
     /// The path of the file that marks all targets as down when `haproxy` starts.
     pub const INITIAL_STATE: &str = "/etc/haproxy/initial.state";
+    /// The path of the URL at which each HTTP listener tells an outside balancer whether its proxy can serve.
+    pub const READY_PATH: &str = "/.well-known/proxy-ready";
     /// The path of the configuration of `keepalived`.
     pub const KEEPALIVED_CONFIG: &str = "/etc/keepalived/keepalived.conf";
     /// The path of the drop-in that finds the interface for `keepalived`.

@@ -12,6 +12,11 @@ pub struct Job {
     pub schedule: Option<Schedule>,
     /// The time after which a run is stopped.
     pub time_limit: Known<Duration>,
+    /// With `scale: 1`, the other nodes of its `placement`.
+    pub spare_nodes: Vec<NodeId>,
+    /// The node that the file gives it, if it runs on a spare node instead.
+    #[doc(hidden)]
+    pub usual_node: Option<NodeId>,
 }
 
 impl Job {
@@ -29,6 +34,13 @@ impl Service {
     #[must_use]
     pub const fn is_job(&self) -> bool {
         self.job.is_some()
+    }
+
+    /// Returns whether the service is a job that has left the node which the file gives it.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_on_spare_node(&self) -> bool {
+        matches!(self.job, Some(Job { usual_node: Some(_), .. }))
     }
 
     /// Returns whether the service is a job that runs once for each version.

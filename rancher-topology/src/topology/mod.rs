@@ -85,7 +85,7 @@ pub use probe_headers::ProbeHeaders;
 pub use process::Process;
 pub use rancher::Rancher1;
 pub use references::Segment;
-pub(crate) use resolve::{PUBLIC_TRAFFIC, secret, ssh_entry};
+pub(crate) use resolve::{MovedJobs, PUBLIC_TRAFFIC, resolve_with, secret, ssh_entry};
 pub use resolve::{Resolution, resolve};
 pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
 pub use second_port::SecondPort;

@@ -1,7 +1,7 @@
 # --- install.sh --record ---------------------------------------------------------------------------------------------
 # Owns the lines that `rancher-gen deploy` sends.
 
-# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `forget-data FOLDER`,
+# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `succeeded JOB VERSION`, `forget-data FOLDER`,
 # `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
 # `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
@@ -14,6 +14,7 @@ write_records() {
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;
+        succeeded) adopt_success "${value%% *}" "${value#* }" ;;
         build) record_pin "$value" ;;
         backup-terms) record_terms "${value%% *}" "${value#* }" ;;
         installed)

@@ -37,6 +37,7 @@ declare -A ACTIONS=(
     [beside]='2 run_beside changes'
     [follow]='1 follow_option changes'
     [mesh]='1 mesh_action changes'
+    [visit]='1 visit_sites reads'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
     [await-servers]='1 await_servers changes'

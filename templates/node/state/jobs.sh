@@ -22,6 +22,13 @@ record_rerun() { # JOB
     write_file "$ROOT$JOBS/$1/succeeded"
 }
 
+# Counts the run on another node as this node's own. An earlier failure here is no problem any more.
+adopt_success() { # JOB VERSION
+    [[ "$1 $2" =~ ^[[:alnum:]][[:alnum:]_.-]*\ [0-9a-f]+$ ]] || die "expected \`succeeded JOB VERSION\`, and not: succeeded $*"
+    grep -qsxF "$2" "$ROOT$JOBS/$1/succeeded" || append_lines "$ROOT$JOBS/$1/succeeded" "$2"
+    write_file "$ROOT$JOBS/$1/last" "$2 $(date +%s) 0"
+}
+
 # A deployment names the jobs that have succeeded on all their nodes. Without one, the records of this node decide.
 has_succeeded() { # JOB VERSION NODE
     if [ "$3" = "$NODE" ] && is_due "$1"; then return 1; fi

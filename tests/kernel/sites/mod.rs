@@ -108,6 +108,13 @@ fn check_rules(path: &OsString) {
         ("https://gone.example.com/", "Sorry, 100% down"),
         ("https://example.com/silent", "Sorry, 100% down"),
         ("https://example.com/status/503", "got GET /status/503"),
+        ("https://example.com/.well-known/proxy-ready", "HTTP/2 200"),
+        ("https://staging.example.com/.well-known/proxy-ready", "HTTP/2 200"),
+        ("https://news.example.com/.well-known/proxy-ready", "HTTP/2 200"),
+        ("http://example.com/.well-known/proxy-ready -HHost:Example.com.:80", "HTTP/1.1 200"),
+        ("https://gone.example.com/.well-known/proxy-ready", "HTTP/2 503"),
+        ("http://gone.example.com/.well-known/proxy-ready", "HTTP/1.1 503"),
+        ("http://10.0.0.2/.well-known/proxy-ready", "HTTP/1.1 503"),
         ("https://example.com/large", "strict-transport-security: max-age=31536000"),
         ("https://example.com/", r#"x-odd: 100% '$HOME' "a" \ #"#),
         ("https://example.com/large --compressed", "content-encoding: gzip"),
@@ -125,6 +132,15 @@ fn check_rules(path: &OsString) {
         assert!(!lab.get(request).contains(unwanted), "{request}: {unwanted}");
     }
     check_log(&lab);
+
+    let requests = [
+        "443 https example.com /",
+        "80 http wiki.lan /status/500",
+        "443 https admin.example.com /",
+        "81 http wiki.lan /",
+    ];
+    let lines = requests.map(|request| format!("127.0.0.1 {request}")).join("\n");
+    assert_eq!(lab.install(&format!("--visit '{lines}'")).trim(), "200\n500\n403\nnone");
 }
 
 fn check_log(lab: &Lab) {
@@ -183,6 +199,23 @@ fn a_busy_application_is_slow_and_a_dead_node_leaves() {
         assert_eq!(replicas(&lab, "https://example.com/"), nodes(&["a"]));
         eventually("the dead node has left", || lab.log().contains(":3000/b is DOWN, reason: Layer4"));
     }
+}
+
+#[test]
+fn the_check_for_an_outside_balancer_fails_while_no_replica_is_healthy() {
+    let single = "  gone: {run: gone, placement: b, domain: gone.example.com, listen: 3999, health: /up}\n";
+    let lab = Lab::start(&format!("{REPLICAS}{single}"), &newest());
+    let answers = |host: &str, status: &str| {
+        lab.get(&format!("http://{host}/.well-known/proxy-ready")).starts_with(&format!("HTTP/1.1 {status}"))
+    };
+    lab.switch.ip("link set to-b nomaster");
+    eventually("b has left", || answers("gone.example.com", "503") && lab.log().contains(":3000/b is DOWN"));
+    assert!(answers("example.com", "200") && answers("10.0.0.2", "200"));
+
+    let table = lab.application.table.write().unwrap();
+    eventually("the last replica fails", || answers("example.com", "503") && answers("10.0.0.2", "503"));
+    drop(table);
+    eventually("it recovers", || answers("example.com", "200"));
 }
 
 #[test]

@@ -31,6 +31,24 @@ fn a_message_has_the_meaning_and_ends_with_a_command() {
 }
 
 #[test]
+fn the_message_about_a_dead_proxy_names_its_records_and_its_scheduled_job() {
+    let services = "  shop: {image: 'shop:1', domain: shop.example.com, listen: 3000}
+  report: {image: 'shop:1', schedule: '@daily', scale: 1}\n";
+    let records = "the DNS records of shop.example.com for 10.0.1.10";
+    for (accident, advice) in [
+        ("begin off-1", format!("report cannot run. Remove {records}.")),
+        (
+            "begin off-1; begin off-3",
+            format!("n-2 may be cut off itself. Remove {records} only if the sites fail there."),
+        ),
+    ] {
+        let hook = Webhook::new(TcpListener::bind("127.0.0.1:0").unwrap());
+        Watchers::with_services(3, &hook.secrets(), services).run(&format!("{accident}; pass 4"));
+        assert_says(&hook.texts()[0], &advice);
+    }
+}
+
+#[test]
 fn a_failed_delivery_is_repeated_and_withholds_the_heartbeat() {
     let (watchers, hook) = cluster(1);
     watchers.run("fails 1 web; pass 2");

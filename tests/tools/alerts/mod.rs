@@ -12,7 +12,7 @@ use crate::support::examples::{rendered_part, top};
 use crate::support::tools::{program, run};
 
 /// The reporters are the first three nodes, and `db` is on the last one.
-fn tree(count: usize) -> Tree {
+fn tree(count: usize, more_services: &str) -> Tree {
     let text = format!(
         "name: shop
 network: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
@@ -21,7 +21,7 @@ alerts: {{webhook: {{secret: HOOK}}, heartbeat: {{secret: BEAT}}}}
 services:
   web: {{image: 'web:1', placement: n, requires: db}}
   db: {{image: 'db:1', placement: n-{count}}}
-"
+{more_services}"
     );
     rendered_part(&text, &Selection { only: vec!["install"], node: None }).tree
 }
@@ -33,8 +33,14 @@ struct Watchers {
 
 impl Watchers {
     fn new(count: usize, secrets: &str) -> Self {
+        Self::with_services(count, secrets, "")
+    }
+
+    fn with_services(count: usize, secrets: &str, more_services: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        for (path, file) in tree(count).iter().filter(|(path, _)| path.as_str().contains("alerts")) {
+        for (path, file) in
+            tree(count, more_services).iter().filter(|(path, _)| path.as_str().contains("alerts"))
+        {
             let path = folder.path().join(path.as_str());
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, &*file.contents).unwrap();

@@ -84,7 +84,7 @@ pub(super) fn notes(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Strin
     if proxies.any(|proxy| topology[simulation.entry(proxy.entry).balancer].virtual_address().is_none()) {
         notes.push(
             "a proxy that cannot serve still accepts connections, so its visitors do not try another address. Remove its \
-             DNS record, or put a balancer in front whose health check requests a page that uses the dependencies"
+             DNS record, or put a balancer in front that checks /.well-known/proxy-ready"
                 .to_owned(),
         );
     }

@@ -85,6 +85,8 @@ impl<'t> Cluster<'t> {
             std::fs::File::open(path).map_err(|error| Error::io(path.display(), &error))?;
         }
         self.check_applied(version, options)?;
+        let with_moved_jobs = version.without_nodes(&options.skip)?;
+        let version = with_moved_jobs.as_ref().unwrap_or(version);
         let (mut report, outcome) =
             self.run(version, secrets, &Request::from_options(options), options, &confirm)?;
 
@@ -152,9 +154,17 @@ impl<'t> Cluster<'t> {
         let request = Request::from_maintenance(work);
         let (report, _) = self.run(version, &Secrets::default(), &request, options, &confirm)?;
 
-        // After a rollback, the file still has the release that failed.
         let is_undeployed =
             report.plan.obstacles.iter().any(|obstacle| obstacle.refusal == Refusal::Undeployed);
+        // A deployment without the same nodes has left their jobs on others.
+        if is_undeployed
+            && report.plan.last_rollback.is_none()
+            && let Some(running) = version.without_nodes(&options.skip)?
+        {
+            return Ok(self.run(&running, &Secrets::default(), &request, options, &confirm)?.0);
+        }
+
+        // After a rollback, the file still has the release that failed.
         let Some(number) = report.plan.last_rollback.filter(|_| is_undeployed) else { return Ok(report) };
         let Ok(Earlier { version: running, .. }) = self.earlier(Some(number), None, &version.templates)
         else {

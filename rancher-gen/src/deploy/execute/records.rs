@@ -75,8 +75,8 @@ impl<'a> Records<'a> {
         records
     }
 
-    /// Makes jobs due again, also after an interruption, and gives up the lost folders that their services can
-    /// do without.
+    /// Makes jobs due again, also after an interruption, and tells nodes of the jobs that have succeeded elsewhere.
+    /// It also gives up the lost folders that their services can do without.
     pub(super) fn resets(&self, schedule: &Schedule) -> Vec<NodeRecords<'a>> {
         let mut records = Vec::new();
         for service in &self.version.topology.services {
@@ -89,6 +89,11 @@ impl<'a> Records<'a> {
                     records.push(NodeRecords::new(machine, vec![RecordEntry::Rerun { job: job.clone() }]));
                 }
             }
+        }
+        for (node, job) in &schedule.adopted_jobs {
+            let version = schedule.single_jobs[job].version.clone();
+            let entry = RecordEntry::Succeeded { job: job.clone(), version };
+            records.push(NodeRecords::new(self.survey.of(*node), vec![entry]));
         }
         for (node, folder) in &schedule.dispensable {
             let entry = RecordEntry::ForgetData { folder: folder.clone() };
@@ -113,6 +118,10 @@ impl<'a> Records<'a> {
         };
         self.history.unfilled = self.unfilled_places();
         self.start_backup_terms(schedule);
+        // Without the builds, the nodes have not got the `resets` that these states count on.
+        if builds.is_some() {
+            self.history.single_jobs.extend(schedule.single_jobs.clone());
+        }
 
         let cluster = self.survey.cluster_record(&self.version.topology, false);
         // Only a pull needs the pins earlier, so they usually get no round of their own.
@@ -135,6 +144,17 @@ impl<'a> Records<'a> {
             return Vec::new();
         }
         self.history.unfilled.retain(|place| !is_filled(place));
+        self.history.serial += 1;
+        self.history_for(self.survey.members().take(WITNESSES))
+    }
+
+    /// Notes the success of a job. That on a spare node is recorded at once, because the usual node can return at any time.
+    pub(super) fn job_succeeded(&mut self, job: &str) -> Vec<NodeRecords<'a>> {
+        let Some(state) = self.history.single_jobs.get_mut(job) else { return Vec::new() };
+        state.has_succeeded = true;
+        if !state.is_on_spare_node {
+            return Vec::new();
+        }
         self.history.serial += 1;
         self.history_for(self.survey.members().take(WITNESSES))
     }

@@ -117,7 +117,10 @@ impl<'a> Execution<'a> {
         let started = self.write(&records.started(self.schedule, builds.as_deref().ok()));
         let builds = builds?;
         started?;
-        self.change_and_check(&mut |step| self.record_filled_folders(records, step))?;
+        self.change_and_check(&mut |step| {
+            self.record_jobs(records, step)?;
+            self.record_filled_folders(records, step)
+        })?;
         Ok(builds)
     }
 
@@ -154,6 +157,15 @@ impl<'a> Execution<'a> {
             progress.note(progress.with_hint(&format!("waiting {seconds:.0} s for `update-delay`")));
             std::thread::sleep(pause);
         }
+    }
+
+    fn record_jobs(&self, records: &mut Records<'_>, step: &dyn Step) -> Result<(), Errors> {
+        for effect in step.effects() {
+            if let StepEffect::RunsJob { job, .. } = effect {
+                self.write(&records.job_succeeded(&self.context.topology[job].name))?;
+            }
+        }
+        Ok(())
     }
 
     /// A service that a step has started has data from now on, which it could lose.

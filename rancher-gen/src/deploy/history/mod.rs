@@ -59,6 +59,19 @@ pub(super) struct History {
     /// The file of the last deployment, if that was `restore --from-file`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) last_dump: Option<String>,
+    /// The jobs with `scale: 1` and without a schedule, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) single_jobs: BTreeMap<String, SingleJob>,
+}
+
+/// The state of a job that can change its node. A node knows only its own runs.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct SingleJob {
+    /// The name of the node that the last deployment has given it.
+    pub(super) node: String,
+    pub(super) is_on_spare_node: bool,
+    pub(super) version: String,
+    pub(super) has_succeeded: bool,
 }
 
 /// A deployment or a rollback whose steps have started. `Display` prints one line about it.

@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use rancher_topology::collections::CollectBTree as _;
+use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
 use rancher_topology::scalar::Days;
 use rancher_topology::topology::{NodeId, Sources};
 use rancher_topology::validate::validate_in;
@@ -149,6 +150,21 @@ impl Version {
         version.record.number = record.number;
         version.record.builds.clone_from(&record.builds);
         Ok(version)
+    }
+
+    /// Renders the version with the jobs of skipped nodes on their spare nodes. Returns `None` if no job moves.
+    pub(in crate::deploy) fn without_nodes(&self, skipped: &[String]) -> Result<Option<Self>, Error> {
+        let Self { record, templates, .. } = self;
+        let text = record.topology.clone();
+        let Some(mut topology) = with_jobs_on_spare_nodes(&self.topology, &text, skipped) else {
+            return Ok(None);
+        };
+        let no_file = |_: &str| Err(io::ErrorKind::NotFound.into());
+        let errors = topology.read_sources(|path| record.source_file(path, &[record], no_file));
+        if !errors.is_empty() {
+            return Err(Error::Topology(Source { name: "the topology".to_owned(), text }, errors));
+        }
+        Self::new(topology, text, templates).map(Some)
     }
 
     /// Returns the digests of the `source` files that a node uses.

@@ -6,7 +6,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
 use crate::deploy::builds::Builds;
-use crate::deploy::history::Handover;
+use crate::deploy::history::{Handover, SingleJob};
 use crate::deploy::report::Plan;
 use crate::deploy::step::move_data::DataMove;
 use crate::deploy::step::{Change, Stage, Step, StepEffect};
@@ -19,6 +19,10 @@ pub(in crate::deploy) struct Schedule {
     pub(in crate::deploy) builds: Builds,
     /// The jobs that run again, although their version has succeeded.
     pub(in crate::deploy) reruns: Vec<String>,
+    /// The state of the jobs with `scale: 1` before the first step, by their names.
+    pub(in crate::deploy) single_jobs: BTreeMap<String, SingleJob>,
+    /// The names of those that have succeeded on another node, each with its new node.
+    pub(in crate::deploy) adopted_jobs: Vec<(NodeId, String)>,
     /// The lost folders that their services can do without.
     pub(in crate::deploy) dispensable: Vec<(NodeId, String)>,
     /// The services that get their data from another place, by their names.

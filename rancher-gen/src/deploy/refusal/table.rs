@@ -119,7 +119,7 @@ refusals! {
     },
     JobSkipped {
         id: "job-skipped",
-        cause: "A service waits for a job whose nodes are all skipped.",
+        cause: "A service waits for a job whose nodes are all skipped, and that [no other node can run](jobs.md#while-a-node-is-down).",
         acceptance: Acceptance::Nothing
     },
     CachePassword {
@@ -271,6 +271,11 @@ refusals! {
         id: "member-index",
         cause: "A member with data would get [another index](products.md#a-member-keeps-its-id).",
         acceptance: Acceptance::Planner("a member starts with another id than its data has")
+    },
+    JobMoves {
+        id: "job-moves",
+        cause: "The order of the hosts would give a scheduled job [another node](jobs.md#while-a-node-is-down).",
+        acceptance: Acceptance::Planner("a run of a scheduled job is repeated or missed")
     },
     OriginalRuns {
         id: "original-runs",

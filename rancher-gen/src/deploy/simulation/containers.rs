@@ -22,7 +22,9 @@ use crate::remote::protocol::moves::{
     ResumeServices, ResumedServices, RoomForFolder,
 };
 use crate::remote::protocol::records::{WriteRecords, WrittenRecords};
-use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, ReadRecords, Status, TakeLock};
+use crate::remote::protocol::reports::{
+    CheckHealth, Inspect, Inspection, ReadRecords, Status, TakeLock, VisitSites, VisitedSites,
+};
 use crate::remote::protocol::{Done, NodeRequest, Remarks, encode};
 use crate::remote::{Host, Nodes, locked};
 
@@ -73,6 +75,10 @@ impl Nodes for Simulation {
         if let Some(Inspect { bundle }) = request.downcast() {
             node.take(host, bundle);
             return Ok(encode(&Inspection { state: node.state(), pending: node.pending_changes() }));
+        }
+        // No application runs here, so there is no answer to report.
+        if request.is::<VisitSites>() {
+            return Ok(encode(&VisitedSites::default()));
         }
         if request.is::<Unlock>() {
             node.is_locked = false;

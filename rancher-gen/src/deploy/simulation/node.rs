@@ -235,6 +235,9 @@ impl Node {
             }
             RecordEntry::Installed => self.record_version()?,
             RecordEntry::Rerun { .. } => self.succeeded.clear(),
+            RecordEntry::Succeeded { version, .. } => {
+                self.succeeded.insert(version.clone());
+            }
             RecordEntry::Unlock => self.is_locked = false,
             RecordEntry::Complete => self.left.clear(),
             RecordEntry::Pin { .. }

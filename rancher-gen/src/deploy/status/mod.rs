@@ -3,6 +3,7 @@
 mod advice;
 mod instance;
 mod reported;
+mod sites;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,10 +19,11 @@ use super::report::Certificate;
 use super::survey::{Machine, differences, identify, newest_history, unfinished};
 use crate::remote::protocol::kubernetes::split_cluster;
 use crate::remote::protocol::state::{NodeState, ProblemKind};
-use crate::remote::{Nodes, statuses};
+use crate::remote::{Nodes, on_all, statuses};
 
 pub use instance::{Absence, InstanceStatus, JobResult, UnreportedInstance};
 use reported::{NodeReport, expected_names};
+pub use sites::SiteStatus;
 
 /// The state of a cluster, as its nodes report it.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -32,6 +34,8 @@ pub struct Status {
     pub services: Vec<InstanceStatus>,
     /// The services that the file places on nodes that do not answer, or have nothing installed.
     pub unreported: Vec<UnreportedInstance>,
+    /// The answer of each proxy for each site. One that fails is also among the `problems`.
+    pub sites: Vec<SiteStatus>,
     /// The certificates that the proxies order.
     pub certificates: Vec<Certificate>,
     /// The nodes that do not answer or have nothing installed, and other problems that belong to no row,
@@ -91,6 +95,22 @@ impl Status {
                     "{} has missed deployment {}. It can serve an earlier version than the other nodes. {advice}",
                     machine.host.name, last.number
                 ));
+            }
+        }
+    }
+
+    fn visit_sites(&mut self, nodes: &dyn Nodes, topology: &Topology, machines: &[Machine]) {
+        let visit = |node: &NodeId| sites::visit(nodes, topology, *node, &machines[node.position()]);
+        for answers in on_all(&self.installed_nodes, visit) {
+            match answers {
+                Ok(answers) => self.sites.extend(answers),
+                Err(reason) => self.warnings.push(format!("the sites of a proxy are unchecked: {reason}")),
+            }
+        }
+        self.sites.sort_by(|site, next| site.url.cmp(&next.url));
+        for SiteStatus { url, node, problem, .. } in &self.sites {
+            if let Some(problem) = problem {
+                self.problems.push(format!("{node}: {url} {problem} through its proxy"));
             }
         }
     }
@@ -169,6 +189,7 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
         }
     }
     status.find_skipped_nodes(&machines, &history);
+    status.visit_sites(nodes, topology, &machines);
     status.services.sort_by(|instance, next| instance.name.cmp(&next.name));
     status.advice = advice::all(topology, &status, &machines, &history);
     status

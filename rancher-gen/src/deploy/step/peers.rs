@@ -47,7 +47,10 @@ fn check_node(
         return Ok(());
     }
     let services: BTreeSet<&str> = stopping.iter().map(|name| service_of(name)).collect();
-    let down = down_elsewhere(context, node, &services, reports);
+    let mut down = down_elsewhere(context, node, &services, reports);
+    down.retain(|down| {
+        !context.survey.can_do_without(down, context.topology, context.options, node, changes)
+    });
     if down.is_empty() {
         return Ok(());
     }

@@ -14,6 +14,7 @@ pub(super) mod kubernetes;
 mod machine;
 mod recorded;
 mod recreated;
+mod replicas;
 pub(super) mod risk;
 pub(super) mod saved;
 mod second_ports;

@@ -6,6 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use rancher_topology::Topology;
+use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
+use rancher_topology::topology::Service;
 use serde::{Deserialize, Serialize};
 
 use super::{Machine, Survey};
@@ -37,6 +39,9 @@ struct SurveyFile {
     program_version: String,
     environment: Option<String>,
     record: Record,
+    /// True if jobs of the skipped nodes run on spare nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_moved_jobs: bool,
     request: Request,
     options: Options,
     survey: Survey,
@@ -61,6 +66,7 @@ pub(in crate::deploy) fn to_json(
         program_version: env!("CARGO_PKG_VERSION").to_owned(),
         environment: version.topology.environment.as_deref().map(str::to_owned),
         record: version.record.with_texts(|_| None),
+        has_moved_jobs: version.topology.services.iter().any(Service::is_on_spare_node),
         request: request.clone(),
         options: Options { repository: None, folder: PathBuf::new(), save_survey: None, ..options.clone() },
         survey: without_secrets(survey, &version.topology),
@@ -90,8 +96,13 @@ fn is_saved_survey(contents: &[u8]) -> bool {
 impl SavedSurvey {
     /// Reads a file, which someone can have edited. It checks all that the planner takes for granted.
     pub(in crate::deploy) fn from_json(text: &str) -> Result<Self, Error> {
-        let SurveyFile { environment, record, request, options, mut survey, .. } = parse(text)?;
-        let topology = load_topology(&record, environment.as_deref())?;
+        let SurveyFile { environment, has_moved_jobs, record, request, options, mut survey, .. } =
+            parse(text)?;
+        let mut topology = load_topology(&record, environment.as_deref())?;
+        if has_moved_jobs {
+            topology =
+                with_jobs_on_spare_nodes(&topology, &record.topology, &options.skip).unwrap_or(topology);
+        }
         check_request(&topology, &request, &options).map_err(|error| {
             invalid(format!("its command does not fit its topology: {}", error.message()))
         })?;

@@ -20,6 +20,7 @@ mod promises;
 mod public;
 mod replay;
 mod scenarios;
+mod server_down;
 mod shared_data;
 mod sites;
 mod storage;

@@ -6,6 +6,7 @@ use rancher_topology::topology::{Acme, Haproxy, Listener, LoadBalancer};
 use serde::Serialize;
 
 use super::backends::{Backend, backend};
+use super::readiness::Readiness;
 use super::routes::{HostRedirect, Route, host_redirects, routes};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
@@ -32,6 +33,7 @@ pub(super) struct Proxy {
     trusted: Vec<String>,
     host_redirects: Vec<HostRedirect>,
     routes: Vec<Route>,
+    readiness: Readiness,
     redirect: Option<Redirect>,
     backends: Vec<Backend>,
     /// The backend for requests that match no rule. Users' templates of 0.1.2 read its fields here.
@@ -81,6 +83,7 @@ pub(super) fn proxy(
         tunnel: if balancer.idle_timeout.is_assumed() { idle.max(TUNNEL_TIMEOUT) } else { idle },
         trusted: own.trusted_proxies.iter().map(ToString::to_string).collect(),
         routes: all,
+        readiness: Readiness::of(topology, balancer, listener)?,
         redirect: listener
             .redirect
             .map(|to| Redirect { port: to.port, tls: to.protocol.needs_certificate() }),

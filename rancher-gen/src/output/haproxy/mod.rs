@@ -6,6 +6,7 @@ pub(super) mod acme;
 mod backends;
 pub(crate) mod gates;
 mod listeners;
+mod readiness;
 mod routes;
 
 use std::collections::BTreeSet;

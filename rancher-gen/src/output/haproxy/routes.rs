@@ -30,7 +30,7 @@ pub(super) struct Route {
 }
 
 #[derive(Serialize)]
-struct Pattern {
+pub(super) struct Pattern {
     method: Raw,
     text: String,
 }
@@ -132,7 +132,7 @@ pub(super) fn host_redirects(listener: &Listener, was_secure: bool) -> Vec<HostR
 }
 
 /// Converts the wildcards `*` and `?`.
-fn pattern(text: &str) -> Pattern {
+pub(super) fn pattern(text: &str) -> Pattern {
     let (method, text) = method_and_text(text);
     Pattern { method: Raw::word(method), text }
 }

@@ -31,6 +31,11 @@ pub(crate) enum RecordEntry {
     Rerun {
         job: String,
     },
+    /// This version of the job has succeeded on another node, so it is not due.
+    Succeeded {
+        job: String,
+        version: String,
+    },
     /// The folder is lost, and its service can do without it.
     ForgetData {
         folder: String,
@@ -61,6 +66,7 @@ impl RecordEntry {
                 format!("build {image} {build} {}\n", digest.as_deref().unwrap_or_default())
             }
             Self::Rerun { job } => format!("rerun {job}\n"),
+            Self::Succeeded { job, version } => format!("succeeded {job} {version}\n"),
             Self::ForgetData { folder } => format!("forget-data {folder}\n"),
             Self::BackupTerms { service, terms } => format!("backup-terms {service} {terms}\n"),
             Self::Installed => "installed\n".to_owned(),

@@ -108,6 +108,30 @@ impl NodeRequest for CheckHealth {
     }
 }
 
+/// Requests sites through the node's own proxy. It takes no lock.
+#[derive(Debug)]
+pub(crate) struct VisitSites {
+    pub(crate) bundle: Bundle,
+    /// The address, the port, the scheme, the host and the path of each request, with spaces between them.
+    pub(crate) requests: Vec<String>,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+pub(crate) struct VisitedSites {
+    /// For each request, the status of HTTP, `none` without an answer, or `unchecked` without OpenSSL.
+    pub(crate) site_statuses: Vec<String>,
+}
+
+impl NodeRequest for VisitSites {
+    type Reply = VisitedSites;
+
+    fn invocation(&self) -> Invocation<'_> {
+        let form = Form::Visit { bundle: &self.bundle, has_time_limit: true };
+        Invocation::new(form, &["--visit", &self.requests.join("\n")])
+    }
+}
+
 /// Tries the connections to other nodes.
 #[derive(Debug)]
 pub(crate) struct Probe;

@@ -39,6 +39,7 @@ fn the_installer_reports_exactly_the_keys_of_the_replies() {
         keys(&failure::Failure::default()),
         keys(&reports::Inspection::default()),
         keys(&reports::HealthReport::default()),
+        keys(&reports::VisitedSites::default()),
         keys(&images::PulledImages::default()),
         keys(&images::FetchedBuild::default()),
         keys(&images::StoredLayers::default()),

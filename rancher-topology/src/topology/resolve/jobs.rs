@@ -7,7 +7,9 @@ use super::process::first;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Naming, Restart};
 use crate::scalar::Duration;
-use crate::topology::{Dependency, Job, Known, Service, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::topology::{
+    Dependency, Job, Known, NodeId, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
+};
 
 impl Resolver<'_> {
     /// Turns a service with `job: true` or `schedule` into a job.
@@ -33,12 +35,29 @@ impl Resolver<'_> {
         };
         let written = spec.time_limit.as_ref().map(|limit| limit.value);
         let time_limit = Known::or(written, || Duration { milliseconds: hours * 3_600_000 }, reason);
-        service.job = Some(Job { schedule, time_limit });
+        let spare_nodes = self.spare_nodes(&service, spec);
+        let mut usual_node = None;
+        if let Some(spare) = self.moved_jobs.get(&service.name)
+            && spare_nodes.contains(spare)
+        {
+            usual_node = service.placement.pop();
+            service.placement.push(*spare);
+        }
+        service.job = Some(Job { schedule, time_limit, spare_nodes, usual_node });
         service.restart = Known::or(spec.restart, || Restart::No, "a job ends when its work is done");
         if let Some(process) = &mut service.process {
             process.unit = format!("{}{}.service", Job::UNIT_PREFIX, service.name);
         }
         service
+    }
+
+    fn spare_nodes(&mut self, service: &Service, spec: &document::Service) -> Vec<NodeId> {
+        if service.scale != Some(1) || !spec.observed_on.is_empty() {
+            return Vec::new();
+        }
+        let mut nodes = self.node_list(&spec.placement);
+        nodes.retain(|node| !service.placement.contains(node));
+        nodes
     }
 
     /// Sets `awaits` of each service, and rejects references that treat a job as a server.

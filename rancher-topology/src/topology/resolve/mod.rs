@@ -75,6 +75,9 @@ use crate::scalar::{Name, means_internet};
 /// A tunnel mesh grows quadratically: ten thousand nodes would need four hundred million containers.
 pub(crate) const MOST_INSTANCES: usize = 2_000_000;
 
+/// The spare node on which each of these jobs runs.
+pub(crate) type MovedJobs = IndexMap<Name, NodeId>;
+
 /// The result of [`resolve`].
 #[derive(Debug)]
 #[non_exhaustive]
@@ -92,6 +95,10 @@ pub struct Resolution {
 /// Resolves a document. Errors caused only by the `lost` parts are not reported.
 #[must_use]
 pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
+    resolve_with(document, lost, MovedJobs::new())
+}
+
+pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJobs) -> Resolution {
     let mut errors = Vec::new();
     let with_sites = sites::expand(document, lost, &mut errors);
     let expanded =
@@ -99,7 +106,7 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
     let expanded = backups::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let expanded = wireguard::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let document = expanded.as_ref().unwrap_or(document);
-    let mut resolver = Resolver { diagnostics: errors, ..Resolver::new(document, lost) };
+    let mut resolver = Resolver { diagnostics: errors, moved_jobs, ..Resolver::new(document, lost) };
     let topology = resolver.topology();
     let mut refused = resolver.diagnostics;
     let accepted = secret::take_accepted(document, &mut refused);
@@ -120,6 +127,7 @@ struct Resolver<'d> {
     instances: usize,
     /// Pools and single nodes by name.
     nodes_named: IndexMap<Name, Vec<NodeId>>,
+    moved_jobs: MovedJobs,
     /// The traffic targets by name.
     targets: IndexMap<Name, (TrafficTarget, Span)>,
 }
@@ -132,6 +140,7 @@ impl<'d> Resolver<'d> {
             diagnostics: Vec::new(),
             instances: 0,
             nodes_named: IndexMap::new(),
+            moved_jobs: MovedJobs::new(),
             targets: IndexMap::new(),
         }
     }

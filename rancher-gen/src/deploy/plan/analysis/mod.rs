@@ -19,6 +19,7 @@ pub(super) mod problems;
 mod promises;
 pub(super) mod restore;
 pub(super) mod rollout;
+mod single_jobs;
 pub(super) mod sites;
 pub(super) mod stand_ins;
 pub(super) mod turns;

@@ -8,7 +8,7 @@ use rancher_topology::topology::NodeId;
 use super::jobs;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::report::Plan;
-use crate::deploy::step::Change;
+use crate::deploy::step::{Change, ServiceChange};
 use crate::deploy::survey::Survey;
 use crate::deploy::survey::risk::{Down, at_risk, refusal};
 
@@ -29,7 +29,7 @@ pub(in crate::deploy::plan) fn order(
     let PlanInput { topology, survey, .. } = input;
     let mut stopping = Stopping::new();
     for (node, change) in &changes {
-        stopping.insert(*node, stopping_names(&change.with_clients(topology)));
+        stopping.insert(*node, stopping_services(&change.with_clients(topology)));
     }
     let waiting = waiting_nodes(input, &stopping, plan);
     let active = stopping_active_members(survey, &stopping, &waiting);
@@ -55,7 +55,7 @@ impl Order {
 }
 
 /// The containers and processes that stop, for each node that changes.
-type Stopping = BTreeMap<NodeId, Vec<String>>;
+type Stopping = BTreeMap<NodeId, Vec<ServiceChange>>;
 
 /// The reason why a node comes last. The nodes are in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,9 +98,9 @@ impl<'a> LastingRisks<'a> {
     }
 }
 
-fn stopping_names(change: &Change) -> Vec<String> {
+fn stopping_services(change: &Change) -> Vec<ServiceChange> {
     let services = change.services.iter().chain(&change.outdated);
-    services.filter(|service| service.effect.stops()).map(|service| service.name.clone()).collect()
+    services.filter(|service| service.effect.stops()).cloned().collect()
 }
 
 /// Returns the nodes that have to wait until others are repaired. If they would wait for ever, the plan gets an obstacle.
@@ -112,10 +112,11 @@ fn waiting_nodes(input: PlanInput<'_>, stopping: &Stopping, plan: &mut Plan) -> 
     let interruptible = request.interruptible_services(options, topology);
     let mut waiting = Vec::new();
     let mut lasting = LastingRisks::default();
-    for (&node, names) in stopping {
+    for (&node, services) in stopping {
         let machine = survey.of(node);
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let risks = at_risk(Some(node), &machine.state.health, &names, &survey.down, &interruptible);
+        let names: Vec<&str> = services.iter().map(|service| service.name.as_str()).collect();
+        let mut risks = at_risk(Some(node), &machine.state.health, &names, &survey.down, &interruptible);
+        risks.retain(|down| !survey.can_do_without(down, topology, options, node, services));
         if !risks.is_empty() {
             waiting.push(node);
         }
@@ -149,7 +150,8 @@ fn stopping_active_members<'a>(
     for (name, nodes) in nodes_by_name {
         // A check that several members pass does not tell which one is active.
         let [node] = nodes[..] else { continue };
-        let stops = stopping.get(&node).is_some_and(|names| names.iter().any(|stopped| stopped == name));
+        let stops =
+            stopping.get(&node).is_some_and(|services| services.iter().any(|stopped| stopped.name == name));
         let needs_repair = !survey.of(node).state.health.all_are_healthy() && !waiting.is_empty();
         if stops && !needs_repair {
             members.push(ActiveMember { name, node });

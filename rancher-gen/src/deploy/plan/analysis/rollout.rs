@@ -8,7 +8,9 @@ use super::data::Data;
 use super::kubernetes::KubernetesCluster;
 use super::order::{self, Order};
 use super::restore::Restoration;
-use super::{availability, backups, changes, indexes, jobs, notes, preflight, promises, versions};
+use super::{
+    availability, backups, changes, indexes, jobs, notes, preflight, promises, single_jobs, versions,
+};
 use crate::deploy::builds::Builds;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::step::Change;
@@ -50,6 +52,9 @@ impl<'a> Rollout<'a> {
         schedule.plan.obstacles.extend(data.obstacles.iter().cloned());
         schedule.reruns = jobs::reruns(input, &builds.changed, &data.emptied);
         schedule.builds = builds;
+        let mut due_jobs = jobs::due(topology, survey, &schedule.reruns);
+        single_jobs::hand_over(input, &mut due_jobs, schedule);
+        single_jobs::check_schedules(input, &mut schedule.plan);
         schedule.plan.obstacles.extend(backups::unfinished(input));
         backups::shorter_keep(input, &mut schedule.plan);
         promises::check(input, &mut schedule.plan);
@@ -83,7 +88,7 @@ impl<'a> Rollout<'a> {
             restoration,
             order,
             installations,
-            due_jobs: jobs::due(topology, survey, &schedule.reruns),
+            due_jobs,
             early_starts: EarlyStarts::new(),
             has_deleted_stale_nodes: false,
             has_removed_former_members: false,

@@ -22,6 +22,8 @@ pub(super) struct OfNode {
     meaning: String,
     /// The services that stop with it.
     stops: String,
+    /// The DNS records that send visitors to it, although other proxies could serve them.
+    records: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -63,6 +65,7 @@ pub(super) fn all(simulation: &Simulation<'_>) -> (Vec<OfNode>, Vec<OfService>) 
             address: topology[node].address.to_string(),
             meaning,
             stops,
+            records: dns_records(simulation, node),
         }
     });
     let services = ids().map(|id| OfService {
@@ -117,6 +120,30 @@ fn sites_of(topology: &Topology, entry: &Entry) -> Vec<String> {
         }
     }
     sites
+}
+
+fn dns_records(simulation: &Simulation<'_>, node: NodeId) -> Option<String> {
+    let topology = simulation.topology();
+    let mut domains = IndexSet::new();
+    for (balancer, proxy) in topology.haproxies() {
+        let in_dns = simulation.visited_nodes(balancer);
+        // Otherwise DNS has the virtual address, or that of the balancer in front.
+        let is_direct = proxy.virtual_address().is_none() && proxy.trusted_proxies.is_empty();
+        if is_direct && in_dns.len() > 1 && in_dns.contains(&node) {
+            for listener in &topology[balancer].listeners {
+                domains.extend(listener.domains.iter().map(|domain| domain.name.to_string()));
+                domains.extend(listener.rules.iter().flat_map(|rule| rule.hosts.iter().cloned()));
+            }
+        }
+    }
+    if domains.is_empty() {
+        return None;
+    }
+    let mut addresses: Vec<String> = topology[node].public.iter().map(ToString::to_string).collect();
+    if addresses.is_empty() {
+        addresses.push(topology[node].address.to_string());
+    }
+    Some(format!("the DNS records of {} for {}", joined(&Vec::from_iter(domains)), joined(&addresses)))
 }
 
 fn joined(names: &[String]) -> String {
