@@ -63,7 +63,13 @@ fn the_drill_finds_a_missing_requires_and_a_port_that_was_opened_by_hand() {
             "ports | data-1 | differs | a stranger reaches 5432, which the file does not open",
             "connections | app-1 | differs | db on data-1 (203.0.113.201:5432) can be reached, but the topology blocks it",
             "loss | data-1 | differs | https://club.example.com/ answers 500, but `simulate` predicts that it works. \
-             If it needs a service of data-1, add that to its `requires`"
+             If it needs a service of data-1, add that to its `requires`",
+            "isolation | app-1 | differs | https://club.example.com/ at app-1 answers 500, but `simulate` predicts that it works. \
+             If it needs a service of another node, add that to its `requires`",
+            "isolation | data-1 | differs | https://club.example.com/ at app-1 answers 500, but `simulate` predicts that it works. \
+             If it needs a service of another node, add that to its `requires`",
+            "freeze | data-1 | differs | https://club.example.com/ answers 500, but `simulate` predicts that it works. \
+             If it needs a service of data-1, add that to its `requires`",
         ]
     );
 }

@@ -41,6 +41,7 @@ const NODE_OPTIONS: [&str; 16] = [
 pub(super) struct Container {
     pub(super) name: String,
     pub(super) is_running: bool,
+    pub(super) is_paused: bool,
     /// The address that identifies a node. The internet has none.
     pub(super) address: Option<Ipv4Addr>,
     /// The node's name at its creation, or the base of the internet's image.
@@ -71,6 +72,7 @@ impl Trial {
                 containers.push(Container {
                     name,
                     is_running: state == "running",
+                    is_paused: state == "paused",
                     address: address.parse().ok(),
                     title,
                     image,
@@ -132,6 +134,7 @@ impl Trial {
         Ok(Container {
             name,
             is_running: false,
+            is_paused: false,
             address: Some(address),
             title: node.to_owned(),
             image: image.to_owned(),

@@ -9,6 +9,7 @@ mod cluster;
 mod containers;
 mod docker;
 pub(super) mod drill;
+mod faults;
 mod images;
 pub(super) mod limits;
 mod secrets;
@@ -62,7 +63,7 @@ enum Command {
         #[command(flatten)]
         input: Input,
     },
-    /// Check the open ports, the loss of each node and each backup against the file
+    /// Check the open ports, the failures of each node and each backup against the file
     Drill(drill::Args),
     /// Remove the trial with all its data
     Down {
@@ -106,7 +107,9 @@ pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
             print(&format!("{} is off\n", args.node))?;
         }
         Command::On(args) => {
-            args.find()?.container.switch_on()?;
+            let FoundNode { trial, container, .. } = args.find()?;
+            trial.end_faults()?;
+            container.switch_on()?;
             print(&format!("{} has booted, and starts its services\n", args.node))?;
         }
         Command::Replace(args) => replace(&args)?,
@@ -126,7 +129,8 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
         "the trial is unfinished\n  Run the same command again, or remove it: rancher-gen trial down {}",
         trial.file
     ));
-    // An interrupted drill leaves it behind.
+    // An interrupted drill leaves these behind.
+    trial.end_faults()?;
     trial.spare().remove()?;
     trial.start(base.as_deref())?;
 

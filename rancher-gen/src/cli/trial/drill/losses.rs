@@ -1,25 +1,26 @@
-//! Switches off one node after another, and compares the sites and the services with the simulation.
+//! Compares the sites and the services with the simulation while a node is off or frozen.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use rancher_gen::deploy::{Drill, Status};
 use rancher_topology::Topology;
-use rancher_topology::failure::{Failure as Loss, Simulation};
+use rancher_topology::failure::{EntryState, Failure as Loss, Outcome, Simulation};
 use rancher_topology::topology::NodeId;
 
 use super::visits::{self, Visit};
-use super::{Check, CheckKind, CheckResult, Context, Finding, progress};
+use super::{CheckResult, Context, Finding};
 use crate::cli::Failure;
+use crate::cli::trial::sites::Site;
 
 /// The time in which the proxies and the applications notice a loss. Before its end, a site can work by chance.
-const TIME_TO_NOTICE: Duration = Duration::from_secs(15);
-const TIME_TO_RECOVER: Duration = Duration::from_secs(45);
+pub(super) const TIME_TO_NOTICE: Duration = Duration::from_secs(15);
+pub(super) const TIME_TO_RECOVER: Duration = Duration::from_secs(45);
 /// The time that a failover or a boot may take.
 const PATIENCE: Duration = Duration::from_secs(150);
 /// A proxy takes turns among its targets, so one answer proves little.
-const ROUNDS_IN_A_ROW: usize = 3;
-const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const ROUNDS_IN_A_ROW: usize = 3;
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// One look at the sites and the other nodes.
 struct Round {
@@ -27,38 +28,10 @@ struct Round {
     status: Status,
 }
 
-pub(super) fn check(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
-    let Context { topology, trial, .. } = *context;
-    let mut checks = Vec::new();
-    for node in topology.node_ids() {
-        let name = &topology[node].name;
-        let Some(container) = trial.node_container(topology[node].machine_address)? else { continue };
-        let check = |kind, finding| Check { kind, subject: name.to_string(), finding };
-        progress(&format!("switching off {name}"));
-        trial.switch_off(&container)?;
-        checks.extend(observe(context, node)?.into_iter().map(|finding| check(CheckKind::Loss, finding)));
-
-        let problems = match container.switch_on() {
-            Ok(()) => await_health(context)?,
-            Err(failure) => vec![failure.to_string()],
-        };
-        if !problems.is_empty() {
-            // Each further loss would show only this one again.
-            let found = format!("{}. The drill switches off no further node", problems.join("; "));
-            checks.push(check(CheckKind::Return, Finding::differs(&found)));
-            break;
-        }
-        checks.push(check(CheckKind::Return, Finding::ok("all services and sites are healthy")));
-    }
-    Ok(checks)
-}
-
 /// Watches the cluster until it has settled without a node. Only the last rounds count, because a failover takes time.
-fn observe(context: &Context<'_>, away: NodeId) -> Result<Vec<Finding>, Failure> {
+pub(super) fn observe(context: &Context<'_>, away: NodeId) -> Result<Vec<Finding>, Failure> {
     let topology = context.topology;
-    let mut lost_services =
-        topology.instances_on(away).iter().map(|instance| &topology[topology[*instance].service]);
-    let limit = if lost_services.any(|service| *service.active_passive) { PATIENCE } else { TIME_TO_RECOVER };
+    let limit = time_limit(topology, away);
     let (predicted, cluster) = (predictions(context, away), context.cluster()?);
     let start = Instant::now();
     let mut rounds = VecDeque::new();
@@ -79,21 +52,36 @@ fn observe(context: &Context<'_>, away: NodeId) -> Result<Vec<Finding>, Failure>
     }
 }
 
+pub(super) fn time_limit(topology: &Topology, away: NodeId) -> Duration {
+    let mut lost_services =
+        topology.instances_on(away).iter().map(|instance| &topology[topology[*instance].service]);
+    if lost_services.any(|service| *service.active_passive) { PATIENCE } else { TIME_TO_RECOVER }
+}
+
 /// Returns for each site whether the simulation lets it work without a node.
 fn predictions(context: &Context<'_>, away: NodeId) -> Vec<bool> {
     let simulation = Simulation::of(context.topology);
-    let states = simulation.outcome(&[Loss::Node(away)]).entries;
+    let outcome = simulation.outcome(&[Loss::Node(away)]);
     let mut predictions = Vec::new();
     for site in &context.sites {
-        let mut of_listener = states.iter().filter(|state| {
-            let entry = simulation.entry(state.entry);
-            entry.balancer == site.balancer && entry.listen == site.port
-        });
         // A site without a name is at the address of one proxy.
         let is_on_lost_node = site.node == Some(away);
-        predictions.push(!is_on_lost_node && of_listener.nth(site.group).is_some_and(|state| state.works));
+        predictions
+            .push(!is_on_lost_node && state_of(site, &simulation, &outcome).is_some_and(|state| state.works));
     }
     predictions
+}
+
+pub(super) fn state_of<'o>(
+    site: &Site<'_>,
+    simulation: &Simulation<'_>,
+    outcome: &'o Outcome,
+) -> Option<&'o EntryState> {
+    let mut of_listener = outcome.entries.iter().filter(|state| {
+        let entry = simulation.entry(state.entry);
+        entry.balancer == site.balancer && entry.listen == site.port
+    });
+    of_listener.nth(site.group)
 }
 
 /// Judges each site by its last failed visit, or else by its last one.
@@ -107,7 +95,11 @@ fn of_sites(rounds: &VecDeque<Round>, predicted: &[bool], node: &str) -> Vec<Fin
     findings
 }
 
-fn compare(Visit { works, text, status }: &Visit, is_predicted_to_work: bool, node: &str) -> Finding {
+pub(super) fn compare(
+    Visit { works, text, status }: &Visit,
+    is_predicted_to_work: bool,
+    node: &str,
+) -> Finding {
     match (works, is_predicted_to_work) {
         (true, true) if status == "403" => {
             Finding::unconfirmed(format!("{text}, which can be the proxy's own answer"))
@@ -173,6 +165,12 @@ pub(super) fn await_health(context: &Context<'_>) -> Result<Vec<String>, Failure
                 .filter(|visit| !visit.works)
                 .map(|visit| visit.text),
         );
+        // The outside client uses only one of the proxies.
+        for site in &status.sites {
+            problems.extend(
+                site.problem.iter().map(|problem| format!("{} {problem} on {}", site.url, site.node)),
+            );
+        }
         good_rounds = if problems.is_empty() { good_rounds + 1 } else { 0 };
         if good_rounds >= ROUNDS_IN_A_ROW || (good_rounds == 0 && start.elapsed() > PATIENCE) {
             return Ok(problems);
@@ -182,7 +180,7 @@ pub(super) fn await_health(context: &Context<'_>) -> Result<Vec<String>, Failure
 }
 
 /// A job that has failed once stays so until its next run, which says nothing about the present.
-fn without_jobs(topology: &Topology, mut status: Status) -> Status {
+pub(super) fn without_jobs(topology: &Topology, mut status: Status) -> Status {
     let is_job = |name: &str| {
         topology.services.iter().any(|service| service.is_job() && service.name.as_str() == name)
     };

@@ -1,6 +1,8 @@
 //! `rancher-gen trial drill`: compares a running trial with the claims of its file. It keeps the trial's data.
 
+mod accidents;
 mod backups;
+mod isolation;
 mod losses;
 mod ports;
 mod visits;
@@ -24,8 +26,9 @@ use crate::cli::table::table;
 use crate::cli::{Failure, Format, deploy, json, print, render, tell};
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Scans each address from outside, and runs `probe` on each node. Switches off one
-node after another, and compares the sites and the services with `simulate`.
+#[command(after_help = "Scans each address from outside, and runs `probe` on each node. Switches off,
+isolates and freezes one node after another, and compares the sites and the
+services with `simulate`.
 Makes each backup, and restores it onto empty nodes in a second trial.
 `rancher-gen schema drill` prints the JSON Schema.
 
@@ -58,7 +61,7 @@ struct DrillReport {
 #[derive(Serialize, JsonSchema)]
 struct Check {
     kind: CheckKind,
-    /// The node that was scanned, probed or switched off, the load balancer that was scanned, or the restored service.
+    /// The node that was scanned, probed or made to fail, the load balancer that was scanned, or the restored service.
     subject: String,
     #[serde(flatten)]
     finding: Finding,
@@ -97,6 +100,14 @@ enum CheckKind {
     Loss,
     /// The health of the cluster after that node has booted again.
     Return,
+    /// A site or a service while a node reaches no other node.
+    Isolation,
+    /// The health of the cluster after that node is connected again.
+    Reconnection,
+    /// A site or a service while a node is frozen.
+    Freeze,
+    /// The health of the cluster after that node has continued.
+    Thaw,
     /// A new backup, restored onto empty nodes.
     Restore,
 }
@@ -134,16 +145,17 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let version = Version::new(topology, source.text.clone(), &Arc::new(templates))?;
     let trial = Trial::enter(&args.input, version.topology())?;
     let mut context = Context::new(&trial, &version, &args.input)?;
+    trial.end_faults()?;
     context.check_start(&source.text)?;
     context.usual_statuses = visits::all(&context, &trial).into_iter().map(|visit| visit.status).collect();
     deploy::on_interruption(format!(
-        "the drill is unfinished, and a node can be off\n  To switch all on: rancher-gen trial up {}",
+        "the drill is unfinished, and a node can be off, isolated or frozen\n  To bring all back: rancher-gen trial up {}",
         trial.file
     ));
 
     let mut checks = ports::scan(&context);
     checks.extend(ports::probe(&context)?);
-    checks.extend(losses::check(&context)?);
+    checks.extend(accidents::check(&context)?);
     checks.extend(backups::check(&context)?);
 
     let differences = checks.iter().filter(|check| check.finding.result == CheckResult::Differs).count();
@@ -232,6 +244,10 @@ fn human(DrillReport { differences, checks }: &DrillReport) -> String {
             CheckKind::Connections => format!("probe on {subject}"),
             CheckKind::Loss => format!("{subject} off"),
             CheckKind::Return => format!("{subject} on again"),
+            CheckKind::Isolation => format!("{subject} isolated"),
+            CheckKind::Reconnection => format!("{subject} connected"),
+            CheckKind::Freeze => format!("{subject} frozen"),
+            CheckKind::Thaw => format!("{subject} thawed"),
             CheckKind::Restore => format!("restore of {subject}"),
         };
         let result = match result {

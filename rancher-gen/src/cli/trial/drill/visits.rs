@@ -1,10 +1,12 @@
 //! Asks the sites as an outside client.
 
 use base64::Engine as _;
+use rancher_topology::topology::NodeId;
 
 use super::Context;
 use crate::cli::remote::on_all;
 use crate::cli::trial::Trial;
+use crate::cli::trial::clients::outer_address;
 use crate::cli::trial::sites::Site;
 
 pub(super) struct Visit {
@@ -17,28 +19,42 @@ pub(super) struct Visit {
 
 /// Returns a visit for each site, in their order.
 pub(super) fn all(context: &Context<'_>, trial: &Trial) -> Vec<Visit> {
-    let Context { sites, secrets, usual_statuses, .. } = context;
-    let positions: Vec<usize> = (0..sites.len()).collect();
-    on_all(&positions, |position| {
-        let site = &sites[*position];
-        let words = ["visit", &site.client.to_string(), &site.url];
-        match trial.ask_internet_with(&words, login(secrets, site).as_bytes()) {
-            Ok(status) => {
-                let works = works(&status, usual_statuses.get(*position).unwrap_or(&status));
-                let verb = if status == "open" { "is" } else { "answers" };
-                Visit { works, text: format!("{} {verb} {status}", site.url), status }
-            }
-            Err(failure) => {
-                let message = failure.to_string();
-                let reason = message.lines().last().unwrap_or_default().trim();
-                Visit {
-                    status: String::new(),
-                    works: false,
-                    text: format!("{} does not answer: {reason}", site.url),
-                }
+    let positions: Vec<usize> = (0..context.sites.len()).collect();
+    on_all(&positions, |position| request(context, trial, *position, &context.sites[*position].url, None))
+}
+
+/// Requests a URL as the client of the site at a position. Without a `proxy`, DNS chooses one.
+pub(super) fn request(
+    context: &Context<'_>,
+    trial: &Trial,
+    position: usize,
+    url: &str,
+    proxy: Option<NodeId>,
+) -> Visit {
+    let Context { topology, sites, secrets, usual_statuses, .. } = context;
+    let site = &sites[position];
+    let mut options = login(secrets, site);
+    let mut subject = url.to_owned();
+    if let Some(node) = proxy {
+        options = format!("{options}connect-to = \"::{}:\"\n", outer_address(topology, node));
+        subject = format!("{url} at {}", topology[node].name);
+    }
+    match trial.ask_internet_with(&["visit", &site.client.to_string(), url], options.as_bytes()) {
+        Ok(status) => {
+            let works = works(&status, usual_statuses.get(position).unwrap_or(&status));
+            let verb = if status == "open" { "is" } else { "answers" };
+            Visit { works, text: format!("{subject} {verb} {status}"), status }
+        }
+        Err(failure) => {
+            let message = failure.to_string();
+            let reason = message.lines().last().unwrap_or_default().trim();
+            Visit {
+                status: String::new(),
+                works: false,
+                text: format!("{subject} does not answer: {reason}"),
             }
         }
-    })
+    }
 }
 
 /// An API can well answer 404 at `/`, but a page must not begin to.
