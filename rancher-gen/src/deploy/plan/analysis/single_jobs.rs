@@ -117,6 +117,6 @@ fn earlier_node(old: &Topology, new: &Topology, job: &Service) -> Option<NodeId>
         old.services.iter().find(|service| service.name == job.name && is_single_and_scheduled(service))?;
     let old_node = &old[*old_job.placement.first()?];
     new.node_ids()
-        .find(|node| new[*node].address == old_node.address)
+        .find(|node| new[*node].machine_address == old_node.machine_address)
         .or_else(|| new.node_named(&old_node.name))
 }

@@ -141,7 +141,7 @@ fn dns_records(simulation: &Simulation<'_>, node: NodeId) -> Option<String> {
     }
     let mut addresses: Vec<String> = topology[node].public.iter().map(ToString::to_string).collect();
     if addresses.is_empty() {
-        addresses.push(topology[node].address.to_string());
+        addresses.push(topology[node].machine_address.to_string());
     }
     Some(format!("the DNS records of {} for {}", joined(&Vec::from_iter(domains)), joined(&addresses)))
 }
