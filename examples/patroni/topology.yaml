@@ -40,7 +40,7 @@ services:
     environment:
       ETCD_NAME: ${{ node }}
       ETCD_INITIAL_CLUSTER: ${{ members etcd "{node}=https://{address}:2380" }}
-      ETCD_INITIAL_CLUSTER_STATE: new # write `existing` before you add or replace a member
+      ETCD_INITIAL_CLUSTER_STATE: new # `deploy` overrides it for a member that joins later
       ETCD_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
       ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
       ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381

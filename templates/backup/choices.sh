@@ -94,6 +94,7 @@ freeze() {
     local at path kib=0
     if [ -e "$WORK/final" ]; then echo "note: $SERVICE has not run since its last dump, so this run uses that dump" && return; fi
     remove_scratch
+    if [ "$METHOD" = in-place ]; then freeze_process && return; fi
     { mkdir -p "$WORK/scratch/data" && copy_other_mounts && copy_configuration; } || die "$WORK cannot be written"
     for at in "${!FOLDERS[@]}"; do
         { path=$(real_path_of "${FOLDERS[at]}") && ln -s "$path" "$WORK/scratch/data/$at"; } || exit 1
@@ -105,5 +106,16 @@ freeze() {
     start_scratch
     SCRATCH='' guarded -- dump_into "$WORK/new" || { stop_scratch; die "the last dump of $SERVICE has failed or is incomplete"; }
     stop_scratch
-    { echo "$kib" >"$WORK/new/kib" && sync && mv -T "$WORK/new" "$WORK/final" && sync; } || die "$WORK cannot be written"
+    keep_last_dump "$kib"
+}
+
+# The server runs on. `deploy` has stopped its clients, and the firewall allows no others.
+freeze_process() {
+    if is_standby; then die "this member of $SERVICE does not lead any more"; fi
+    guarded -- dump_into "$WORK/new" || die "the last dump of $SERVICE has failed or is incomplete"
+    keep_last_dump "$(size_of -k "${FOLDERS[@]}")" # never empty
+}
+
+keep_last_dump() { # KIB of the data
+    { echo "$1" >"$WORK/new/kib" && sync && mv -T "$WORK/new" "$WORK/final" && sync; } || die "$WORK cannot be written"
 }

@@ -178,7 +178,7 @@ begin_between_migrations() {
 needs_check() {
     local proven
     if [ -e "$WORK/unchecked" ]; then return 0; fi
-    [ "$METHOD" != in-place ] && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
+    can_prove && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
 }
 
 save() {

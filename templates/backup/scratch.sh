@@ -14,6 +14,7 @@ remove_scratch() {
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
     if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
+    if [ -e "$WORK/scratch/has-server" ]; then SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}") on_server stop-scratch </dev/null >/dev/null 2>&1; fi
     for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
             rm -rf "$(scratch_of "$folder")"{,.unpacking}
@@ -161,6 +162,19 @@ fill_scratch() { # ID, PERCENT of the available memory, [`restore`]
     has_memory_limits || echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
 }
 
+# Only the check needs it: a restore loads the dump into the running server, beside the present data.
+fill_scratch_of_process() {
+    local SCRATCH_FOLDER told
+    SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}")
+    chown "$RUN_AS" "$SCRATCH_FOLDER" && touch "$WORK/scratch/has-server" || return
+    # Without a network, no subscription or foreign table in the dump reaches a real server. The server must not inherit our locks.
+    told=$(echo 1000 >/proc/self/oom_score_adj; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null 4>&- 5>&- 6>&- 7>&-) ||
+        die "the scratch copy of $SERVICE cannot start: $told"
+    load_dump || return
+    rm "$WORK/scratch/dump"
+    compare_with_dump 'To restore it anyway, add: --accept backup-differs'
+}
+
 unpack() { # ID PERCENT [`restore`]
     case $1/$(kind_of_backup) in
     undo/*) copy_folders_set_aside; return ;;
@@ -168,7 +182,12 @@ unpack() { # ID PERCENT [`restore`]
     file/*) take_file ;;
     upgrade/*) ln "$WORK/final"/{dump,facts} "$WORK/scratch" ;;
     *) read_repository restore "$1" --verify --target "$WORK/scratch" >/dev/null ;;
-    esac && { [ "$METHOD" = in-place ] || fill_scratch "$@"; }
+    esac || return
+    if [ "$METHOD" != in-place ]; then
+        fill_scratch "$@"
+    elif [ -z "${3-}" ] && can_prove; then
+        fill_scratch_of_process
+    fi
 }
 
 # Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
@@ -177,8 +196,8 @@ add_needs() { # `restore` or nothing
     for folder in "${FOLDERS[@]}"; do # never empty
         kib=$(saved_column "$folder" 3) place=$(dirname "$(scratch_of "$folder")")
         if [ "$METHOD" = in-place ]; then
-            if [ -z "$1" ]; then kib=0; fi
-            if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
+            if [ -z "$1" ] && ! can_prove; then kib=0; fi
+            if [[ -n $1 && $folder == /* && -d $folder ]]; then place=$folder; fi
         elif [[ -n $1 && $folder == /* ]] && mountpoint -q "$folder"; then
             # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
             present=$(size_of -k "$folder/")
@@ -204,8 +223,10 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     guarded "${places[@]}" -- unpack "$id" "${@:2}" || die "$SUBJECT cannot be restored" # never empty
 }
 
+can_prove() { [[ $METHOD != in-place || -n ${SCRIPTS[start-scratch]-} ]]; }
+
 # Reading a dump proves nothing, and neither does a load whose errors or differences were accepted.
-is_proof() { [[ $METHOD != in-place && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
+is_proof() { [[ ($METHOD != in-place || -e $WORK/scratch/has-server) && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
 
 check() {
     local all

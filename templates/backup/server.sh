@@ -2,13 +2,15 @@
 
 # Set while CONTAINER is the scratch copy.
 SCRATCH=''
+# Set while the scripts of a host process work on its scratch copy.
+SCRATCH_FOLDER=''
 # The options of the script `restore`.
 LENIENT=${LENIENT-} WITHOUT_PASSWORDS=''
 
 on_server() { # SCRIPT
     local script=${SCRIPTS[setup]}$'\n'${SCRIPTS[$1]} options=("LENIENT=$LENIENT" "WITHOUT_PASSWORDS=$WITHOUT_PASSWORDS")
     if [ -z "$CONTAINER" ]; then
-        runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
+        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
         return
     fi
     # The arguments can have a password, so they are on no command line.
@@ -99,7 +101,11 @@ load() {
     guarded "${paths[@]}" -- load_dump || die "$SERVICE keeps its present data" # never empty
     name_new_logins "$before"
     # No scratch copy has compared this dump. Without the option, any error would have stopped the load.
-    if [ -n "$LENIENT" ]; then compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"; fi
+    if [ "$choice" = upgrade ]; then
+        compare_with_dump 'To go on anyway, add: --accept backup-differs'
+    elif [ -n "$LENIENT" ]; then
+        compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"
+    fi
 }
 
 # Prints the cause first.

@@ -89,6 +89,8 @@
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
 #                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
+#   --members WORDS              a change of members, as one argument: add, promote or remove SERVICE MEMBER ADDRESS; stop, reset or
+#                                join SERVICE; export-key or import-key
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is

@@ -25,6 +25,7 @@ const EXAMPLES: [(&str, &[&str]); 13] = [
     ("rendered/rancher-rke2", &["rancher-rke2/topology.yaml"]),
     ("rendered/rancher-rke2-aws", &["rancher-rke2-aws/topology.yaml"]),
     ("rendered/rancher-k3s-aws", &["rancher-k3s-aws/topology.yaml"]),
+    ("rendered/three-servers", &["three-servers/topology.yaml"]),
     ("rendered/django", &["django/topology.yaml"]),
     // One node stands for its 5,000.
     ("rendered/fleet", &["fleet/fleet.yaml", "--node", "node-1"]),

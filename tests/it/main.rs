@@ -36,6 +36,7 @@ mod cli;
 mod company;
 mod compose;
 mod containers;
+mod database_clusters;
 mod databases;
 mod default_file;
 mod deploy;

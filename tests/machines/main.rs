@@ -38,6 +38,7 @@ mod changes;
 mod clients;
 mod cost;
 mod data;
+mod database;
 mod debian_13;
 mod django;
 mod failures;

@@ -281,10 +281,7 @@ fn the_leader_comes_last(lab: &Lab) {
 
 fn members(lab: &mut Lab) {
     lab.during("a fourth etcd member", |lab| {
-        lab.edit("STATE: new", "STATE: existing");
-        lab.deploy();
         let before = lab.etcd_processes();
-        lab.cluster.wait_for("db-1", &with_variables(&documented("etcdctl member add lb-1")));
         lab.edit("placement: db", "placement: [db, lb-1]");
         lab.deploy();
         lab.assert_etcd_members(4);
@@ -295,12 +292,7 @@ fn members(lab: &mut Lab) {
     lab.during("a replaced leader", |lab| {
         let leader = lab.leader();
         let position = MACHINES.iter().position(|(name, _)| *name == leader).unwrap();
-        let (address, other) = (MACHINES[position].1.trim_end_matches("/16"), MACHINES[(position + 1) % 3].0);
         lab.replace(MACHINES[position]);
-        for step in ["etcdctl member remove", "etcdctl member add db-3"] {
-            let command = documented(step).replace("db-3", leader).replace("10.60.1.13", address);
-            lab.cluster.wait_for(other, &with_variables(&command));
-        }
         eventually("the failover", || lab.leader() != leader);
         lab.deploy();
     });
@@ -314,7 +306,7 @@ fn the_example_restores_a_backup_into_its_leader_and_after_the_loss_of_all_membe
     installation(&lab);
     lab.query("create table if not exists kept as select 42 as answer");
     assert_eq!(lab.cluster.ends_with(0, "run backup-patroni").matches("is a standby").count(), 2);
-    assert_says(&lab.cluster.ends_with(0, "run check-backup-patroni"), "was read");
+    assert_says(&lab.cluster.ends_with(0, "run check-backup-patroni"), "was restored into a scratch copy");
     lab.query("update kept set answer = 0");
     lab.cluster.ends_with(0, "restore patroni --yes");
     assert_eq!(lab.query("table kept"), "42");

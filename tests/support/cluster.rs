@@ -330,6 +330,12 @@ impl Cluster {
         }
     }
 
+    /// Destroys a machine of [`Self::add_with_own_disk`], and frees the memory of its disk.
+    pub fn discard(&mut self, name: &str) {
+        self.machines.remove(name);
+        run(program("umount").args(["--lazy", "--recursive"]).arg(self.desk().join(name)));
+    }
+
     /// Returns the folder in which the operator works.
     pub fn desk(&self) -> &Path {
         self.folder.path()

@@ -2,6 +2,7 @@
 
 use rancher_topology::change::DataRisk;
 use rancher_topology::failure::{Simulation, Thing};
+use rancher_topology::rollout::planning::member_commands;
 use rancher_topology::rollout::planning::volumes_that_stop_first;
 use rancher_topology::rollout::{Interruption, Plan, Reason};
 use rancher_topology::topology::{NodeId, Topology};
@@ -53,9 +54,15 @@ pub fn reason(
             format!("{address} stops answering, so all clients need the new address")
         }
         Reason::VotersChange => {
-            "its voters change, so it can lose its quorum permanently: change one member per \
-                                     update, and add or remove it with the server's own tool"
-                .to_owned()
+            let mut sentences = vec![
+                "its voters change, so it can lose its quorum permanently: change one member per \
+                 update, and add or remove it with the server's own tool"
+                    .to_owned(),
+            ];
+            if let Thing::Service(id) = interruption.thing {
+                sentences.extend(member_commands(old, new, id));
+            }
+            sentences.join(". ")
         }
         Reason::NotAwaited => {
             format!(

@@ -8,8 +8,8 @@ use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
-    ProductPeers, ProductPort, ProductReady, ProductReplication, ProductSetting, ProductSizes,
-    ProductVersions, Quorum, Spanned,
+    ProductMembers, ProductPeers, ProductPort, ProductReady, ProductReplication, ProductSetting,
+    ProductSizes, ProductVersions, Quorum, Spanned,
 };
 use rancher_topology::scalar::{Duration, FileOwner, Name, Text};
 use schemars::JsonSchema;
@@ -72,6 +72,7 @@ struct Entry<'p> {
     restart_warning: Option<&'p str>,
     cold_start: &'p [Text],
     backup: Option<&'p ProductBackup>,
+    members: Option<&'p ProductMembers>,
     notes: Vec<&'p str>,
     unchecked: Vec<&'p str>,
     sources: Vec<&'p str>,
@@ -181,6 +182,7 @@ fn entry(product: &Product) -> Entry<'_> {
         restart_warning: product.restart_warning.as_ref().map(Text::as_str),
         cold_start: &product.cold_start,
         backup: product.backup.as_ref(),
+        members: product.members.as_ref(),
         notes: product.notes.iter().map(Text::as_str).collect(),
         unchecked: product.unchecked.iter().map(Text::as_str).collect(),
         sources: product.sources.iter().map(Text::as_str).collect(),

@@ -2,7 +2,7 @@
 
 use rancher_gen::deploy::{
     Absence, Advice, AdviceEffect, AdvisedAction, BackupAges, Certificate, Cluster, InstanceStatus,
-    JobResult, Status, UnreportedInstance, build_name, split_image,
+    JobResult, MemberRole, Status, UnreportedInstance, build_name, split_image,
 };
 use rancher_gen::exit::Exit;
 use rancher_gen::output::map::{Health, Live};
@@ -217,6 +217,7 @@ fn state_in_words(instance: &InstanceStatus) -> String {
     // The node's reason for a service that keeps crashing has the number already. No field tells that reason.
     let has_restarts = health.contains(" restarts");
     let mut parts = vec![health];
+    parts.extend(role_in_words(instance));
     if let Some(count) = instance.restarts
         && !has_restarts
     {
@@ -233,6 +234,20 @@ fn state_in_words(instance: &InstanceStatus) -> String {
         parts.push(backups_in_words(ages));
     }
     parts.join("; ")
+}
+
+fn role_in_words(instance: &InstanceStatus) -> Option<String> {
+    let role = match instance.role? {
+        MemberRole::Leader => "leader",
+        MemberRole::Synchronous => "synchronous replica",
+        MemberRole::Replica => "replica",
+        MemberRole::Learner => "no vote yet",
+        _ => return None,
+    };
+    Some(match instance.lag_bytes {
+        Some(bytes) => format!("{role}, {} KiB behind", bytes.div_ceil(1024)),
+        None => role.to_owned(),
+    })
 }
 
 fn health_in_words(instance: &InstanceStatus) -> String {

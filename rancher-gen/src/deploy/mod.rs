@@ -51,8 +51,9 @@ use self::request::Request;
 use self::survey::healthy;
 use self::survey::saved::SavedSurvey;
 use crate::error::Error;
-#[doc(inline)]
 pub use crate::remote::Access;
+#[doc(inline)]
+pub use crate::remote::protocol::members::MemberRole;
 #[doc(inline)]
 pub use crate::remote::protocol::{acme::CertificateState, backups::BackupAges};
 pub use cluster::{Cluster, JobOutput};

@@ -1,8 +1,8 @@
-//! A managed database.
+//! A database of a provider, or on the nodes.
 
 use rancher_topology::Topology;
-use rancher_topology::document::Provider;
-use rancher_topology::topology::Database;
+use rancher_topology::document::{DatabaseReplication, Provider};
+use rancher_topology::topology::{Database, DatabaseCluster, DatabaseUser};
 
 use super::Shown;
 use super::values::{Fields, from, known, number, places, subnets, text};
@@ -31,16 +31,33 @@ pub(super) fn database(topology: &Topology, database: &Database) -> Shown {
     own.maybe("endpoint-in-secret", database.host_secret.as_ref().map(text));
     own.maybe("password-in-secret", database.password.as_ref().map(text));
     own.maybe("maintenance-window", database.maintenance_window.as_ref().map(text));
-    own.list(
-        "users",
-        database.users.iter().map(|user| {
-            let mut own = Fields::default();
-            own.add("name", text(&user.name));
-            own.add("database", known(&user.database, text));
-            own.add("password-in-secret", text(&user.password));
-            own.add("created-by", places(topology, &user.created_by));
-            own.done()
-        }),
+    own.list("users", database.users.iter().map(|own| user(topology, own)));
+    own.done()
+}
+
+/// Its parts have their entries under `services` and `load-balancers`.
+pub(super) fn database_cluster(topology: &Topology, cluster: &DatabaseCluster) -> Shown {
+    let mode = |mode: &DatabaseReplication| text(&format!("{mode:?}").to_lowercase());
+    let mut fields = Fields::default();
+    fields.maybe("title", cluster.title.as_ref().map(text));
+    fields.add("engine", text(&format!("postgres-{}", cluster.major)));
+    fields.add("port", number(&cluster.port));
+    fields.add("host", text(&cluster.name));
+    fields.add("replication", known(&cluster.replication, mode));
+    fields.list(
+        "services",
+        [cluster.server, cluster.store, cluster.setup].iter().map(|id| text(&topology[*id].name)),
     );
+    fields.list("load-balancers", cluster.proxies.iter().map(|id| text(&topology[*id].name)));
+    fields.list("users", cluster.users.iter().map(|entry| user(topology, entry)));
+    fields.done()
+}
+
+fn user(topology: &Topology, user: &DatabaseUser) -> Shown {
+    let mut own = Fields::default();
+    own.add("name", text(&user.name));
+    own.add("database", known(&user.database, text));
+    own.add("password-in-secret", text(&user.password));
+    own.add("created-by", places(topology, &user.created_by));
     own.done()
 }

@@ -4,7 +4,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::{Acme, Alerts, Backup, BackupMethod, Backups, Mesh};
 
 use super::Shown;
-use super::databases::database;
+use super::databases::{database, database_cluster};
 use super::kubernetes::kubernetes;
 use super::load_balancers::load_balancer;
 use super::network::{external, groups, network, wireguard};
@@ -60,7 +60,12 @@ pub fn resolved(topology: &Topology) -> Shown {
     all.named("security-groups", groups(topology));
     all.named(
         "databases",
-        topology.databases.iter().map(|own| (own.name.to_string(), database(topology, own))),
+        topology.databases.iter().map(|own| (own.name.to_string(), database(topology, own))).chain(
+            topology
+                .database_clusters
+                .iter()
+                .map(|own| (own.name.to_string(), database_cluster(topology, own))),
+        ),
     );
     all.named(
         "load-balancers",

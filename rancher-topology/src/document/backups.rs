@@ -91,4 +91,11 @@ pub struct ProductBackup {
     /// With `active`, it brings back the data that the last `restore` has kept.
     #[serde(default)]
     pub undo: String,
+    /// With `active`, it starts an empty server in the folder `$SCRATCH_FOLDER`, for the weekly check. While that variable is set,
+    /// all scripts have to use this server. Without this script, the check only reads the dump.
+    #[serde(default)]
+    pub start_scratch: String,
+    /// Stops that server.
+    #[serde(default)]
+    pub stop_scratch: String,
 }

@@ -126,7 +126,8 @@ constructor! {
     /// Creates a database on the usual port of its engine.
     Database(engine: DatabaseEngine) {engine: engine.into()}
     port observed_address create_as subnets groups instance_type storage max_connections character_set standby tls
-    backup_days maintenance_window users password title allow renamed_from
+    backup_days maintenance_window users password title allow renamed_from placement witness replication settings extensions
+    packages backup
 }
 
 constructor! {

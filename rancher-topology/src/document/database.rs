@@ -1,4 +1,4 @@
-//! The users of a database, and its default port.
+//! The users of a database, its replication and its default port.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use crate::scalar::Name;
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DatabaseUser {
-    /// The password: `{secret: DB_PASSWORD}`. If the secret does not exist, a node generates it.
+    /// The password: `{secret: DB_PASSWORD}`. If the secret does not exist, a node on AWS generates it.
     pub password: Spanned<DatabasePassword>,
     /// The name of the user's database on the server. Default: the name of the user.
     #[serde(default)]
@@ -26,6 +26,19 @@ pub struct DatabaseUser {
 pub struct DatabasePassword {
     /// The name of the secret: `DB_PASSWORD`.
     pub secret: Spanned<Name>,
+}
+
+/// The copies that a commit waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum DatabaseReplication {
+    /// The leader and one replica. Without a replica, writes wait.
+    Strict,
+    /// The same while a replica is connected. Without one, the leader confirms writes that have a single copy.
+    Synchronous,
+    /// Only the leader. A failover loses the latest writes.
+    Asynchronous,
 }
 
 pub(super) fn no_port() -> Spanned<u16> {

@@ -252,7 +252,7 @@ pub struct ListenerRule {
     pub access_log: Option<Spanned<super::AccessLog>>,
 }
 
-/// A database or cache that does not run on the nodes; on AWS an RDS instance or an ElastiCache replication group.
+/// A database or cache; on AWS an RDS instance or an ElastiCache replication group. With `placement`, it runs on the nodes.
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Database {
@@ -305,9 +305,32 @@ pub struct Database {
     /// minutes before it. By default, AWS chooses both.
     #[serde(default)]
     pub maintenance_window: Option<Spanned<crate::scalar::WeeklyWindow>>,
-    /// Users for applications, by name, each with a database. Nodes on AWS create them; not for caches.
+    /// Users for applications, by name, each with a database. They are created on AWS and with `placement`; not for caches.
     #[serde(default)]
     pub users: super::Named<super::DatabaseUser>,
+    /// The pools or nodes that each keep a copy of a PostgreSQL with automatic failover: `placement: all`.
+    #[serde(default)]
+    pub placement: OneOrMany<Spanned<Name>>,
+    /// With `placement`, further nodes that vote on the leader and keep no data: `witness: small-1`.
+    #[serde(default)]
+    pub witness: OneOrMany<Spanned<Name>>,
+    /// With `placement`, the copies that a commit waits for. Default: `strict`.
+    #[serde(default)]
+    pub replication: Option<Spanned<super::DatabaseReplication>>,
+    /// With `placement`, settings of PostgreSQL: `settings: {max_connections: 200, shared_buffers: 2GB}`.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::labels")]
+    pub settings: indexmap::IndexMap<Spanned<crate::scalar::Key>, String>,
+    /// With `placement`, the extensions to create in each user's database: `extensions: [pg_trgm, vector]`.
+    #[serde(default)]
+    pub extensions: OneOrMany<Spanned<Name>>,
+    /// With `placement`, the packages of extensions that do not come with PostgreSQL: `packages: postgresql-17-pgvector`.
+    #[serde(default)]
+    pub packages: OneOrMany<Spanned<String>>,
+    /// With `placement`, the times at which the leader is dumped to `backups`: `"15 3 * * *"`.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::backup")]
+    pub backup: Option<Spanned<super::Backup>>,
     /// The password of a cache: `{secret: CACHE_PASSWORD}`. Terraform reads it from Parameter Store, and keeps it out of
     /// its state. By default, a cache has none.
     #[serde(default)]

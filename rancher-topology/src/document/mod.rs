@@ -24,6 +24,7 @@ mod files;
 mod forms;
 mod kubernetes;
 mod logging;
+mod members;
 mod merge;
 mod mesh;
 mod needs;
@@ -59,7 +60,7 @@ pub use allow::{Allow, Allowance};
 pub use backups::{Backup, Backups, FolderCopy, ProductBackup};
 pub use certificate::Certificate;
 pub use containers::{Build, BuildSecret, Registry, SecretFile};
-pub use database::{DatabasePassword, DatabaseUser};
+pub use database::{DatabasePassword, DatabaseReplication, DatabaseUser};
 pub use deploy::Deploy;
 pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Scheme};
 pub use environments::{ChosenEnvironment, Overrides, environments};
@@ -67,6 +68,7 @@ pub use external::External;
 pub use files::ConfigFile;
 pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
 pub use logging::Logging;
+pub use members::ProductMembers;
 pub use mesh::{MeshKind, NodeMesh};
 pub use needs::{
     FileNeed, ProductActive, ProductAnnounce, ProductCheck, ProductFile, ProductLimit, ProductPeers,
@@ -136,7 +138,7 @@ pub struct Document {
     /// Security groups with their inbound and outbound rules: `web: {inbound: [{port: 443/tcp, from: internet}]}`.
     #[serde(default)]
     pub security_groups: Named<SecurityGroup>,
-    /// Databases that do not run on the nodes: `store: {engine: mysql-8.0, port: 3306}`.
+    /// Databases of a provider, `store: {engine: mysql-8.0, port: 3306}`, and with `placement` a PostgreSQL that fails over between the nodes.
     #[serde(default)]
     pub databases: Named<Database>,
     /// Load balancers in front of the nodes: `front: {targets: web, listeners: [{listen: 80/tcp, forward: 8080/tcp}]}`.

@@ -88,6 +88,9 @@ pub struct Product {
     /// The scripts for `backup` of a service.
     #[serde(default)]
     pub backup: Option<super::ProductBackup>,
+    /// The commands that list, add, remove and switch members.
+    #[serde(default)]
+    pub members: Option<super::ProductMembers>,
     /// The versions that are known to lose data.
     #[serde(default)]
     pub versions: Option<super::ProductVersions>,

@@ -117,6 +117,31 @@ etcd:
   notes:
     - "Quorum: a majority of the members; without it no writes and no linearisable reads."
     - "Data: ${name}.etcd; in the working directory; Debian's package uses /var/lib/etcd/default."
+  members:
+    needs: [ETCD_NAME, ETCD_ADVERTISE_CLIENT_URLS, ETCD_INITIAL_ADVERTISE_PEER_URLS]
+    setup: |
+      export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="$ETCD_ADVERTISE_CLIENT_URLS"
+      export ETCDCTL_CERT="${ETCD_CERT_FILE-}" ETCDCTL_KEY="${ETCD_KEY_FILE-}" ETCDCTL_CACERT="${ETCD_TRUSTED_CA_FILE-}"
+      url=${ETCD_INITIAL_ADVERTISE_PEER_URLS%%:*}://$ADDRESS:${ETCD_INITIAL_ADVERTISE_PEER_URLS##*:}
+      # The columns are: id, status, name, peer URL, client URL, is learner.
+      members() { rows=$(etcdctl member list) && printf '%s\n' "$rows" | awk -F', ' -v url="$url" -v name="$MEMBER" "$1"; }
+    # etcd 3.4 also lists its members without a majority, so a read comes first.
+    list: |
+      etcdctl get health >/dev/null
+      members '{ split($4, part, /[:\/]+/); print ($6 == "true" ? "learner" : "voter"), ($3 == "" ? "-" : $3), part[2], ($5 != "") }'
+    add: |
+      id=$(members '$4 == url { print $1 }')
+      [ -n "$id" ] || etcdctl member add "$MEMBER" --learner --peer-urls "$url" >/dev/null
+      members '{ all = all "," ($4 == url ? name : $3 == "" ? $1 : $3) "=" $4 } END { print "ETCD_INITIAL_CLUSTER=" substr(all, 2) }'
+      echo ETCD_INITIAL_CLUSTER_STATE=existing
+    promote: |
+      id=$(members '$4 == url && $6 == "true" { print $1 }')
+      [ -z "$id" ] || etcdctl member promote "$id"
+    remove: |
+      id=$(members '$4 == url { print $1 }')
+      [ -z "$id" ] || etcdctl member remove "$id"
+    add-by-hand: "`etcdctl member add MEMBER --peer-urls https://ADDRESS:2380`, and start it with ETCD_INITIAL_CLUSTER_STATE=existing"
+    remove-by-hand: "`etcdctl member remove ID`, with the id that `etcdctl member list` has for ADDRESS"
   sources:
     - etcd-io/etcd Dockerfile and CHANGELOG/README.md
     - kubernetes/kubernetes pull request 114093
@@ -163,6 +188,9 @@ zookeeper:
     - "Quorum: a majority of the members; without it sessions are refused."
     - "Data: sample file says /tmp/zookeeper, which is lost at a reboot; the docs use /var/lib/zookeeper."
   unchecked: [the user of Confluent's image]
+  members:
+    add-by-hand: "`reconfig -add server.ID=ADDRESS:2888:3888;2181` in zkCli.sh with `reconfigEnabled`; without it, restart each member for the new list"
+    remove-by-hand: "`reconfig -remove ID` in zkCli.sh with `reconfigEnabled`; without it, restart each member for the new list"
   sources:
     - 31z4/zookeeper-docker Dockerfile and docker-entrypoint.sh
     - docker-library/docs zookeeper/content.md, "Where to store data"
@@ -242,6 +270,9 @@ consul:
     - "Sizes: servers; one client on each host."
     - "Data: the folder of HashiCorp's package; -data-dir is mandatory outside dev mode."
   unchecked: [the user of the package, the idle timeout, the announced address]
+  members:
+    add-by-hand: "`consul join ADDRESS`"
+    remove-by-hand: "`consul operator raft remove-peer -address=ADDRESS:8300`"
   sources:
     - hashicorp/docker-consul 0.X/Dockerfile and 0.X/docker-entrypoint.sh
     - hashicorp/consul .release/linux/package/etc/consul.d/consul.hcl
@@ -300,6 +331,9 @@ nomad:
     - {set-by: [-config=/etc/nomad.d], write: -config=/etc/nomad.d, into: command, with-peers: true}
   member-names: [-retry-join, -join, -servers]
   unchecked: [the idle timeout, the announced address]
+  members:
+    add-by-hand: "`nomad server join ADDRESS`"
+    remove-by-hand: "`nomad operator raft remove-peer -peer-id=ID`, with the id that `nomad operator raft list-peers` has for ADDRESS"
   sources:
     - hashicorp/web-unified-docs nomad requirements and consensus
     - hashicorp/nomad website/content/docs/install/production/requirements.mdx
@@ -348,6 +382,9 @@ vault:
     - "Sizes: five recommended."
     - "Data: the folder of HashiCorp's package; path of the raft storage has no default."
   unchecked: [the user of the package]
+  members:
+    add-by-hand: "`vault operator raft join LEADER-URL` on MEMBER, and unseal it"
+    remove-by-hand: "`vault operator raft remove-peer ID`, with the id that `vault operator raft list-peers` has for ADDRESS"
   sources:
     - hashicorp/vault Dockerfile and .release/docker/docker-entrypoint.sh
     - hashicorp/vault .release/linux/package/etc/vault.d/vault.hcl
@@ -405,6 +442,8 @@ redis-sentinel:
     - "Quorum: a majority of the sentinels; setting `quorum` only decides that the master is down; the failover itself needs a majority."
     - "Announce: a replica needs no replica-announce-ip if it publishes its port under the same number."
     - "Sizes: sentinels on separate hosts; one master with one or more replicas."
+  members:
+    remove-by-hand: "`SENTINEL RESET *` on each other sentinel, 30 seconds apart"
   sources:
     - redis/redis-doc docs/management/sentinel.md
     - firewalld/firewalld config/services/redis.xml, redis-sentinel.xml
@@ -564,6 +603,9 @@ docker-swarm:
   notes:
     - "Quorum: a majority of the managers; without it services run on but nothing can be changed."
     - "Sizes: managers; spread over three zones; workers any number."
+  members:
+    add-by-hand: "on MEMBER, the command that `docker swarm join-token manager` prints"
+    remove-by-hand: "`docker node demote MEMBER`, and `docker node rm MEMBER`"
   sources:
     - docker/docs content/manuals/engine/swarm/swarm-tutorial/_index.md
     - docker/docs content/manuals/engine/swarm/admin_guide.md
@@ -674,6 +716,8 @@ postgresql:
       export PGPASSWORD="${POSTGRESQL_POSTGRES_PASSWORD:-${POSTGRES_PASSWORD:-${POSTGRESQL_PASSWORD-}}}"
       set -- /var/run/postgresql/.s.PGSQL.*[0-9]
       if [ "$#" = 1 ] && [ -S "$1" ]; then export PGPORT="${1##*.}"; fi
+      real_port=${PGPORT-}
+      [ -z "${SCRATCH_FOLDER-}" ] || export PGHOST="$SCRATCH_FOLDER" PGPORT=5432
       sql() { psql -wXAtq -v ON_ERROR_STOP=1 "$@"; }
       roles() {
         roles=$(pg_dumpall -w --roles-only)
@@ -700,11 +744,23 @@ postgresql:
       }
     # While the image initialises a server, that server has no TCP port.
     ready: pg_isready ${SCRATCH:+-h 127.0.0.1}
+    # The copy has the programs and libraries of the real server, and no TCP port.
+    start-scratch: |
+      real() { PGHOST='' PGPORT=$real_port sql -c "$1"; }
+      programs=$(real "select setting from pg_config where name = 'BINDIR'")
+      ln -s "$programs/pg_ctl" "$PGHOST/pg_ctl"
+      "$programs/initdb" --no-sync --auth peer --encoding UTF8 --locale C.UTF-8 "$PGHOST/data" >/dev/null
+      real "select format('%s = %L', name, setting) from pg_settings
+        where name in ('shared_preload_libraries', 'max_locks_per_transaction')" >>"$PGHOST/data/postgresql.conf"
+      "$programs/pg_ctl" start -s -t 600 -D "$PGHOST/data" -l "$PGHOST/log" -o "-h '' -k '$PGHOST' -F" || { tail "$PGHOST/log" >&2; exit 1; }
+    stop-scratch: '"$PGHOST/pg_ctl" stop -s -m immediate -D "$PGHOST/data"'
     identity: sql -c 'select system_identifier from pg_control_system()'
     active: sql -c "select 'active' where not pg_is_in_recovery()"
     accounts: roles
     logins: sql -c "select format(E'%s\tALTER ROLE %I PASSWORD %L', rolname, rolname, 'NEW') from pg_roles where rolcanlogin"
+    # With several versions installed, Debian would take the newest pg_dump, whose output the server may not load.
     dump: |
+      PATH=/usr/lib/postgresql/$(sql -c "select current_setting('server_version_num')::int / 10000")/bin:$PATH
       roles
       chosen="from pg_database where datallowconn and datname !~ '^(template[01]$|restoring-|before-restore-)'"
       names=$(sql -c "select datname $chosen order by 1")
@@ -881,6 +937,32 @@ patroni:
     - "Sizes: plus three members of the store."
     - "Data: /var/lib/postgresql/VERSION/CLUSTER; Debian's layout; Patroni itself requires postgresql.data_dir."
   backup: *postgresql-backup
+  members:
+    setup: |
+      set -- /var/run/postgresql/.s.PGSQL.*[0-9]
+      if [ "$#" = 1 ] && [ -S "$1" ]; then export PGPORT="${1##*.}"; fi
+      sql() { PGCONNECT_TIMEOUT=5 psql -wXAtq -F ' ' -d postgres -c "$1"; }
+      control() { patronictl -c "$(printf '%s\n' "$ARGUMENTS" | tail -n 1)" "$@"; }
+      replicas="from pg_stat_replication where state = 'streaming' and application_name not in ('pg_basebackup', 'pg_receivewal')
+        and not exists (select from pg_replication_slots where slot_type = 'logical' and active_pid = pid)"
+    # The leader's PostgreSQL knows the real state, and Patroni only the intended one. A promotion writes a history file.
+    list: |
+      sql "select * from (
+        select 'leader', '$MEMBER', '$ADDRESS', coalesce(extract(epoch from max(modification))::bigint, 0)
+          from pg_ls_waldir() where name like '%.history'
+        union all select case when sync_state in ('sync', 'quorum') then 'synchronous' else 'replica' end, application_name,
+          host(client_addr), greatest(pg_current_wal_lsn() - flush_lsn, 0)::bigint $replicas
+        ) members where not pg_is_in_recovery()"
+    # The checkpoint shortens the one at shutdown, during which no member takes writes.
+    switch: |
+      [ "$(sql "select count(*) > 0 and not pg_is_in_recovery() $replicas")" = t ] || exit 0
+      sql checkpoint
+      next=$(sql "select application_name $replicas order by sync_state in ('sync', 'quorum') desc, flush_lsn desc limit 1")
+      told=$(control switchover --force --candidate "$next")
+      case $told in *'Successfully switched over'*) echo "$next leads now" ;; *) echo "$told" >&2; exit 1 ;; esac
+    take-lead: |
+      leads() { [ "$(sql 'select pg_is_in_recovery()')" = f ]; }
+      leads || { control failover --force --candidate "$MEMBER" && leads; }
   sources:
     - zalando/patroni README.rst
     - patroni/patroni pull requests 2689 and 2693
@@ -1151,6 +1233,8 @@ cockroachdb:
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
     - "Data: cockroach-data in the working directory, or --store. Write `data` for a host process."
   unchecked: [initial-secrets]
+  members:
+    remove-by-hand: "`cockroach node decommission ID`, with the id that `cockroach node status` has for ADDRESS"
   sources:
     - cockroachdb/cockroach build/deploy/Dockerfile
     - "CockroachDB documentation, cockroach start: --store, --join"
@@ -1376,6 +1460,9 @@ redis-cluster:
     - "First start: join the members with `redis-cli --cluster create`."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
     - "Sizes: at least three masters with a replica each."
+  members:
+    add-by-hand: "`redis-cli --cluster add-node ADDRESS:6379 OTHER:6379`"
+    remove-by-hand: "move its slots with `redis-cli --cluster reshard`, and run `redis-cli --cluster del-node OTHER:6379 ID`"
   sources:
     - redis/redis-doc docs/management/scaling.md
     - Debian package redis-server 7.0.15 (redis.conf)
@@ -1457,6 +1544,9 @@ mongodb:
       if [ -z "$LENIENT" ]; then load --stopOnError; else load || load --noIndexRestore; fi
       [ -n "$WITHOUT_PASSWORDS" ] || tool mongorestore --archive="$file" --nsInclude 'admin.*'
       rm "$file"
+  members:
+    add-by-hand: "`rs.add('ADDRESS:27017')` on the primary"
+    remove-by-hand: "`rs.remove('ADDRESS:27017')` on the primary"
   sources:
     - docker-library/mongo Dockerfile-linux.template
     - docker-library/docs mongo/content.md, "Where to Store Data"
@@ -1512,6 +1602,8 @@ cassandra:
   notes:
     - "Quorum: each request chooses how many copies must answer. Write `quorum: majority` if clients use QUORUM."
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
+  members:
+    remove-by-hand: "`nodetool decommission` on MEMBER, or `nodetool removenode ID` if it is dead"
   sources:
     - docker-library/cassandra Dockerfile.template
     - docker-library/docs cassandra/content.md
@@ -1767,6 +1859,8 @@ elasticsearch:
     - "Sizes: master-eligible; data members any number."
     - "Data: packages; an unpacked archive uses data/ in its own folder."
   unchecked: [the user of the package, the reply to the check without a master]
+  members:
+    remove-by-hand: "`POST /_cluster/voting_config_exclusions?node_names=MEMBER`"
   sources:
     - elastic/elasticsearch docs/reference/setup/install/docker.asciidoc
     - elastic/elasticsearch docs/reference/modules/discovery/quorums.asciidoc
@@ -1833,6 +1927,8 @@ opensearch:
     - "Quorum: a majority of the cluster-manager-eligible nodes."
     - "Sizes: cluster managers."
   unchecked: [initial-secrets, the user of the package, the reply to the check without a cluster manager]
+  members:
+    remove-by-hand: "`POST /_cluster/voting_config_exclusions?node_names=MEMBER`"
   sources:
     - opensearch-project/documentation-website _install-and-configure/install-opensearch/index.md
     - opensearch-project/documentation-website _install-and-configure/configuring-opensearch/network-settings.md
@@ -1982,6 +2078,9 @@ rabbitmq:
     - "Peers: the list of peers needs `hostname: ${{ node }}`, and the same Erlang cookie on all members."
     - "Sizes: two are advised against."
   unchecked: [initial-secrets]
+  members:
+    add-by-hand: "`rabbitmq-queues grow rabbit@MEMBER all`, after it has joined"
+    remove-by-hand: "`rabbitmqctl forget_cluster_node rabbit@MEMBER`"
   sources:
     - docker-library/rabbitmq Dockerfile-ubuntu.template
     - rabbitmq/rabbitmq-website docs/networking.md, docs/clustering.md, docs/relocate.md
@@ -2034,6 +2133,9 @@ kafka:
     - "Sizes: controllers; brokers at least as many as copies (3)."
     - "Data: sample files write below /tmp, which is lost at a reboot; set log.dirs."
   unchecked: [the user of Confluent's images, "the user id of Apache's images, whose Dockerfile leaves it to adduser"]
+  members:
+    add-by-hand: "`kafka-metadata-quorum.sh add-controller` on MEMBER, if the quorum is dynamic"
+    remove-by-hand: "reassign its partitions, and run `kafka-metadata-quorum.sh remove-controller` if the quorum is dynamic"
   sources:
     - apache/kafka docker/jvm/Dockerfile and config/kraft/server.properties
     - confluentinc/kafka-images kafka/Dockerfile
@@ -2085,6 +2187,8 @@ nats:
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
     - "Data: set store_dir, and write `data` for a host process."
   unchecked: [the idle timeout]
+  members:
+    remove-by-hand: "`nats server cluster peer-remove MEMBER`"
   sources:
     - nats-io/nats.docs running-a-nats-service/configuration/clustering/jetstream_clustering/README.md
     - docker-library/docs nats/content.md

@@ -195,7 +195,11 @@ impl Reach<'_> {
             let moves = matches!(self.member(server), Some(Member::LoadBalancer(id)) if self.topology[id].virtual_address().is_some());
             let condition =
                 if moves { "while the node holds the virtual address" } else { "at the client's own node" };
-            doubts.push(format!("works only {condition}: {}", reasons.join("; ")));
+            // The name of a database leads to no other node.
+            if !matches!(self.member(server), Some(Member::LoadBalancer(id)) if self.topology.is_proxy_of_database(id))
+            {
+                doubts.push(format!("works only {condition}: {}", reasons.join("; ")));
+            }
         }
         // No rule opens a private node to the internet.
         if self.node(server).is_some_and(|node| self.topology.is_private(self.topology[node].pool))

@@ -44,6 +44,10 @@ pub(super) fn blocked(timeline: &Timeline<'_>, moves: &Moves, known: &[Interrupt
         if services.get(&server).is_some_and(|id| other_ports.contains(&(Thing::Service(client), *id))) {
             continue;
         }
+        // `deploy` stops a leaving member of a database before any firewall changes.
+        if new.database_cluster_of(client).is_some() {
+            continue;
+        }
         // The nodes of a pool share their rules, so only the first one to get them counts.
         let mut closes: BTreeMap<(PoolId, PoolId), usize> = BTreeMap::new();
         for node in &old[server].placement {

@@ -18,6 +18,8 @@ pub(super) fn changed_voters(old: &Topology, new: &Topology, moves: &Moves) -> V
         .filter(|(id, come, go)| come + go > 0 && remembers_voters(&new[*id]))
         // The servers of Kubernetes join by themselves, and `deploy` removes them. Only a new address needs care.
         .filter(|(id, come, go)| !new.is_of_kubernetes(*id) || (*come > 0 && *go > 0))
+        // `deploy` changes these voters itself, or refuses.
+        .filter(|(id, ..)| new.database_cluster_of(*id).is_none())
         .map(|(id, ..)| Interruption::new(Thing::Service(id), None, Reason::VotersChange))
         .collect()
 }

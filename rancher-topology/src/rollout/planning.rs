@@ -14,7 +14,9 @@ use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::scalar::Name;
 use crate::topology::{NodeId, Service, ServiceId, Topology};
 
-pub use crate::product::{KnownFaults, doubt_about_copies, failed_save_script};
+pub use crate::product::{
+    KnownFaults, doubt_about_copies, failed_save_script, member_commands, member_scripts, without_replica,
+};
 
 pub use super::clients::{caching_clients, users_of};
 pub use super::gates::{Gate, GateRule, gates};

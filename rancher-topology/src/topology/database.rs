@@ -17,6 +17,21 @@ pub struct DatabaseUser {
     pub created_by: Vec<NodeId>,
 }
 
+impl DatabaseUser {
+    pub(super) fn new(name: &Name, written: &crate::document::DatabaseUser, created_by: Vec<NodeId>) -> Self {
+        Self {
+            name: name.clone(),
+            database: Known::or(
+                written.database.as_deref().cloned(),
+                || name.clone(),
+                "the name of the user",
+            ),
+            password: written.password.secret.value.clone(),
+            created_by,
+        }
+    }
+}
+
 impl Database {
     /// The storage in GiB. A cache has none.
     #[must_use]

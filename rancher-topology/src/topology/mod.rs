@@ -15,6 +15,7 @@ mod checked_host;
 pub(crate) mod data_disk;
 mod data_users;
 mod database;
+mod database_cluster;
 pub(crate) mod described;
 mod domain;
 pub(crate) mod domain_routes;
@@ -62,6 +63,7 @@ pub use certificate::Certificate;
 pub use data_disk::DataDisk;
 pub use data_users::DataUser;
 pub use database::DatabaseUser;
+pub use database_cluster::DatabaseCluster;
 pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;
@@ -196,6 +198,8 @@ pub struct Topology {
     pub groups: Vec<SecurityGroup>,
     /// Databases.
     pub databases: Vec<Database>,
+    /// The databases with `placement`.
+    pub database_clusters: Vec<DatabaseCluster>,
     /// Load balancers.
     pub load_balancers: Vec<LoadBalancer>,
     /// Programs that start containers automatically.

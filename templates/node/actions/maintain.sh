@@ -50,6 +50,7 @@ restart_in_turn() { # NAMES of containers and processes
     local name unit restarted=''
     for name; do
         if is_process "$name"; then
+            hand_over_lead "$name"
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
@@ -73,6 +74,9 @@ maintain() { # WORK
     local names
     if ! live || [ -n "$DRY" ]; then die "--maintain is for the running host, without --root and --dry-run"; fi
     right_host
+    # An updated package restarts its service.
+    # shellcheck disable=SC2086
+    if [[ $1 == upgrade || $1 == reboot=* ]]; then hand_over_lead $INSTALLED_PROCESSES; fi
     case $1 in
     due) mark_reboot_due ;;
     jobs) wait_for_running_jobs ;;

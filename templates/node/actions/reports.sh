@@ -17,6 +17,7 @@ report_state() {
     report_lost_data
     report_restores
     report_retention
+    report_member_state
     report_builds
     if ! is_installed; then return; fi
     report installed true

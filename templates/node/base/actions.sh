@@ -40,6 +40,7 @@ declare -A ACTIONS=(
     [visit]='1 visit_sites reads'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
+    [members]='1 members_option changes'
     [await-servers]='1 await_servers changes'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'

@@ -20,6 +20,8 @@ RECORDS_TO_FORGET=(
     'paused-for-move'
     'held'
     'jobs'
+    'last-command'
+    'member-key'
     'former-secrets'
     'images'
     'builds'

@@ -95,6 +95,11 @@ scratch_folder() { readlink "$BACKUPS/$1/scratch/data/$2"; } # SERVICE POSITION
 
 forget_scratch() { change rm -rf "$BACKUPS/$1/scratch"; } # SERVICE
 
+# The format of the host process that a last dump is meant for. It is empty for a container.
+record_target_format() { write_file "$BACKUPS/$1/final/format" "$2"; } # SERVICE FORMAT
+
+has_target_format() { file_has_line "$BACKUPS/$1/final/format" "$2"; } # SERVICE FORMAT
+
 # After a power loss, the folder is either complete or gone.
 forget_last_dump() { # SERVICE
     local path=$BACKUPS/$1

@@ -81,11 +81,17 @@ release_lock() {
     { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
     read_lock
     if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
+        if compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_COMMAND"; fi
         rm -f "$DEPLOYMENT"
         remove_holder_folder
     fi
     exec 7>&-
 }
+
+# The time of this file tells a planned switch from a failover.
+LAST_COMMAND=$STATE/last-command
+
+time_of_last_command() { stat -c %Y "$LAST_COMMAND" 2>/dev/null || echo 0; }
 
 respect_lock() {
     case $ACTION/${HOLDER:+holder}/$DRY in

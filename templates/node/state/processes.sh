@@ -1,7 +1,7 @@
 # --- the settings that host processes run with -----------------------------------------------------------------------
 # Owns their records.
 
-# For each process: its secrets, digests of the settings that it runs with, and whether it was healthy once.
+# For each process: its secrets, digests of the settings that it runs with, whether it was healthy once, and the variables with which it joins.
 APPLIED=$STATE/processes
 
 applied() { # PROCESS RECORD

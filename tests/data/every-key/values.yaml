@@ -67,6 +67,12 @@ values:
   InboundRule: {type: [Another type], port: [26/tcp], from: [10.0.8.0/24]}
   OutboundRule: {port: [26/tcp], to: [10.0.8.0/24]}
   Database:
+    placement: [app]
+    witness: [app-4]
+    settings: [{work_mem: 8MB}]
+    extensions: [pg_trgm]
+    packages: [postgresql-17-pgvector]
+    backup: [{schedule: hourly}]
     engine: [postgres-16, mysql-8.0]
     port: [5999]
     observed-address: [10.0.2.51]
@@ -227,7 +233,7 @@ exceptions:
     Document.environments: each other key is also tried in an environment
     NodeMesh.kind: it has only one value
     Build BuildSecret: only `deploy` builds, and no rendered file depends on the source; `build.rs` tests each key
-    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductSetting
+    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductMembers ProductSetting
     : they are facts about a program, which apply by the settings of a service; `products/needs.rs` tests each column
   # The walk does not try these where a file lacks them.
   places:

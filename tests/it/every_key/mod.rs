@@ -265,7 +265,7 @@ impl Walk {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn each_key_has_an_effect_or_a_finding_at_each_place() {
-    let files = ["servers", "balancers", "aws", "kubernetes", "kubernetes-aws", "rancher"]
+    let files = ["servers", "database", "balancers", "aws", "kubernetes", "kubernetes-aws", "rancher"]
         .map(|name| (name, data(name)));
     let walks: Vec<Walk> = std::thread::scope(|scope| {
         let threads: Vec<_> = files.iter().map(|(name, text)| scope.spawn(|| Walk::of(name, text))).collect();

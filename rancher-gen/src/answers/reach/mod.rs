@@ -8,6 +8,7 @@ use rancher_topology::document::Provider;
 use rancher_topology::policy::{Direction, Verdict};
 use rancher_topology::reach::{Alike, Cause, Change, Hop, Pairs, ReachEndpoint, Via, Way};
 use rancher_topology::scalar::Ports;
+use rancher_topology::topology::DatabaseCluster;
 use rancher_topology::topology::{DomainRoute, Endpoint, EndpointError};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -236,6 +237,14 @@ pub enum Detail {
     BestPath,
 }
 
+/// Returns the port of PostgreSQL itself, if the question is about the clients' port of a database with `placement`.
+fn port_behind_proxy(topology: &Topology, to: &str, asked: Option<Ports>) -> Option<Ports> {
+    let cluster = topology.database_clusters.iter().find(|cluster| cluster.name.as_str() == to)?;
+    let [outer, inner] =
+        [cluster.port, DatabaseCluster::SERVER_PORT].map(|number| port(&number.to_string()).ok());
+    inner.filter(|_| asked == outer)
+}
+
 /// Answers whether the endpoints named `from` can connect to those named `to`, or to the site with that domain.
 pub fn ask(
     analysis: &Analysis<'_>,
@@ -246,19 +255,24 @@ pub fn ask(
 ) -> Result<Reached, InvalidQuestion> {
     let topology = analysis.topology;
     let clients = named(topology, from)?;
-    let (answer, remarks) = match named(topology, to) {
-        Ok(servers) => {
-            let mut remarks = Vec::new();
-            if topology.has_domain(to) {
-                remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
+    let (answer, remarks) =
+        match named(topology, to) {
+            Ok(servers) => {
+                let mut remarks = Vec::new();
+                if topology.has_domain(to) {
+                    remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
+                }
+                let behind_proxy = port_behind_proxy(topology, to, port);
+                remarks.extend(behind_proxy.map(|inner| {
+                    format!("this port of `{to}` belongs to its proxies, which lead to {inner}")
+                }));
+                (analysis.reach().ask(&clients, &servers, behind_proxy.or(port)), remarks)
             }
-            (analysis.reach().ask(&clients, &servers, port), remarks)
-        }
-        Err(unknown) => {
-            let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
-            (answer, words::responses(&routes))
-        }
-    };
+            Err(unknown) => {
+                let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
+                (answer, words::responses(&routes))
+            }
+        };
     if answer.alike.is_empty() {
         let help = "an endpoint can always reach itself, because no rule applies";
         return Err(InvalidQuestion::new(format!("`{from}` and `{to}` are the same endpoint"), help));

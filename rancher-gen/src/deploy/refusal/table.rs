@@ -142,6 +142,11 @@ refusals! {
         cause: "A quorum loses several voters at once.",
         acceptance: Acceptance::Option("`--interrupt SERVICE`")
     },
+    Members {
+        id: "members",
+        cause: "A change of [members](postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
+        acceptance: Acceptance::Nothing
+    },
     Undeployed {
         id: "undeployed",
         cause: "A reboot or restart finds another version than the file, an unfinished deployment, or lost data. A restore or an upgrade does not find its server on its node.",

@@ -128,6 +128,17 @@ impl Request {
         options.leave.iter().chain(self.restored_services()).any(|name| name == service)
     }
 
+    /// True for the etcd of a database whose data the user replaces or gives up. It has nothing that Patroni cannot write again.
+    pub(in crate::deploy) fn refounds(
+        &self,
+        topology: &Topology,
+        options: &Options,
+        id: rancher_topology::topology::ServiceId,
+    ) -> bool {
+        let cluster = topology.database_cluster_of(id).filter(|cluster| cluster.store == id);
+        cluster.is_some_and(|cluster| self.decides_data_of(&cluster.name, options))
+    }
+
     /// Returns the `backup` of each restored service.
     pub(super) fn restored_backups<'t>(&self, topology: &'t Topology) -> Vec<&'t Backup> {
         let is_restored =

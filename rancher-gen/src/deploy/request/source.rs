@@ -40,8 +40,12 @@ impl Source {
             (Self::File(_), BackupMethod::Copy(_)) => {
                 format!("the backups of {name} are copies of its folders, so it loads no dump")
             }
-            (Self::LastDump, BackupMethod::Copy(_) | BackupMethod::InPlace(_)) => {
-                format!("--upgrade is for a single container whose backups are dumps, and {name} is none")
+            (Self::LastDump, BackupMethod::Copy(_) | BackupMethod::InPlace(_))
+                if topology.database_cluster_of(backup.service).is_none() =>
+            {
+                format!(
+                    "--upgrade is for a single container whose backups are dumps, or for a database with `placement`, and {name} is neither"
+                )
             }
             (Self::Environment(other), _) if topology.environment.as_deref() == Some(other) => {
                 format!("{other} is the environment that gets the data, so leave out --from-environment")

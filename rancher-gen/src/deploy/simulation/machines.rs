@@ -9,6 +9,7 @@ use rancher_topology::topology::Acme;
 use serde_json::Value;
 
 use super::files::{Files, image_in, image_of_job, rows, value};
+use super::members::Members;
 use super::processes::Complete;
 use crate::remote::protocol::acme::{CertificateState, DomainState, DomainStates, OrderDueCertificates};
 use crate::remote::protocol::changes::InstalledPath;
@@ -16,6 +17,7 @@ use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{Install, Uninstall};
 use crate::remote::protocol::jobs::{JobState, ProgramOutput, RunInstalledJob, RunNewJob};
 use crate::remote::protocol::maintenance::{BootState, CheckBoot, SampleHealth};
+use crate::remote::protocol::members::ChangedMembers;
 use crate::remote::protocol::reports::{CheckHealth, Inspect, Inspection, ReadRecords, Status, TakeLock};
 use crate::remote::protocol::state::{NodeProblem, NodeState, ProblemKind};
 use crate::remote::protocol::{NodeRequest, Remarks, decode, encode};
@@ -26,13 +28,14 @@ const START_OF_JOBS: &str = "2000-01-01 00:00:00";
 const END_OF_CERTIFICATES: &str = "2999-12-31";
 
 #[derive(Default)]
-pub(super) struct Machines {
+pub(in crate::deploy) struct Machines {
     complete: Complete,
     /// The names of the nodes that do not answer.
     switched_off: Mutex<BTreeSet<String>>,
     /// The address at which each node was asked last.
     addresses: Mutex<BTreeMap<String, Ipv4Addr>>,
     memories: Mutex<BTreeMap<Ipv4Addr, Memory>>,
+    members: Mutex<Members>,
 }
 
 /// The facts of a machine that do not follow from its files.
@@ -69,7 +72,12 @@ impl Nodes for Machines {
             return Ok(encode(&ProgramOutput::default()));
         }
         if let Some(install) = request.downcast::<Install>() {
-            return self.complete.send(host, &self.with_explicit_jobs(host, install), on_line);
+            let reply = self.complete.send(host, &self.with_explicit_jobs(host, install), on_line)?;
+            locked(&self.members).install(host, &self.complete.installed_files(host));
+            return Ok(reply);
+        }
+        if locked(&self.members).perform(host, request) {
+            return Ok(encode(&ChangedMembers::default()));
         }
 
         let result = self.complete.send(host, request, on_line);
@@ -86,6 +94,7 @@ impl Nodes for Machines {
         if request.is::<Uninstall>() {
             locked(&self.complete.installed).remove(&host.address);
             locked(&self.memories).remove(&host.address);
+            locked(&self.members).uninstall(host);
         }
         Ok(reply)
     }
@@ -98,7 +107,7 @@ impl Nodes for Machines {
 }
 
 impl Machines {
-    pub(super) fn switch_off(&self, node: &str) {
+    pub(in crate::deploy) fn switch_off(&self, node: &str) {
         locked(&self.switched_off).insert(node.to_owned());
     }
 
@@ -145,6 +154,7 @@ impl Machines {
         let files = self.complete.installed_files(host);
         let memory = locked(&self.memories).get(&host.address).cloned().unwrap_or_default();
         state.machine = Some(host.address.to_string());
+        locked(&self.members).add_state(host, &locked(&self.switched_off), state);
         add_host_jobs(&files, state);
         add_last_runs(&memory, state);
         state.domains = domain_states(&files, &memory);

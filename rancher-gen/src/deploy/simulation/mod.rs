@@ -4,7 +4,8 @@
 
 pub(super) mod containers;
 pub(super) mod files;
-mod machines;
+pub(super) mod machines;
+mod members;
 mod mesh;
 pub(super) mod node;
 pub(super) mod processes;

@@ -16,6 +16,10 @@ pub struct InstanceStatus {
     pub name: String,
     /// The name of its node.
     pub node: String,
+    /// Its role, as the leader or the majority of its cluster sees it.
+    pub role: Option<crate::remote::protocol::members::MemberRole>,
+    /// The bytes of the leader's log that a replica has not stored yet.
+    pub lag_bytes: Option<u64>,
     /// The image that runs.
     pub image: Option<String>,
     /// The start of the id of its build, if the image is built from source.

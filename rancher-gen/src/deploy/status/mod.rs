@@ -79,6 +79,14 @@ impl Status {
         self.differences.extend(differences::builds(&states));
         let members = states.iter().map(|(name, state)| (*name, &state.kubernetes));
         self.problems.extend(split_cluster(members));
+        for member in states.iter().flat_map(|(_, state)| &state.members) {
+            let Some(node) = topology.nodes.iter().find(|node| member.is_at(node.address)) else { continue };
+            for instance in &mut self.services {
+                if instance.name == member.service && instance.node == node.name.as_str() {
+                    (instance.role, instance.lag_bytes) = (Some(member.role), member.lag());
+                }
+            }
+        }
     }
 
     /// Adds the nodes that the last deployment has skipped. A node without a history was installed in another way.
@@ -144,6 +152,7 @@ impl Status {
                 | ProblemKind::Certificate
                 | ProblemKind::Maintenance
                 | ProblemKind::Neighbour
+                | ProblemKind::Failover
                 | ProblemKind::Gap
                 | ProblemKind::Copy
                 | ProblemKind::Memory

@@ -61,6 +61,8 @@ impl NodeReport<'_> {
         InstanceStatus {
             name: name.to_owned(),
             node: self.topology[self.node].name.to_string(),
+            role: None,
+            lag_bytes: None,
             image: state.image_of(name).map(str::to_owned),
             build: build.and_then(|id| id.get(..12)).map(str::to_owned),
             commit: build.and_then(|id| self.commits.get(id)).cloned(),

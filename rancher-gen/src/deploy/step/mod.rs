@@ -10,6 +10,7 @@ pub(super) mod drill;
 pub(super) mod gates;
 pub(super) mod install;
 pub(super) mod kubernetes;
+pub(super) mod members;
 pub(super) mod mesh;
 pub(super) mod move_data;
 pub(super) mod open_firewall;

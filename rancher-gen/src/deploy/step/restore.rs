@@ -72,6 +72,12 @@ impl RestoreStep {
         let backup = &self.backup;
         match &actions[0] {
             RestoreAction::Receive { .. } => format!("receives {backup}"),
+            RestoreAction::Freeze { service } if is_loaded_in_place(topology, service) => {
+                format!("makes the last dump of {service} with the old version")
+            }
+            RestoreAction::Load { service, choice: Choice::Upgrade } => {
+                format!("takes the lead of {service}, loads that dump, and compares the rows")
+            }
             RestoreAction::Freeze { service } => {
                 format!("stops {service}, and dumps its data with the old image and without a network")
             }

@@ -135,6 +135,7 @@ impl HealthyCluster<'_> {
         add_running_services(&mut state, self.old, old_node);
         add_data_and_roles(&mut state, self.old, old_node);
         add_mesh(&mut state, self.old, old_node);
+        super::healthy_members::add(&mut state, self.old, old_node);
         state
     }
 

@@ -9,6 +9,7 @@ pub(super) mod copies;
 pub(super) mod differences;
 mod earlier;
 pub(super) mod healthy;
+mod healthy_members;
 pub(super) mod identity;
 pub(super) mod kubernetes;
 mod machine;

@@ -7,6 +7,7 @@ mod balanced;
 mod batches;
 mod builds;
 mod copies;
+mod databases;
 mod history;
 mod identity;
 mod images;

@@ -22,6 +22,7 @@ struct Conf<'t> {
     excluded: &'t [String],
     unit: Option<&'t str>,
     user: String,
+    format: Option<String>,
     container: String,
     grace: u64,
     compose: &'static str,
@@ -49,7 +50,11 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
                 other_mounts = compose::scratch::render(cx, instance, backup, &folder, out)?;
                 ("dump", scripts(own))
             }
-            BackupMethod::InPlace(own) => ("in-place", scripts(own)),
+            BackupMethod::InPlace(own) => {
+                let of_check =
+                    vec![("start-scratch", own.start_scratch.as_str()), ("stop-scratch", &own.stop_scratch)];
+                ("in-place", [scripts(own), of_check].concat())
+            }
             BackupMethod::Copy(FolderCopy::Running) => ("running", Vec::new()),
             _ => ("stopped", Vec::new()),
         };
@@ -64,6 +69,9 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
             excluded: &backup.exclude,
             unit: service.process.as_ref().map(|own| own.unit.as_str()),
             user: user(service),
+            format: topology
+                .database_cluster_of(backup.service)
+                .map(|cluster| format!("postgres-{}", cluster.major)),
             container: topology.container_name(instance).to_string(),
             grace: compose::grace_seconds(service),
             compose: compose::Dialect::of(&topology.pool_of(node).engine).program(),

@@ -9,6 +9,7 @@ mod claims;
 mod disk;
 mod engine;
 mod kubernetes;
+mod members;
 mod mesh;
 mod ports;
 mod process;

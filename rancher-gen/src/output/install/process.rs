@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::document::{OnChange, Quorum};
-use rancher_topology::rollout::planning::KnownFaults;
+use rancher_topology::rollout::planning::{KnownFaults, without_replica};
 use rancher_topology::rollout::stored_data;
 use rancher_topology::scalar::{FileMode, FileOwner, Name};
 use rancher_topology::topology::{
@@ -63,6 +63,9 @@ fn files(
         super::kubernetes::render(cx, instance, process, out)?
     {
         all.push(File { path, written, text, mode: FileMode::READABLE, owner: FileOwner::default() });
+    }
+    for (path, text) in super::members::database_files(cx, instance, process)? {
+        all.push(File { path, text, written: None, mode: FileMode::READABLE, owner: FileOwner::default() });
     }
     Ok(all)
 }
@@ -175,6 +178,9 @@ pub(super) fn render(
         out.file(&file_path(topology, instance, &path), text, mode)?;
     }
     definition.extend(address_in_mesh(topology, instance, &contents));
+    for (name, text) in super::members::scripts(topology, id) {
+        out.file(&format!("{folder}/members/{name}"), text, Mode::Plain)?;
+    }
     let earlier = earlier(topology, instance);
     set("starts", if earlier.iter().any(|first| topology[*first].is_container()) { "late" } else { "early" });
     if earlier.into_iter().any(|first| needs_quorum(topology, first)) {
@@ -200,6 +206,9 @@ fn set_facts(topology: &Topology, instance: InstanceId, process: &Process, set: 
     }
     if let Some(faults) = KnownFaults::of(topology, id) {
         set("version-of", &format!("{}\t{}", faults.program(), faults.package().unwrap_or("-")));
+    }
+    if let Some(consequence) = without_replica(topology, id) {
+        set("without-replica", consequence);
     }
     for data in stored_data(topology, id) {
         set("data", data);

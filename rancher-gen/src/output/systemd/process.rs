@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::document::OnChange;
+use rancher_topology::rollout::planning::member_scripts;
 use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, Topology};
 use serde::Serialize;
 
@@ -25,6 +26,7 @@ pub(super) struct Unit<'t> {
     group: Option<&'t str>,
     environment: bool,
     pub(super) secrets: bool,
+    joins: bool,
     reloads: bool,
     restart: &'static str,
     limits: Vec<Raw>,
@@ -95,6 +97,8 @@ pub(super) fn unit<'t>(
         user: account.next(),
         group: account.next(),
         environment: service.environment.iter().any(|(_, value)| !is_secret(value)),
+        joins: member_scripts(topology, topology[instance].service)
+            .is_some_and(|scripts| !scripts.add.is_empty()),
         secrets: service.environment.iter().any(|(_, value)| is_secret(value))
             || words.iter().any(|word| secrets::has_secret(word)),
         reloads: *process.on_change == OnChange::Reload,

@@ -74,6 +74,13 @@ pub(crate) struct NodeState {
     pub(crate) kubernetes: Member,
     /// Only an inspection reports it, for the host processes whose product has versions that lose data.
     pub(crate) versions: Vec<ProcessVersion>,
+    /// The members of its host processes, as far as this node knows their present state.
+    pub(crate) members: Vec<super::members::ListedMember>,
+    pub(crate) member_key_digest: Option<String>,
+    /// The installed host processes that have been healthy at some time.
+    pub(crate) once_healthy: Vec<String>,
+    /// The data folder that a PostgreSQL outside a container has written last.
+    pub(crate) postgresql_folder: Option<String>,
 
     pub(crate) data: Vec<DataClaim>,
     /// The folders that have taken part in a move, and that no service of the node uses since.
@@ -236,6 +243,7 @@ pub enum AdviceEffect {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ProblemKind {
+    Failover,
     Service,
     Job,
     Domain,

@@ -54,6 +54,8 @@ fn the_installer_reports_exactly_the_keys_of_the_replies() {
         keys(&backups::BackupList::default()),
         keys(&backups::StillStopped::default()),
         keys(&mesh::ProvidedKey::default()),
+        keys(&super::members::ChangedMembers::default()),
+        keys(&super::members::MemberKey::default()),
         keys(&acme::AccountKey::default()),
         keys(&records::WrittenRecords::default()),
     ];

@@ -10,6 +10,12 @@ use crate::scalar::{Ports, Protocol};
 const HEALTH: &[&str] = &["health", "healthcheck"];
 
 impl Forms<'_> {
+    /// A backup can be written as its schedule.
+    pub(super) fn backup(&mut self, value: NodeId) -> Option<Kind> {
+        self.text(value)?;
+        Some(Kind::Mapping(vec![(self.part(value, None, "schedule"), value)]))
+    }
+
     pub(super) fn container(&mut self, service: NodeId) {
         for key in SERVICE_KEYS {
             let unfold: fn(&mut Self, NodeId) -> Option<Kind> = match key.shape {
@@ -27,10 +33,7 @@ impl Forms<'_> {
             self.each(build, &["args"], |forms, value| forms.pairs(value, true));
             self.each(build, &["secrets"], Self::secrets);
         }
-        self.each(service, &["backup", "backups"], |forms, value| {
-            forms.text(value)?;
-            Some(Kind::Mapping(vec![(forms.part(value, None, "schedule"), value)]))
-        });
+        self.each(service, &["backup", "backups"], Self::backup);
         self.restart_limit(service);
         self.each(service, HEALTH, Self::health_word);
         self.each(service, HEALTH, Self::health_path);

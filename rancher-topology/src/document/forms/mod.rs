@@ -65,6 +65,10 @@ pub(super) fn unfold(tree: &mut Tree, client_port: super::ClientPort) -> Unfolde
         forms.each(thing, &["files"], Forms::files);
         forms.container(thing);
     }
+    for database in forms.values("databases") {
+        forms.each(database, &["backup", "backups"], Forms::backup);
+        forms.each(database, &["settings"], |forms, value| forms.pairs(value, false));
+    }
     forms.require_programs();
     forms.check_restrictions();
     for group in forms.values("security-groups") {

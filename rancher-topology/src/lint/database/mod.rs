@@ -1,15 +1,18 @@
-//! Checks that databases survive a zone failure and accept enough connections.
+//! Checks that databases can be installed, survive a zone failure and accept enough connections.
 
 mod database_connections;
 mod database_one_zone;
+mod database_package;
 
 use super::{Context, Family};
 use crate::document;
 use crate::topology::{Database, DatabaseId};
 
 /// Lints about databases.
-pub const FAMILY: Family =
-    Family { name: "Databases", lints: &[&database_one_zone::LINT, &database_connections::LINT] };
+pub const FAMILY: Family = Family {
+    name: "Databases",
+    lints: &[&database_one_zone::LINT, &database_connections::LINT, &database_package::LINT],
+};
 
 /// Returns each database with its declaration, in file order.
 pub(super) fn databases<'a>(

@@ -51,7 +51,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (id, name) in cx.topology.load_balancer_ids().zip(cx.document.load_balancers.keys()) {
         let balancer = &cx.topology[id];
         let is_classic = !balancer.kind.is_v2() && balancer.haproxy.is_none();
-        if is_classic || has_rule(cx, id) || has_client(cx, id) {
+        if is_classic || cx.topology.is_proxy_of_database(id) || has_rule(cx, id) || has_client(cx, id) {
             continue;
         }
         let own = &balancer.name;
@@ -86,5 +86,9 @@ fn has_rule(cx: &Context<'_>, id: LoadBalancerId) -> bool {
 /// `flow-not-admitted` reports the rule that a declared client lacks.
 fn has_client(cx: &Context<'_>, id: LoadBalancerId) -> bool {
     let mut crossings = cx.flows.flows().filter_map(|flow| flow.crossing(cx.topology));
+    // A client on the same node crosses no firewall.
     crossings.any(|(receiver, _)| receiver == FlowEndpoint::LoadBalancer(id))
+        || cx.flows.flows().any(|flow| {
+            flow.server == FlowEndpoint::LoadBalancer(id) && flow.scope == crate::document::Scope::OwnNode
+        })
 }

@@ -7,7 +7,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Deploy, Spanned};
 use crate::scalar::Name;
-use crate::topology::{DatabaseId, DatabaseUser, Known, NodeId, Topology, TrafficTarget};
+use crate::topology::{DatabaseId, DatabaseUser, NodeId, Topology, TrafficTarget};
 
 /// Users and databases of the servers and of RDS.
 const RESERVED: [&str; 13] = [
@@ -37,30 +37,9 @@ impl Resolver<'_> {
             if !self.can_have_users(spec, *topology.deploy) {
                 continue;
             }
-            let mut owners = BTreeMap::new();
+            self.check_database_users(spec);
             for (name, user) in &spec.users {
-                let (secret, database) = (&user.password.secret, user.database.as_ref());
-                self.check_password(secret);
-                // The lower limits of MySQL ("Account User Names and Passwords") and PostgreSQL ("Identifiers").
-                self.check_sql_name("user", name, 32);
-                if let Some(database) = database {
-                    self.check_sql_name("database", database, 63);
-                }
-                let owned = database.unwrap_or(name);
-                if let Some(first) =
-                    owners.insert(&owned.value, owned.span).filter(|_| spec.engine.is_postgres())
-                {
-                    self.error(
-                        Diagnostic::error(
-                            "wrong-value",
-                            format!("two users would own `{}`", owned.value),
-                            owned.span,
-                        )
-                        .also(first, "the same database")
-                        .why("a database of PostgreSQL has one owner")
-                        .help("give each user its own `database`, or let the services share one user"),
-                    );
-                }
+                let secret = &user.password.secret;
                 let created_by = creators(topology, DatabaseId(position), secret);
                 if created_by.is_empty() && has_all_clients {
                     self.error(
@@ -76,16 +55,34 @@ impl Resolver<'_> {
                         )),
                     );
                 }
-                topology.databases[position].users.push(DatabaseUser {
-                    name: name.value.clone(),
-                    database: Known::or(
-                        database.map(|own| own.value.clone()),
-                        || name.value.clone(),
-                        "the name of the user",
-                    ),
-                    password: secret.value.clone(),
-                    created_by,
-                });
+                topology.databases[position].users.push(DatabaseUser::new(name, user, created_by));
+            }
+        }
+    }
+
+    pub(super) fn check_database_users(&mut self, spec: &document::Database) {
+        let mut owners = BTreeMap::new();
+        for (name, user) in &spec.users {
+            let (secret, database) = (&user.password.secret, user.database.as_ref());
+            self.check_password(secret);
+            // The lower limits of MySQL ("Account User Names and Passwords") and PostgreSQL ("Identifiers").
+            self.check_sql_name("user", name, 32);
+            if let Some(database) = database {
+                self.check_sql_name("database", database, 63);
+            }
+            let owned = database.unwrap_or(name);
+            if let Some(first) = owners.insert(&owned.value, owned.span).filter(|_| spec.engine.is_postgres())
+            {
+                self.error(
+                    Diagnostic::error(
+                        "wrong-value",
+                        format!("two users would own `{}`", owned.value),
+                        owned.span,
+                    )
+                    .also(first, "the same database")
+                    .why("a database of PostgreSQL has one owner")
+                    .help("give each user its own `database`, or let the services share one user"),
+                );
             }
         }
     }

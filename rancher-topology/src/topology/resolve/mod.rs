@@ -14,6 +14,7 @@ mod build;
 mod carried;
 mod certificate;
 mod data_disk;
+mod database_clusters;
 mod database_users;
 mod databases;
 mod deploy;
@@ -103,10 +104,18 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
     let with_sites = sites::expand(document, lost, &mut errors);
     let expanded =
         kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
+    let (with_databases, placed_databases) =
+        database_clusters::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors);
+    let expanded = with_databases.or(expanded);
     let expanded = backups::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let expanded = wireguard::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
     let document = expanded.as_ref().unwrap_or(document);
-    let mut resolver = Resolver { diagnostics: errors, moved_jobs, ..Resolver::new(document, lost) };
+    let mut resolver = Resolver {
+        diagnostics: errors,
+        moved_jobs,
+        placed_databases: &placed_databases,
+        ..Resolver::new(document, lost)
+    };
     let topology = resolver.topology();
     let mut refused = resolver.diagnostics;
     let accepted = secret::take_accepted(document, &mut refused);
@@ -122,6 +131,7 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
 struct Resolver<'d> {
     document: &'d Document,
     lost: &'d Lost,
+    placed_databases: &'d [database_clusters::Placed],
     diagnostics: Vec<Diagnostic>,
     /// The number of containers so far, counted before they are created.
     instances: usize,
@@ -137,6 +147,7 @@ impl<'d> Resolver<'d> {
         Self {
             document,
             lost,
+            placed_databases: &[],
             diagnostics: Vec::new(),
             instances: 0,
             nodes_named: IndexMap::new(),
@@ -179,6 +190,7 @@ impl<'d> Resolver<'d> {
             externals,
             groups,
             databases,
+            database_clusters: Vec::new(),
             load_balancers,
             starters,
             products,
@@ -201,6 +213,7 @@ impl<'d> Resolver<'d> {
         self.traffic(&mut topology);
         self.jobs(&mut topology);
         self.database_clients(&mut topology);
+        self.database_clusters(&mut topology);
         self.member_traffic(&mut topology);
         self.backups(&mut topology);
         self.rule_settings(&mut topology);

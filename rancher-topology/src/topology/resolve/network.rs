@@ -91,7 +91,7 @@ impl Resolver<'_> {
                 "write `kind: haproxy` to run it on the nodes, or describe your provider's under `endpoints`",
             )
         });
-        let help = "describe it under `endpoints`: `{host: db.example.com, ports: 5432}`";
+        let help = "describe it under `endpoints`: `{host: db.example.com, ports: 5432}`; to run PostgreSQL on your nodes, add `placement`";
         for (name, help) in balancers.chain(document.databases.keys().map(|name| (name, help))) {
             self.contradiction(
                 name.span,

@@ -148,10 +148,15 @@ replace_data() { # SERVICE
 }
 
 load_backup() { # SERVICE
-    local told
+    local told note="$1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back"
+    if is_staged "$1" upgrade; then
+        # No other member has the last dump.
+        take_lead "$1"
+        note="the files of the old version of $1 stay in their place, until you remove them"
+    fi
     call_backup "$1 to load its dump" load "$1" </dev/null
     case $? in
-    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back" ;;
+    0) report changed true && say "  note: $note" ;;
     3) ;;
     *) die "$told" ;;
     esac

@@ -49,13 +49,28 @@ stop_writers() { # FOLDER|VOLUME
 }
 
 make_last_dump() { # SERVICE
-    local folder told
+    local told
+    # The new server is installed, and is empty until it has loaded this dump.
+    if awaits_last_dump "$ETC" "$1"; then return; fi
+    if is_process "$1"; then forget_last_dump "$1"; else stop_for_last_dump "$1"; fi
+    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+    record_target_format "$1" "$(backup_setting "$HERE" "$1" FORMAT)"
+}
+
+# Succeeds if the last dump of a service has yet to be loaded into the host process that a folder describes.
+awaits_last_dump() { # FOLDER SERVICE
+    local format
+    format=$(backup_setting "$1" "$2" FORMAT 2>/dev/null)
+    [ -n "$format" ] && has_target_format "$2" "$format" && has_line "$(unfinished_restores)" "$2"
+}
+
+stop_for_last_dump() { # SERVICE
+    local folder
     [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
     # An installer of 0.1.3 starts the service again, and leaves that dump.
     if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
     with_installed_clients remember_addresses
     while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
-    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
 }
 
 # The last dump has all writes only as long as the service cannot start. So this comes before the fences go.
@@ -69,6 +84,7 @@ end_upgrades() {
         forget_scratch "$service"
     done
     for service in $(services_with final); do
+        if awaits_last_dump "$HERE" "$service"; then continue; fi
         if [ "$(chosen_backup "$service")" = upgrade ]; then end_restore "$service"; fi
         forget_last_dump "$service"
     done

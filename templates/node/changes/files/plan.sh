@@ -192,6 +192,7 @@ process_files() { # SOURCE<tab>TARGET, a line each
     for name in $PROCESSES; do
         templates=$(process_setting "$HERE" "$name" template)
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
+        for path in "$HERE/processes/$name"/members/*; do goes "$path" "$ETC${path#"$HERE"}"; done
         for path in $(process_setting "$HERE" "$name" variable); do
             goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
         done

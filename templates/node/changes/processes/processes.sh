@@ -96,6 +96,8 @@ change_process() { # PROCESS
         control reload "$unit"
         ;;
     *start)
+        # In an upgrade, all members restart together.
+        if [ "$action" = restart ] && ! has_line "$(unfinished_restores)" "$1"; then hand_over_lead "$1"; fi
         record_applied "$1" definition unknown
         # The start of etcd, for example, ends only when a majority of its members runs.
         run systemctl "$action" --no-block "$unit"

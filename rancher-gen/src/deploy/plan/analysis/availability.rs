@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use rancher_topology::Topology;
 use rancher_topology::change::{DataRisk, ImageMismatch, MismatchKind, kubernetes};
-use rancher_topology::failure::Simulation;
+use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::planning::Outline;
 use rancher_topology::rollout::{self, Reason};
 use rancher_topology::topology::{BackupMethod, ServiceId};
@@ -119,6 +119,16 @@ impl<'a> Transition<'a> {
         let mut outline = outline.check(opens_firewalls);
         let mesh = MeshChange::between(old, input.topology);
         mesh.drop_explained(&mut outline.interruptions);
+        outline.interruptions.retain(|interruption| {
+            let is_managed =
+                matches!(interruption.thing, Thing::Service(id) if schedule.managed_quorums.contains(&id));
+            !is_managed || interruption.reason != Reason::VotersChange
+        });
+        // After the loss of all members, a restore founds a new quorum.
+        outline.losing_voters.retain(|id| {
+            schedule.managed_quorums.contains(id)
+                || !input.request.refounds(input.topology, input.options, *id)
+        });
         Self {
             input,
             old,

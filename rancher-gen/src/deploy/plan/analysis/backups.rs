@@ -33,11 +33,13 @@ pub(in crate::deploy::plan) fn unfinished(input: PlanInput<'_>) -> Vec<Obstacle>
         if is_restored && may_follow(input, survey.unfinished_choice(name)) {
             continue;
         }
-        let mut obstacle = interrupted(
-            input,
-            &names,
-            format!("A restore of {name} was interrupted, so its data can be incomplete."),
-        );
+        let mut lines = vec![format!("A restore of {name} was interrupted, so its data can be incomplete.")];
+        // Only the upgrade of a database with `placement` marks several nodes. Its old members can start only together.
+        let marked = survey.members().filter(|(_, machine)| machine.state.restoring.contains(name)).count();
+        if marked > 1 && survey.unfinished_choice(name) == Some(Choice::Upgrade) {
+            lines.push(format!("The old data is unchanged. To go back to it, deploy the earlier file with `--leave {name} --at-once {marked}`."));
+        }
+        let mut obstacle = interrupted(input, &names, lines.join("\n"));
         if !is_restored {
             obstacle = obstacle.unless("To start it on the data as it is", Consent::Leave((*name).clone()));
         }

@@ -30,6 +30,7 @@ pub(in crate::deploy::plan) fn reruns(
     let mut names = Vec::new();
     for job in one_time_jobs(topology) {
         if rebuilt.contains(&topology[job].image)
+            || sets_new_password(input, job)
             || users.contains(&job)
             || emptied.iter().chain(&restored).any(|service| prepares(topology, job, *service))
         {
@@ -37,6 +38,13 @@ pub(in crate::deploy::plan) fn reruns(
         }
     }
     names
+}
+
+/// True for the job of a database if the password of a user changes.
+pub(super) fn sets_new_password(input: PlanInput<'_>, job: ServiceId) -> bool {
+    let Some(cluster) = input.topology.database_cluster_of(job) else { return false };
+    let mut changed = input.survey.members().flat_map(|(_, machine)| &machine.pending.changed_secrets);
+    changed.any(|secret| cluster.users.iter().any(|user| user.password.as_str() == secret))
 }
 
 /// Returns each job with the nodes on which it has to run.

@@ -11,6 +11,7 @@ pub(super) mod data;
 mod indexes;
 pub(super) mod jobs;
 pub(super) mod kubernetes;
+mod members;
 mod mesh;
 pub(super) mod notes;
 pub(super) mod order;

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::document::Quorum;
 use rancher_topology::rollout::initial_secrets;
 use rancher_topology::rollout::planning::{installed_on, users_of};
-use rancher_topology::topology::{BackupMethod, NodeId, Service, ServiceId, ServiceKind};
+use rancher_topology::topology::{BackupMethod, DatabaseCluster, NodeId, Service, ServiceId, ServiceKind};
 
-use super::backups;
 use super::chosen_backup::{ChosenBackup, choose_all};
+use super::{backups, members};
 use crate::deploy::history::Handover;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Obstacle, Refusal};
@@ -51,6 +51,9 @@ impl<'a> Restoration<'a> {
         let service = &topology[backup.service];
         let name = service.name.as_str();
         match backup.source {
+            Source::LastDump if backup.is_in_place => {
+                members::upgrade_obstacle(self.input, topology.database_cluster_of(backup.service)?)
+            }
             Source::LastDump => {
                 let machine = survey.of(*service.placement.first()?);
                 let state = &machine.state;
@@ -125,19 +128,43 @@ impl<'a> Restoration<'a> {
     pub(in crate::deploy::plan) fn lacks_server(&self, backup: &ChosenBackup<'_>) -> bool {
         let PlanInput { topology, survey, .. } = self.input;
         let name = &topology[backup.service].name;
-        backup.is_in_place && !survey.members().any(|(_, machine)| machine.state.health.runs(name))
+        // A container of that name, or another major version, is not the server that gets the dump.
+        let folder = topology
+            .database_cluster_of(backup.service)
+            .map(|cluster| DatabaseCluster::data_folder(cluster.major));
+        let is_server = |machine: &Machine| {
+            let state = &machine.state;
+            state.health.runs(name)
+                && (folder.is_none() || (state.postgresql_folder == folder && state.image_of(name).is_none()))
+        };
+        // An interrupted upgrade can have left the old version on some members.
+        let is_upgrade = *backup.source == Source::LastDump;
+        backup.is_in_place && (is_upgrade || !survey.members().any(|(_, machine)| is_server(machine)))
     }
 
     /// Returns the nodes that get a backup. A running server needs only its healthy members.
     pub(in crate::deploy::plan) fn targets(&self, backup: &ChosenBackup<'_>) -> Vec<NodeId> {
         let PlanInput { topology, survey, .. } = self.input;
         let service = &topology[backup.service];
+        if let Some(cluster) = topology.database_cluster_of(backup.service)
+            && *backup.source == Source::LastDump
+        {
+            return Vec::from_iter(members::source_of_upgrade(self.input, cluster));
+        }
         let mut nodes = service.placement.clone();
         nodes.retain(|node| !survey.of(*node).is_skipped);
         if backup.is_in_place && !self.lacks_server(backup) {
             nodes.retain(|node| survey.of(*node).state.health.runs(&service.name));
         }
         nodes
+    }
+
+    /// Returns the nodes that record an unfinished restore. In an upgrade, the members without the dump are empty too.
+    pub(in crate::deploy::plan) fn marked_nodes(&self, backup: &ChosenBackup<'_>) -> Vec<NodeId> {
+        if backup.is_in_place && *backup.source == Source::LastDump {
+            return self.input.topology[backup.service].placement.clone();
+        }
+        self.targets(backup)
     }
 
     /// Lets the installations start what the restore stops.

@@ -6,6 +6,7 @@ use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::data::Data;
 use super::kubernetes::KubernetesCluster;
+use super::members::Members;
 use super::order::{self, Order};
 use super::restore::Restoration;
 use super::{
@@ -21,6 +22,7 @@ pub(in crate::deploy::plan) struct Rollout<'a> {
     pub(in crate::deploy::plan) input: PlanInput<'a>,
     pub(in crate::deploy::plan) kubernetes: Option<KubernetesCluster<'a>>,
     pub(in crate::deploy::plan) data: Data,
+    pub(in crate::deploy::plan) members: Members,
     pub(in crate::deploy::plan) restoration: Restoration<'a>,
     /// The changes of all nodes, also of those that only restart containers.
     pub(in crate::deploy::plan) order: Order,
@@ -60,6 +62,8 @@ impl<'a> Rollout<'a> {
         promises::check(input, &mut schedule.plan);
         versions::check(input, &mut schedule.plan);
         indexes::check(input, &data.moves, &mut schedule.plan);
+        let members = Members::of(input, &mut schedule.plan);
+        schedule.managed_quorums.clone_from(&members.managed);
         let restoration = Restoration::choose(input, &mut schedule.plan);
 
         // The order depends on the services that stop, so the changes are complete before it.
@@ -71,6 +75,7 @@ impl<'a> Rollout<'a> {
         if let Some(cluster) = &kubernetes {
             cluster.complete_changes(&mut changes);
         }
+        members.complete_changes(&mut changes);
         restoration.complete_changes(&mut changes);
 
         let order = order::order(input, changes, &mut schedule.plan);
@@ -85,6 +90,7 @@ impl<'a> Rollout<'a> {
             input,
             kubernetes,
             data,
+            members,
             restoration,
             order,
             installations,

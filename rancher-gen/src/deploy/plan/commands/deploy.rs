@@ -2,7 +2,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, mesh, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -13,6 +13,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::list_builds(&rollout, schedule);
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
+
+    // A member can hand over and leave only while the others still reach it.
+    members::prepare(&rollout, schedule);
 
     // A request that the new version refuses must reach no job and no new container.
     let gated_proxies = sites::close(&rollout, schedule);

@@ -4,7 +4,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, mesh, removals, restore, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, restore, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -16,6 +16,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
+    members::prepare(&rollout, schedule);
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
     mesh::connect(input, schedule);

@@ -4,7 +4,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, mesh, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::request::Rollback;
@@ -16,6 +16,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
+    members::prepare(&rollout, schedule);
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
     mesh::connect(input, schedule);

@@ -27,6 +27,8 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
     let changes = rollout.installations.clone();
     // The members of a new quorum become healthy only together.
     let batch_size = if input.survey.is_new() { changes.len() } else { input.options.at_once }.max(1);
+    // A quorum takes one new member at a time.
+    let batch_size = if rollout.members.promotions.is_empty() { batch_size } else { 1 };
     let mut moves = rollout.data.moves.clone();
     // While data moves or is restored, more is down than the changes show.
     let keeps_data = moves.is_empty() && input.request.restored_backups(input.topology).is_empty();
@@ -96,10 +98,17 @@ pub(super) fn install(
     let starts_api =
         rollout.kubernetes.as_ref().is_some_and(|cluster| cluster.installs_first_server(&changes));
     let succeeded_jobs = succeeded_jobs(rollout.input, pending_jobs);
+    let nodes: Vec<NodeId> = changes.iter().map(|change| change.node).collect();
+    for step in nodes.iter().filter_map(|node| rollout.members.additions.remove(node)).flatten() {
+        schedule.append(topology, step);
+    }
     schedule.append(
         topology,
         InstallNodes::new(topology, survey, changes, moves, succeeded_jobs, &rollout.early_starts),
     );
+    for step in nodes.iter().filter_map(|node| rollout.members.promotions.remove(node)).flatten() {
+        schedule.append(topology, step);
+    }
 
     // If the API was down, this is the first moment at which it can delete nodes, and the next node needs that to join.
     if starts_api {

@@ -65,7 +65,7 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
     }
     // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
     if chosen.len() + empty_starts.len() > 1 {
-        let work = marks(&restoration, |service| RestoreAction::Begin { service });
+        let work = marks(&restoration, chosen, |service| RestoreAction::Begin { service });
         schedule.append(topology, RestoreStep { work, ..RestoreStep::default() });
     }
 
@@ -85,9 +85,12 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
             }
         });
         step.replaces = Some(topology[backup.service].name.to_string());
-        // After an upgrade, the installed version cannot read the data. So only the installation removes the mark.
+        // After the upgrade of a container, the installed version cannot read the data. So only the installation removes the mark.
         if position + 1 == in_order.len() && !is_upgrade {
-            step.marks = marks(&restoration, |service| RestoreAction::End { service });
+            step.marks = marks(&restoration, chosen, |service| RestoreAction::End { service });
+        } else if is_upgrade && backup.is_in_place {
+            step.marks =
+                marks(&restoration, std::slice::from_ref(backup), |service| RestoreAction::End { service });
         }
         let number = schedule.append(topology, step);
         rollout.restoration.replacement_numbers.insert(backup.service, number);
@@ -111,11 +114,15 @@ fn step_for(
     step
 }
 
-fn marks(restoration: &Restoration<'_>, action: impl Fn(String) -> RestoreAction) -> RestoreWork {
+fn marks(
+    restoration: &Restoration<'_>,
+    chosen: &[ChosenBackup<'_>],
+    action: impl Fn(String) -> RestoreAction,
+) -> RestoreWork {
     let mut marks = RestoreWork::new();
-    for backup in &restoration.chosen {
+    for backup in chosen {
         let service = &restoration.input.topology[backup.service].name;
-        for node in restoration.targets(backup) {
+        for node in restoration.marked_nodes(backup) {
             marks.entry(node).or_default().push(action(service.to_string()));
         }
     }

@@ -48,7 +48,10 @@ impl Resolver<'_> {
             return None;
         };
         let (name, facts) = all().nth(position)?;
-        let facts = &self.kubernetes_product(&service.name, facts).unwrap_or_else(|| Arc::clone(facts));
+        let adapted = self
+            .kubernetes_product(&service.name, facts)
+            .or_else(|| self.product_behind_proxy(&service.name, facts));
+        let facts = &adapted.unwrap_or_else(|| Arc::clone(facts));
         let roles: Vec<&str> = facts.roles.iter().map(|role| role.as_str()).collect();
         if spec.product_role.is_empty() && !roles.is_empty() && !self.lost.values {
             self.error(

@@ -5,7 +5,7 @@ use std::path::Path;
 use rancher_topology::change::DataRisk;
 use rancher_topology::rollout::planning::doubt_about_copies;
 use rancher_topology::rollout::{Fate, Folder, data_changes, fates};
-use rancher_topology::topology::{NodeId, ServiceId};
+use rancher_topology::topology::{DatabaseCluster, NodeId, ServiceId};
 
 use super::{Data, advice, is_restored, sharing};
 use crate::answers::failure::words::listed;
@@ -36,7 +36,7 @@ impl Data {
         let successors = successors(input);
         for (folder, fate) in fates(&input.survey.stored(input.topology), input.topology) {
             match destination_of(&folder, fate, &successors) {
-                Some(destination) if !is_restored(input, destination.node, &folder.path) => {
+                Some(destination) if !needs_no_copy(input, &folder, destination) => {
                     self.follow(input, &folder, fate, destination);
                 }
                 _ => self.leave_behind(input, &folder, fate),
@@ -128,6 +128,16 @@ impl Data {
     }
 }
 
+/// A database with `placement` can get the data of any folder through its dump.
+fn needs_no_copy(input: PlanInput<'_>, folder: &Folder, destination: Destination) -> bool {
+    let PlanInput { topology, request, options, .. } = input;
+    let is_loaded =
+        |cluster: &DatabaseCluster| request.restored_services().contains(&cluster.name.to_string());
+    is_restored(input, destination.node, &folder.path)
+        || request.refounds(topology, options, destination.service)
+        || topology.database_cluster_of(destination.service).is_some_and(is_loaded)
+}
+
 /// Only two topologies show that a service with another name and another folder is the same one.
 fn successors(input: PlanInput<'_>) -> Vec<Successor> {
     let PlanInput { topology, survey, .. } = input;
@@ -187,6 +197,17 @@ fn obstacle_with_remedy(
     let source = source_of(input.survey, folder, destination);
     if source.is_some_and(|machine| machine.state.lost_data.contains(&folder.path)) {
         return obstacle(&format!("That data is gone from {}. Restore it first.", folder.node));
+    }
+    if let Some(cluster) = input.topology.database_cluster_of(destination.service) {
+        if can_copy {
+            return advice::with_restore(
+                input,
+                cluster.server,
+                obstacle("Replace one member per deployment."),
+            );
+        }
+        let purpose = "If both versions have `backup`, this stops its clients and brings the data along";
+        return obstacle("").unless(purpose, Consent::Upgrade(cluster.name.to_string()));
     }
     if !can_copy {
         return obstacle(BY_HAND);

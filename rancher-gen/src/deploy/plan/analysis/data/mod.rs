@@ -93,6 +93,9 @@ impl Data {
 
     /// Checks the folders of a service that neither a move nor a restore fills.
     fn check_needed_folders(&mut self, input: PlanInput<'_>, service: ServiceId) {
+        if input.request.refounds(input.topology, input.options, service) {
+            return;
+        }
         let nodes: BTreeSet<NodeId> = input.topology[service].placement.iter().copied().collect();
         for node in nodes {
             let machine = input.survey.of(node);

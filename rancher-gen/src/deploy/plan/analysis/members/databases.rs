@@ -1,0 +1,153 @@
+//! The key and the major version of a database with `placement`.
+
+use rancher_topology::Topology;
+use rancher_topology::topology::{DatabaseCluster, NodeId, TrafficTarget};
+
+use super::listed_by;
+use crate::deploy::plan::PlanInput;
+use crate::deploy::plan::analysis::jobs;
+use crate::deploy::refusal::{Consent, Obstacle, Refusal};
+use crate::deploy::report::Plan;
+use crate::deploy::step::members::MemberStep;
+use crate::deploy::survey::Machine;
+use crate::remote::protocol::backups::Choice;
+
+/// Copies the key of the working members to the others. If no member has one, the first member creates it.
+pub(super) fn share_key(input: PlanInput<'_>, cluster: &DatabaseCluster) -> Option<MemberStep> {
+    let store = &input.topology[cluster.store];
+    let members = input.survey.members().filter(|(node, _)| store.placement.contains(node));
+    let machines: Vec<&Machine> = members.map(|(_, machine)| machine).collect();
+    let holders = |key: &String| {
+        machines.iter().filter(|machine| machine.state.member_key_digest.as_ref() == Some(key)).count()
+    };
+    // Of equal candidates, `max_by_key` returns the last one.
+    let source = machines.iter().rev().max_by_key(|machine| {
+        let holders = machine.state.member_key_digest.as_ref().map(holders);
+        (holders.is_some() && machine.state.health.runs(&store.name), holders)
+    })?;
+    let key = &source.state.member_key_digest;
+    let lacking = machines.iter().filter(|machine| key.is_none() || machine.state.member_key_digest != *key);
+    let targets: Vec<_> =
+        lacking.map(|machine| machine.host.clone()).filter(|host| *host != source.host).collect();
+    if targets.is_empty() {
+        return None;
+    }
+    Some(MemberStep::ShareKey { database: cluster.name.to_string(), source: source.host.clone(), targets })
+}
+
+/// Names what the job of a running database can interrupt. Only PostgreSQL knows which settings need a restart.
+pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
+    let name = &cluster.name;
+    let mut earlier =
+        input.survey.earlier.iter().flat_map(|old| &old.database_clusters).filter(|old| old.name == *name);
+    if input.request.is_rollback() {
+        if earlier.any(|old| old.settings != cluster.settings || *old.replication != *cluster.replication) {
+            plan.warnings.push(format!("a rollback runs no job, so {name} keeps its present settings until you deploy the earlier file"));
+        }
+        return;
+    }
+    if earlier.any(|old| old.settings != cluster.settings) {
+        let reason = "if a changed setting needs a restart, its members restart in turn, and writes pause for some seconds";
+        plan.interrupt(name, None, reason.to_owned());
+    }
+    if jobs::sets_new_password(input, cluster.setup) {
+        let reason = "a user gets a new password, so a client cannot open connections until it is replaced";
+        plan.interrupt(name, None, reason.to_owned());
+    }
+}
+
+/// Each major version has its own folder. In a new one the database would be empty, and in an earlier one it would lack writes.
+pub(super) fn check_version(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
+    let PlanInput { topology, survey, request, options, .. } = input;
+    let name = cluster.name.to_string();
+    let wanted = DatabaseCluster::data_folder(cluster.major);
+    let machines = topology[cluster.server].placement.iter().map(|node| survey.of(*node));
+    let folders: Vec<(&Machine, &String)> =
+        machines.filter_map(|machine| Some((machine, machine.state.postgresql_folder.as_ref()?))).collect();
+    let Some((machine, folder)) = folders.iter().find(|(_, folder)| **folder != wanted) else { return };
+    // A member that has missed an upgrade, or a new one with old files, gets its data from the others.
+    let is_in_use =
+        folders.iter().any(|(machine, folder)| **folder == wanted && machine.state.health.runs(&name));
+    if is_in_use || request.decides_data_of(&name, options) {
+        return;
+    }
+    let reason = format!(
+        "{name} has its latest data in {folder} on {}, and would start on {wanted} without it.",
+        machine.host.name
+    );
+    let mut obstacle = Obstacle::new(Refusal::DataFormat, reason);
+    if topology.backup_of(cluster.server).is_some() && !request.is_rollback() {
+        obstacle = obstacle.unless(
+            "To stop its clients, and bring the data along in a dump",
+            Consent::Upgrade(name.clone()),
+        );
+    }
+    plan.refuse(obstacle.unless("To go on without that data", Consent::Leave(name)));
+}
+
+/// Returns the node that makes and loads the last dump: the one that has begun, or else the leader or the single container.
+pub(in crate::deploy::plan) fn source_of_upgrade(
+    input: PlanInput<'_>,
+    cluster: &DatabaseCluster,
+) -> Option<NodeId> {
+    let name = cluster.name.as_str();
+    let placement = &input.topology[cluster.server].placement;
+    let members = || input.survey.members().filter(|(node, _)| placement.contains(node));
+    let has_begun = |machine: &Machine| {
+        let mut choices = machine.state.unfinished_choices.iter().filter(|record| record.service == name);
+        machine.state.restoring.iter().any(|service| service == name)
+            && choices.any(|record| Choice::from_record(&record.choice) == Choice::Upgrade)
+    };
+    let takes_writes = |machine: &Machine| {
+        let is_container = !machine.state.once_healthy.iter().any(|process| process == name)
+            && machine.state.postgresql_folder.is_none();
+        let is_active =
+            machine.state.image_of(name).is_some() || is_container || !listed_by(machine, name).is_empty();
+        is_active && machine.state.retention_of(name).is_some()
+    };
+    let found = members()
+        .find(|(_, machine)| has_begun(machine))
+        .or_else(|| members().find(|(_, machine)| takes_writes(machine)));
+    found.map(|(node, _)| node)
+}
+
+/// Returns why the last dump could lack a write, or could not be made.
+pub(in crate::deploy::plan) fn upgrade_obstacle(
+    input: PlanInput<'_>,
+    cluster: &DatabaseCluster,
+) -> Option<Obstacle> {
+    let name = cluster.name.as_str();
+    let reason = if input.survey.is_assumed {
+        return None;
+    } else if input.survey.machines.iter().any(|machine| machine.is_skipped) {
+        format!("An upgrade of {name} needs all nodes, because a skipped one could go on with the old data")
+    } else if source_of_upgrade(input, cluster).is_none() {
+        format!(
+            "An upgrade needs the container or the leader of {name}, with its `backup`, on a node of the new `placement`.\n\
+             Deploy it there with the old version first"
+        )
+    } else if input
+        .survey
+        .earlier
+        .iter()
+        .chain([input.topology])
+        .any(|topology| has_outside_clients(topology, name))
+    {
+        format!(
+            "Clients outside the file's services can write to {name} during the upgrade, and these writes would be lost.\n\
+             Remove {name} from the `traffic-to` of endpoints and pools, and deploy that first. Add it again after the upgrade"
+        )
+    } else {
+        return None;
+    };
+    Some(Obstacle::new(Refusal::Undeployed, reason))
+}
+
+fn has_outside_clients(topology: &Topology, database: &str) -> bool {
+    let clusters = topology.database_clusters.iter().filter(|cluster| cluster.name.as_str() == database);
+    let targets: Vec<TrafficTarget> =
+        clusters.flat_map(|cluster| &cluster.proxies).map(|id| TrafficTarget::LoadBalancer(*id)).collect();
+    let of_endpoints = topology.externals.iter().flat_map(|endpoint| &endpoint.traffic_to);
+    let of_pools = topology.pools.iter().flat_map(|pool| pool.traffic_to.iter());
+    of_endpoints.chain(of_pools).any(|traffic| targets.contains(&traffic.to))
+}

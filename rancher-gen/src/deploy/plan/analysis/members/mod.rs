@@ -1,0 +1,93 @@
+//! The members that leave or join the services whose product has scripts for that.
+//!
+//! The changes follow from the list that the running cluster reports, and never from the earlier file. So an interrupted
+//! deployment continues with what is left. All removals come first: a dead voter only raises the majority.
+
+mod databases;
+mod replicas;
+mod voters;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::rollout::stored_data;
+use rancher_topology::topology::{NodeId, ServiceId};
+
+pub(in crate::deploy::plan) use databases::{source_of_upgrade, upgrade_obstacle};
+
+use crate::deploy::plan::PlanInput;
+use crate::deploy::report::Plan;
+use crate::deploy::step::Change;
+use crate::deploy::step::members::MemberStep;
+use crate::deploy::survey::Machine;
+use crate::remote::protocol::members::ListedMember;
+
+#[derive(Default)]
+pub(in crate::deploy::plan) struct Members {
+    /// The steps before any other change, in their order.
+    pub(in crate::deploy::plan) first_steps: Vec<MemberStep>,
+    /// The steps right before and right after the first installation of a node.
+    pub(in crate::deploy::plan) additions: BTreeMap<NodeId, Vec<MemberStep>>,
+    pub(in crate::deploy::plan) promotions: BTreeMap<NodeId, Vec<MemberStep>>,
+    /// The quorums whose voters need no command of the user.
+    pub(in crate::deploy::plan) managed: BTreeSet<ServiceId>,
+}
+
+impl Members {
+    pub(super) fn of(input: PlanInput<'_>, plan: &mut Plan) -> Self {
+        let topology = input.topology;
+        let mut members = Self::default();
+        for cluster in &topology.database_clusters {
+            databases::check_version(input, cluster, plan);
+            databases::describe_setup(input, cluster, plan);
+            members.first_steps.extend(databases::share_key(input, cluster));
+        }
+        let scripted = || topology.service_ids().filter_map(|id| Some((id, member_scripts(topology, id)?)));
+        // A switch needs the voters.
+        for (id, _) in scripted().filter(|(_, scripts)| !scripts.switch.is_empty()) {
+            members.first_steps.extend(replicas::departures(input, id, plan));
+        }
+        for (id, _) in scripted().filter(|(_, scripts)| !scripts.add.is_empty()) {
+            if let Err(obstacle) = members.change_voters(input, id) {
+                plan.refuse(*obstacle);
+            }
+        }
+        members
+    }
+
+    /// A member that joins needs an installation, which starts it.
+    pub(super) fn complete_changes(&self, changes: &mut BTreeMap<NodeId, Change>) {
+        for node in self.promotions.keys() {
+            changes.entry(*node).or_insert_with(|| Change::without_effects(*node)).installs = true;
+        }
+    }
+}
+
+/// Returns the members of a service as a machine sees them. It is empty unless the machine has a majority, or leads.
+fn listed_by<'m>(machine: &'m Machine, service: &str) -> Vec<&'m ListedMember> {
+    machine.state.members.iter().filter(|member| member.service == service).collect()
+}
+
+fn stays(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> bool {
+    !machine.leaves() && machine.node.is_some_and(|node| input.topology[id].placement.contains(&node))
+}
+
+/// True if a machine has answered that it has no data of a service.
+fn is_empty(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> bool {
+    let folders = stored_data(input.topology, id);
+    let mut empty = machine.pending.empty_data.iter().chain(&machine.state.lost_data);
+    machine.takes_part()
+        && !machine.state.health.runs(&input.topology[id].name)
+        && empty.any(|path| folders.contains(&path.as_str()))
+}
+
+/// True if a service has formed its cluster, and a machine can still have its data.
+fn has_survivor(input: PlanInput<'_>, id: ServiceId) -> bool {
+    let PlanInput { topology, survey, .. } = input;
+    let name = topology[id].name.to_string();
+    survey.machines.iter().any(|machine| {
+        // Empty machines have no records, so a silent node can be the only member that is left.
+        let can_have_data = machine.is_skipped && machine.problem.is_some() && stays(input, id, machine);
+        can_have_data || (machine.state.once_healthy.contains(&name) && !is_empty(input, id, machine))
+    })
+}

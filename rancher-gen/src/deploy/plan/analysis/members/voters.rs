@@ -1,0 +1,179 @@
+//! The difference between the voters that a quorum lists and those of the file.
+
+use crate::answers::failure::words::listed;
+use rancher_topology::topology::ServiceId;
+
+use super::{Members, has_survivor, is_empty, listed_by, stays};
+use crate::deploy::plan::PlanInput;
+use crate::deploy::refusal::{Obstacle, Refusal};
+use crate::deploy::step::members::MemberStep;
+use crate::deploy::survey::Machine;
+use crate::remote::protocol::members::{ListedMember, Member, MemberRole};
+
+/// A quorum that has a majority.
+struct Quorum<'a> {
+    input: PlanInput<'a>,
+    id: ServiceId,
+    name: &'a str,
+    /// A healthy member that stays.
+    voter: &'a Machine,
+    members: Vec<&'a ListedMember>,
+}
+
+impl Members {
+    pub(super) fn change_voters(&mut self, input: PlanInput<'_>, id: ServiceId) -> Result<(), Box<Obstacle>> {
+        let is_derived = input.topology.database_cluster_of(id).is_some();
+        // The user of a written service can have reasons for any state, and keeps the commands of its product.
+        let quorum = match Quorum::find(input, id) {
+            Some(quorum) if quorum.strangers().is_empty() => quorum,
+            _ if !is_derived => return Ok(()),
+            Some(quorum) => return Err(quorum.refuse_strangers()),
+            None => return refuse_without_majority(input, id),
+        };
+        let leaving = quorum.leaving(is_derived);
+        quorum.check_majority_without(&leaving)?;
+        let voter = &quorum.voter.host;
+        for listed in &leaving {
+            let member = Member {
+                service: quorum.name.to_owned(),
+                name: listed.name.clone(),
+                address: listed.address.clone(),
+            };
+            self.first_steps.push(MemberStep::Remove { voter: voter.clone(), member });
+        }
+        for (node, machine) in input.survey.members().filter(|(_, machine)| stays(input, id, machine)) {
+            let host = &machine.host;
+            let known = quorum
+                .member_on(machine)
+                .filter(|_| !leaving.iter().any(|member| member.is_at(host.address)));
+            let has_started = known.is_some_and(ListedMember::has_started);
+            let member = Member {
+                service: quorum.name.to_owned(),
+                name: host.name.clone(),
+                address: host.address.to_string(),
+            };
+            if !has_started {
+                let step = MemberStep::Add {
+                    voter: voter.clone(),
+                    member: member.clone(),
+                    host: host.clone(),
+                    is_known: known.is_some(),
+                };
+                self.additions.entry(node).or_default().push(step);
+            }
+            if !has_started || known.is_some_and(|member| member.role == MemberRole::Learner) {
+                let step = MemberStep::Promote { voter: voter.clone(), member, host: host.clone() };
+                self.promotions.entry(node).or_default().push(step);
+            }
+        }
+        self.managed.insert(id);
+        Ok(())
+    }
+}
+
+impl<'a> Quorum<'a> {
+    fn find(input: PlanInput<'a>, id: ServiceId) -> Option<Self> {
+        let name = input.topology[id].name.as_str();
+        let mut staying =
+            input.survey.members().map(|(_, machine)| machine).filter(|machine| stays(input, id, machine));
+        let voter = staying.find(|machine| !listed_by(machine, name).is_empty())?;
+        Some(Self { input, id, name, voter, members: listed_by(voter, name) })
+    }
+
+    fn member_on(&self, machine: &Machine) -> Option<&'a ListedMember> {
+        self.members.iter().copied().find(|member| member.is_at(machine.host.address))
+    }
+
+    fn machine_of(&self, member: &ListedMember) -> Option<&'a Machine> {
+        self.input.survey.machines.iter().find(|machine| member.is_at(machine.host.address))
+    }
+
+    fn is_healthy(&self, member: &ListedMember) -> bool {
+        self.machine_of(member).is_some_and(|machine| !listed_by(machine, self.name).is_empty())
+    }
+
+    /// Returns the nodes that work, although the quorum does not list them under their name and address.
+    fn strangers(&self) -> Vec<&'a str> {
+        let mut names = Vec::new();
+        for machine in self.input.survey.machines.iter().filter(|machine| stays(self.input, self.id, machine))
+        {
+            let is_listed = self.member_on(machine).is_some();
+            if !is_listed && !listed_by(machine, self.name).is_empty() {
+                names.push(machine.host.name.as_str());
+            }
+        }
+        names
+    }
+
+    fn refuse_strangers(&self) -> Box<Obstacle> {
+        refusal(format!(
+            "{} on {} has another address than in this file, or belongs to another cluster than on {}.\n\
+             Keep the addresses of running members. To change one, replace its node with a new one.",
+            self.name,
+            listed(&self.strangers()),
+            self.voter.host.name
+        ))
+    }
+
+    /// Returns the members to remove, the dead ones first. A voter that has lost its data must not vote under its old id.
+    fn leaving(&self, owns_all_members: bool) -> Vec<&'a ListedMember> {
+        let Self { input, id, .. } = *self;
+        let mut leaving = self.members.clone();
+        leaving.retain(|member| match self.machine_of(member) {
+            Some(machine) if stays(input, id, machine) => {
+                member.has_started() && is_empty(input, id, machine)
+            }
+            Some(_) => true,
+            // A written service can have members outside the file.
+            None => {
+                owns_all_members
+                    || input.survey.machines.iter().any(|machine| machine.host.name == member.name)
+            }
+        });
+        leaving.sort_by_key(|member| self.is_healthy(member));
+        leaving
+    }
+
+    fn check_majority_without(&self, leaving: &[&ListedMember]) -> Result<(), Box<Obstacle>> {
+        // The removal of a dead voter never costs the majority.
+        if !leaving.iter().any(|member| self.is_healthy(member)) {
+            return Ok(());
+        }
+        let mut voters = self.members.clone();
+        voters.retain(|voter| {
+            voter.role == MemberRole::Voter && leaving.iter().all(|member| member.address != voter.address)
+        });
+        let down: Vec<&str> =
+            voters.iter().filter(|voter| !self.is_healthy(voter)).map(|voter| voter.name.as_str()).collect();
+        if 2 * down.len() < voters.len() {
+            return Ok(());
+        }
+        Err(refusal(format!(
+            "{} would lose its majority with a healthy member, because it is down on {down}.\nRepair or replace {down} first.",
+            self.name,
+            down = listed(&down)
+        )))
+    }
+}
+
+/// Empty members would found a second cluster beside the survivors, with an empty database.
+fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), Box<Obstacle>> {
+    let machines = input.topology[id].placement.iter().map(|node| input.survey.of(*node));
+    let empty: Vec<&str> = machines
+        .filter(|machine| is_empty(input, id, machine))
+        .map(|machine| machine.host.name.as_str())
+        .collect();
+    if empty.is_empty() || !has_survivor(input, id) {
+        return Ok(());
+    }
+    Err(refusal(format!(
+        "{} has no majority that could accept {}, and another node can still have the data.\n\
+         Start the missing members, and run the command again. If most members are gone for good, see \"Two servers are gone\" in docs/postgresql.md.",
+        input.topology[id].name,
+        listed(&empty)
+    )))
+}
+
+fn refusal(reason: String) -> Box<Obstacle> {
+    Box::new(Obstacle::new(Refusal::Members, reason))
+}

@@ -1,0 +1,147 @@
+//! The members of a database with `placement`, and its major version.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use serde_json::Value;
+
+use super::{Options, Version, options, refusals, run, text, version_of};
+use crate::deploy::simulation::machines::Machines;
+use crate::deploy::{Plan, plan};
+use crate::remote::protocol::NodeRequest;
+use crate::remote::protocol::Remarks;
+use crate::remote::protocol::failure::Problem;
+use crate::remote::protocol::installation::Install;
+use crate::remote::protocol::members::ChangeMembers;
+use crate::remote::{Host, Nodes};
+
+const DATABASE: &str = "databases: {db: {engine: postgres-17, placement: all, backup: '@daily', allow: {database-package: It is there}}}";
+
+/// Each digit of `nodes` is one node.
+fn file(nodes: &str, entry: &str) -> Version {
+    let hosts: Vec<String> = nodes.chars().map(|digit| format!("s{digit}: 10.0.0.{digit}")).collect();
+    version_of(format!(
+        "name: shop\nnodes:\n  all: {{os: debian-13, engine: docker-29, hosts: {{{}}}}}\nbackups: {{to: 's3://shop-backups'}}\n{entry}\n",
+        hosts.join(", ")
+    ))
+}
+
+fn running(nodes: &str, dead: &str) -> Machines {
+    let machines = Machines::default();
+    let (outcome, _) = run(&machines, &file(nodes, DATABASE), &options());
+    assert_eq!(outcome.result, Some(Ok(())), "{}", refusals(&outcome.schedule.plan));
+    dead.chars().for_each(|digit| machines.switch_off(&format!("s{digit}")));
+    machines
+}
+
+/// Returns the node and the verb of each change of members.
+fn changes(plan: &Plan) -> String {
+    let tasks = plan.tasks.iter().filter(|task| task.action == "members");
+    let words = tasks.map(|task| format!("{} {}", task.node, task.text.split(' ').next().unwrap()));
+    words.collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn members_leave_first_and_join_one_at_a_time() {
+    for (before, dead, after, expected) in [
+        ("123", "", "321", ""),
+        ("123", "1", "234", "s2 shares, s2 removes, s4 becomes, s4 gets"),
+        ("123", "", "234", "s2 shares, s1 switches, s2 removes, s4 becomes, s4 gets"),
+        ("123", "", "12345", "s1 shares, s4 becomes, s4 gets, s5 becomes, s5 gets"),
+        ("1234", "", "123", "s4 switches, s1 removes"),
+    ] {
+        let (machines, version) = (running(before, dead), file(after, DATABASE));
+        let (outcome, _) = run(&machines, &version, &Options { at_once: 3, ..options() });
+        let planned = &outcome.schedule.plan;
+        assert_eq!(outcome.result, Some(Ok(())), "{after}: {}", refusals(planned));
+        assert_eq!(changes(planned), expected, "{}", text(planned));
+        assert!(!text(planned).contains("own tool"), "{}", text(planned));
+        assert_eq!(changes(&run(&machines, &version, &options()).0.schedule.plan), "");
+        if dead.is_empty() {
+            assert_eq!(changes(&plan(&file(before, DATABASE), &version, &options())), expected);
+        }
+    }
+}
+
+#[test]
+fn no_option_endangers_the_majority() {
+    for (dead, after, skipped, reason) in [
+        ("12", "345", "", "db-etcd has no majority that could accept s4 and s5"),
+        ("123", "345", "s3", "db-etcd has no majority that could accept s4 and s5"),
+        ("3", "234", "s3", "db-etcd would lose its majority with a healthy member, because it is down on s3"),
+        ("23", "234", "s2 s3", "only s1 may have the newest data"),
+    ] {
+        let both = vec!["db".to_owned(), "db-etcd".to_owned()];
+        let skip = skipped.split_whitespace().map(str::to_owned).collect();
+        let options = Options { skip, leave: both.clone(), interrupt: both, ..options() };
+        let refused = refusals(&run(&running("123", dead), &file(after, DATABASE), &options).0.schedule.plan);
+        assert!(refused.contains(reason), "{dead}: {refused}");
+    }
+}
+
+/// The reply to one change of a node is lost.
+struct Interrupted<'a> {
+    machines: &'a Machines,
+    changes_left: AtomicUsize,
+}
+
+impl Nodes for Interrupted<'_> {
+    fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
+        let reply = self.machines.send(host, request, on_line);
+        let is_change = request.is::<ChangeMembers>() || request.is::<Install>();
+        if is_change && self.changes_left.fetch_sub(1, Ordering::Relaxed) == 0 {
+            return Err(Problem::Unreachable("the connection is lost".to_owned()));
+        }
+        reply
+    }
+
+    fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
+        self.machines.copy(from, to, folder)
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
+fn a_replacement_continues_after_each_interruption() {
+    let version = file("234", DATABASE);
+    let mut rests = Vec::new();
+    for point in 0..7 {
+        let machines = running("123", "1");
+        let nodes = Interrupted { machines: &machines, changes_left: point.into() };
+        assert!(run(&nodes, &version, &options()).0.result.unwrap().is_err());
+        let (outcome, _) = run(&machines, &version, &options());
+        assert_eq!(outcome.result, Some(Ok(())), "{point}: {}", refusals(&outcome.schedule.plan));
+        rests.push(changes(&outcome.schedule.plan));
+        assert_eq!(changes(&run(&machines, &version, &options()).0.schedule.plan), "");
+    }
+    rests.dedup();
+    assert_eq!(rests, ["s4 becomes, s4 gets", "s4 gets", ""]);
+}
+
+#[test]
+fn another_major_version_or_a_former_container_needs_the_upgrade() {
+    let container = "services: {db: {image: 'postgres:17.6', product: postgresql, placement: s2, backup: '@daily', \
+                     volumes: 'db:/var/lib/postgresql/data', environment: {POSTGRES_PASSWORD: {secret: DB_PASSWORD}}}}";
+    for (old, source) in
+        [(container, "s2"), (&DATABASE.replace("-17", "-16"), "s1"), (&DATABASE.replace("-17", "-18"), "s1")]
+    {
+        let (old, new) = (file("123", old), file("123", DATABASE));
+        let refused = refusals(&plan(&old, &new, &options()));
+        assert!(refused.contains("--upgrade db"), "{refused}");
+        let upgrade = plan(&old, &new, &Options { upgrade: vec!["db".to_owned()], ..options() });
+        assert_eq!(refusals(&upgrade), "");
+        let loads = upgrade.tasks.iter().filter(|task| task.text.contains("loads that dump"));
+        assert_eq!(loads.map(|task| task.node.as_str()).collect::<Vec<_>>(), [source], "{upgrade}");
+    }
+}
+
+#[test]
+fn the_plan_has_the_commands_for_other_products() {
+    let consul = "services: {store: {product: consul, product-role: server, unit: consul}, \
+                  files: {image: 'files:1', placement: s2, volumes: 'files:/data', backup: {schedule: '@daily', copy: running}}}";
+    let planned = text(&plan(&file("123", consul), &file("234", consul), &options()));
+    assert!(
+        planned.contains("To remove s1: `consul operator raft remove-peer -address=10.0.0.1:8300`"),
+        "{planned}"
+    );
+    assert!(planned.contains("To add s4: `consul join 10.0.0.4`"), "{planned}");
+}

@@ -1,0 +1,80 @@
+//! A database that runs on the nodes, and fails over between them.
+
+use super::{DatabaseUser, Known, LoadBalancerId, ServiceId, Topology};
+use crate::diagnostic::Span;
+use crate::document::DatabaseReplication;
+use crate::scalar::{Name, Os, Text};
+
+/// The systems with a safe Patroni, and the major version of their PostgreSQL.
+const SYSTEMS: [(Os, u32); 2] = [(Os::Debian13, 17), (Os::Ubuntu2604, 18)];
+
+/// A PostgreSQL with `placement`. Its parts are ordinary services and load balancers, so it is not in [`Topology::databases`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct DatabaseCluster {
+    /// The name, which is also the host name for containers.
+    pub name: Name,
+    /// The major version of PostgreSQL.
+    pub major: u32,
+    /// The port of the proxies.
+    pub port: u16,
+    /// The copies that a commit waits for.
+    pub replication: Known<DatabaseReplication>,
+    /// The written settings of PostgreSQL.
+    pub settings: std::collections::BTreeMap<String, String>,
+    /// The users for applications.
+    pub users: Vec<DatabaseUser>,
+    /// Patroni with PostgreSQL. This service has the name of the database.
+    pub server: ServiceId,
+    /// The etcd in which Patroni elects the leader.
+    pub store: ServiceId,
+    /// The job that applies the users, extensions and settings.
+    pub setup: ServiceId,
+    /// The load balancers that lead to the leader. Each node with data or a client has one of them.
+    pub proxies: Vec<LoadBalancerId>,
+    /// A short description.
+    pub title: Option<Text>,
+    pub(crate) engine_span: Span,
+}
+
+impl DatabaseCluster {
+    /// The port of PostgreSQL itself, behind the proxies.
+    pub const SERVER_PORT: u16 = 15432;
+
+    /// The program of the job on its node.
+    #[doc(hidden)]
+    pub const SETUP_SCRIPT: &'static str = "/etc/patroni/setup.py";
+
+    /// Returns the data folder of a major version on the nodes.
+    #[must_use]
+    pub fn data_folder(major: u32) -> String {
+        format!("/var/lib/postgresql/{major}/rancher-gen")
+    }
+
+    /// Returns the file with the certificate and key of a system user, and the file with their authority.
+    pub(crate) fn certificate_files(user: &str) -> [String; 2] {
+        ["member.pem", "ca.crt"].map(|file| format!("/run/rancher-gen-members/{user}/{file}"))
+    }
+
+    pub(crate) fn packaged_major(os: Os) -> Option<u32> {
+        SYSTEMS.iter().find(|(system, _)| *system == os).map(|(_, major)| *major)
+    }
+
+    /// Returns the engines and systems that work, for a help.
+    pub(crate) fn choices() -> String {
+        SYSTEMS.map(|(os, major)| format!("`engine: postgres-{major}` with `os: {os}`")).join(", or ")
+    }
+}
+
+impl Topology {
+    pub(crate) fn is_proxy_of_database(&self, balancer: LoadBalancerId) -> bool {
+        self.database_clusters.iter().any(|cluster| cluster.proxies.contains(&balancer))
+    }
+
+    /// Returns the database that a service is a part of.
+    #[must_use]
+    pub fn database_cluster_of(&self, service: ServiceId) -> Option<&DatabaseCluster> {
+        let mut all = self.database_clusters.iter();
+        all.find(|cluster| [cluster.server, cluster.store, cluster.setup].contains(&service))
+    }
+}

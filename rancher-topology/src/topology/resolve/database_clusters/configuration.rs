@@ -1,0 +1,120 @@
+//! The settings of etcd and Patroni, and the input of the job.
+//!
+//! No path and no key in etcd has the name of the database, so a renamed one finds its data.
+
+use serde_json::{Map, Value, json};
+
+use super::Placed;
+use crate::document::DatabaseReplication;
+use crate::scalar::Name;
+use crate::topology::DatabaseCluster;
+
+pub(super) const REPLICATOR: &str = "replicator";
+
+/// The settings of PostgreSQL that `settings` can override.
+const DEFAULT_PARAMETERS: [(&str, &str); 4] = [
+    // A dead replica cannot fill the leader's disk.
+    ("max_slot_wal_keep_size", "5GB"),
+    // Commits wait this long for a synchronous replica that has vanished. The default is a minute.
+    ("wal_sender_timeout", "10s"),
+    // A replica that is cut off counts as healthy for this long.
+    ("wal_receiver_timeout", "10s"),
+    // After a switch, commits wait until a replica has connected to the new leader.
+    ("wal_retrieve_retry_interval", "500ms"),
+];
+
+/// Containers reach other nodes under their node's address, so only a certificate tells a member from an application.
+pub(super) fn etcd(database: &Placed) -> Vec<(&'static str, String)> {
+    let peers =
+        format!("${{{{ members {} \"{{node}}=https://{{address}}:2380\" }}}}", database.store().value);
+    let [certificate, authority] = DatabaseCluster::certificate_files("etcd");
+    let variables = [
+        ("ETCD_NAME", "${{ node }}"),
+        // A member that joins a running cluster gets its list from `deploy` instead.
+        ("ETCD_INITIAL_CLUSTER", &peers),
+        ("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379"),
+        ("ETCD_LISTEN_PEER_URLS", "https://0.0.0.0:2380"),
+        ("ETCD_LISTEN_METRICS_URLS", "http://0.0.0.0:2381"),
+        ("ETCD_ADVERTISE_CLIENT_URLS", "https://${{ address }}:2379"),
+        ("ETCD_INITIAL_ADVERTISE_PEER_URLS", "https://${{ address }}:2380"),
+        ("ETCD_AUTO_COMPACTION_RETENTION", "1h"),
+        ("ETCD_CERT_FILE", &certificate),
+        ("ETCD_KEY_FILE", &certificate),
+        ("ETCD_TRUSTED_CA_FILE", &authority),
+        ("ETCD_CLIENT_CERT_AUTH", "true"),
+        ("ETCD_PEER_CERT_FILE", &certificate),
+        ("ETCD_PEER_KEY_FILE", &certificate),
+        ("ETCD_PEER_TRUSTED_CA_FILE", &authority),
+        ("ETCD_PEER_CLIENT_CERT_AUTH", "true"),
+    ];
+    variables.into_iter().map(|(name, text)| (name, text.to_owned())).collect()
+}
+
+/// Returns the settings that Patroni keeps in etcd, without PostgreSQL's. Source: Patroni, "Dynamic Configuration Settings".
+fn cluster_settings(database: &Placed) -> Vec<(&'static str, Value)> {
+    let replication = *database.replication();
+    let is_synchronous = replication != DatabaseReplication::Asynchronous;
+    vec![
+        // A failover waits for the end of the leader's lease, and Patroni supports no shorter one.
+        ("ttl", json!(20)),
+        ("loop_wait", json!(1)),
+        ("retry_timeout", json!(9)),
+        ("primary_start_timeout", json!(15)),
+        ("synchronous_mode", json!(is_synchronous)),
+        ("synchronous_mode_strict", json!(replication == DatabaseReplication::Strict)),
+        // The synchronous replica has all confirmed writes, however far it is behind a long transaction.
+        ("maximum_lag_on_failover", json!(if is_synchronous { 1_u64 << 40 } else { 1 << 20 })),
+        // Without etcd, the leader stays writable as long as it reaches all replicas.
+        ("failsafe_mode", json!(true)),
+        // With the default of 30 minutes, a server that was off for a night could not catch up.
+        ("member_slots_ttl", json!("14d")),
+    ]
+}
+
+pub(super) fn patroni(database: &Placed) -> String {
+    let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
+    let settings: Vec<String> =
+        cluster_settings(database).iter().map(|(key, value)| format!("{key}: {value}")).collect();
+    include_str!("patroni.yml")
+        .replace("@SETTINGS", &settings.join("\n    "))
+        .replace("@CERTIFICATE", &certificate)
+        .replace("@AUTHORITY", &authority)
+        .replace("@MAJOR", &database.major().to_string())
+        .replace("@PORT", &DatabaseCluster::SERVER_PORT.to_string())
+        .replace("@REPLICATOR", REPLICATOR)
+        .replace("@STORE", &database.store())
+        .replace("@SETUP", &database.setup())
+}
+
+/// The prefix keeps a secret such as `PGPASSWORD` from configuring the job's own client.
+pub(super) fn password_variable(secret: &Name) -> String {
+    format!("SECRET_{}", secret.replace(['-', '.'], "_"))
+}
+
+pub(super) fn setup(database: &Placed) -> String {
+    let spec = &database.spec;
+    let mut parameters: Map<String, Value> =
+        DEFAULT_PARAMETERS.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
+    parameters.extend(spec.settings.iter().map(|(name, value)| (name.to_ascii_lowercase(), json!(value))));
+    let mut settings: Map<String, Value> =
+        cluster_settings(database).into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    settings.insert("postgresql".to_owned(), json!({"parameters": parameters}));
+    let users = spec.users.iter().map(|(name, user)| {
+        json!({
+            "name": name.as_str(),
+            "database": user.database.as_ref().unwrap_or(name).as_str(),
+            "variable": password_variable(&user.password.secret),
+        })
+    });
+    let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
+    let input = json!({
+        "members": format!("${{{{ members {} '{{address}}' }}}}", database.name.value),
+        "programs": format!("/usr/lib/postgresql/{}/bin", database.major()),
+        "certificate": certificate,
+        "authority": authority,
+        "settings": settings,
+        "users": users.collect::<Vec<_>>(),
+        "extensions": spec.extensions.iter().map(|name| name.as_str()).collect::<Vec<_>>(),
+    });
+    format!("{input:#}\n")
+}

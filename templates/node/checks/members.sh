@@ -1,0 +1,33 @@
+# --- the roles of members --------------------------------------------------------------------------------------------
+# Owns their report, and the problems that the leader sees.
+
+check_members() {
+    local name rows role member address number
+    for name in $INSTALLED_PROCESSES; do
+        find_member_script "$name" list || continue
+        if ! rows=$(list_members "$name"); then undecided replica "$name" && continue; fi
+        while read -r role member address number; do
+            [[ $number =~ ^[0-9]+$ ]] || continue
+            report_row members "$name" "$role" "$member" "$address" "$number"
+            if [ "$role" = leader ] && [ "$ACTION" != inspect ]; then
+                check_synchronous_replica "$name" "$rows"
+                check_failover "$name" "$number"
+            fi
+        done <<<"$rows"
+    done
+}
+
+check_synchronous_replica() { # PROCESS ROWS
+    find_process_setting "$ETC" "$1" without-replica
+    if [[ -z $PROCESS_SETTING || $'\n'$2 == *$'\nsynchronous '* ]]; then return; fi
+    broken_promise replica "$1" "$1 has no synchronous replica, so $PROCESS_SETTING" 'To see why' "$(operator_command logs "$1")" looks
+}
+
+# A command that changes the cluster switches over on purpose. After any other promotion, it shows that the operator is awake.
+check_failover() { # PROCESS, TIME of its promotion
+    local now
+    [ "$2" -gt "$(time_of_last_command)" ] || return 0
+    printf -v now '%(%s)T' -1
+    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
+        'To see why' "$(operator_command logs "$1")" looks
+}

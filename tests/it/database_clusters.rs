@@ -1,0 +1,99 @@
+//! A database with `placement`, and what follows from it without a machine.
+
+use std::fs;
+
+use rancher_topology::validate;
+
+use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::examples::topology;
+
+const FILE: &str = "name: shop
+nodes:
+  data: {os: debian-13, engine: docker-29, hosts: {s1: 10.0.0.1, s2: 10.0.0.2, s3: 10.0.0.3}}
+  app: {os: debian-13, engine: docker-29, count: 3, first-address: 10.0.0.11}
+endpoints:
+  admins: {addresses: 10.0.9.0/24, traffic-to: ['data:22', 'app:22']}
+databases:
+  db: {engine: postgres-17, placement: data, users: {shop: {password: {secret: DB_PASSWORD}}}}
+services:
+  web:
+    image: shop/web:1.0.0
+    placement: app
+    domain: shop.example.com
+    listen: 3000
+    health: /ready
+    traffic-to: db
+    requires: db
+    environment: {PGHOST: {host-of: db}, PGPORT: {port-of: db}, PGPASSWORD: {secret: DB_PASSWORD}}
+";
+
+fn ask(text: &str, words: &str) -> Ran {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("topology.yaml"), text).unwrap();
+    rancher_gen(folder.path(), &words.split(' ').collect::<Vec<_>>())
+}
+
+#[test]
+fn each_client_has_a_proxy_on_its_node_and_no_way_to_etcd() {
+    let findings = validate(FILE).findings;
+    assert!(findings.is_empty(), "{findings:#?}");
+    let topology = topology(FILE);
+    let proxies = topology.database_clusters[0].proxies.iter();
+    assert_eq!(proxies.map(|id| topology[*id].listening_nodes().len()).collect::<Vec<_>>(), [3, 3]);
+    let shown = ask(FILE, "show").out;
+    for part in ["db-etcd", "db-setup", "db-proxy", "host-gateway"] {
+        assert_says(&shown, part);
+    }
+    assert_says(&ask(FILE, "reach web db --port 5432").out, "yes: web");
+    assert_says(&ask(FILE, "reach web db-etcd --port 2379").out, "no: web");
+}
+
+#[test]
+fn simulate_knows_each_choice() {
+    let pair = "placement: [s1, s2], witness: s3";
+    for (keys, failed, answer) in [
+        ("placement: data", "s1", "db 2 of 3 2 works"),
+        ("placement: data", "s1", "db kept"),
+        ("placement: data, replication: asynchronous", "s1", "`replication: strict`"),
+        (pair, "s1", "db 1 of 2 2 lost"),
+        (pair, "s3", "db-etcd 2 of 3 2 works"),
+        (&format!("{pair}, replication: synchronous"), "s1", "db 1 of 2 1 works"),
+    ] {
+        assert_says(
+            &ask(&FILE.replace("placement: data", keys), &format!("simulate --fail {failed}")).out,
+            answer,
+        );
+    }
+}
+
+#[test]
+fn each_mistake_is_one_error_with_its_remedy() {
+    let choices = "`engine: postgres-17` with `os: debian-13`";
+    for (old, new, help) in [
+        ("postgres-17", "mysql-8.4", choices),
+        ("postgres-17", "postgres-12", choices),
+        ("postgres-17", "postgres-16", choices),
+        ("postgres-17", "postgres-17.6", "write `postgres-17`"),
+        ("data: {os: debian-13", "data: {os: debian-12", choices),
+        ("placement: data", "placement: dta", "did you mean `data`?"),
+        ("placement: data", "placement: s1", "name three nodes"),
+        ("placement: data", "placement: [s1, s2]", "`witness`"),
+        ("placement: data", "placement: [data, app]", "three or five"),
+        ("placement: data", "placement: data, witness: s1", "outside `placement`"),
+        ("placement: data", "placement: data, storage: 50", "for a provider's database"),
+        (
+            "placement: data",
+            "placement: data, settings: {Synchronous_Commit: off}",
+            "choose with `replication`",
+        ),
+        ("placement: data", "placement: data, settings: {work-mem: 8MB}", "underscores"),
+        ("{shop:", "{replicator:", "the name of the application"),
+        ("  web:", "  db-setup:", "rename or remove"),
+    ] {
+        let findings = validate(&FILE.replace(old, new)).findings;
+        assert!(
+            matches!(&findings[..], [only] if format!("{only:?}").contains(help)),
+            "{new}: {findings:#?}"
+        );
+    }
+}
