@@ -93,7 +93,7 @@ fn behind_proxy(site: &Site, rounds: usize) {
     let [mut release, mut rollback, mut slow_boot] = [(); 3].map(|()| Times::default());
     for tag in rounds + 2..=2 * rounds + 1 {
         let visitors = site.visitors("GET", 2, &site.addresses);
-        let peer = with_loop_then_pause(site, tag);
+        let peer = with_loop_then_stop(site, tag);
         release.add(peer, seconds_of(|| deploy(&tag.to_string())) - OBSERVATION);
         let start = SystemTime::now();
         site.cluster.ends_with(0, "rollback --yes");
@@ -101,7 +101,7 @@ fn behind_proxy(site: &Site, rounds: usize) {
         assert_eq!(visits.answers, ["0", &tag.to_string()]);
         rollback.add(peer, visits.last_change.duration_since(start).unwrap().as_secs_f64());
     }
-    slow_boot.add(with_loop_then_pause(site, 0), seconds_of(|| deploy("slow")) - 10.0);
+    slow_boot.add(with_loop_then_stop(site, 0), seconds_of(|| deploy("slow")) - 10.0);
     release.print(site, "a release of a site, less 5 s of observation");
     slow_boot.print(site, "one release that boots in 10 s, less these");
     rollback.print(site, "a rollback, until all requests get the earlier version");
@@ -119,12 +119,13 @@ fn with_loop(site: &Site, tag: usize) -> f64 {
 }
 
 /// The health checks of the loop start programs each second on every node. A site has none that could slow down the loop in return.
-fn with_loop_then_pause(site: &Site, tag: usize) -> f64 {
+fn with_loop_then_stop(site: &Site, tag: usize) -> f64 {
     let on_all =
         |command: &str| site.cluster.machines.keys().for_each(|node| drop(site.cluster.run(node, command)));
-    on_all("docker unpause root-web-1 || true");
+    on_all("docker start root-web-1");
     let seconds = with_loop(site, tag);
-    on_all("docker pause root-web-1");
+    // If a container is paused during its health check, `docker inspect` can hang for 30 s.
+    on_all("docker stop root-web-1");
     seconds
 }
 
