@@ -20,14 +20,19 @@ check_members() {
 check_synchronous_replica() { # PROCESS ROWS
     find_process_setting "$ETC" "$1" without-replica
     if [[ -z $PROCESS_SETTING || $'\n'$2 == *$'\nsynchronous '* ]]; then return; fi
-    broken_promise replica "$1" "$1 has no synchronous replica, so $PROCESS_SETTING" 'To see why' "$(operator_command logs "$1")" looks
+    problem replica "$1" "$1 has no synchronous replica, so $PROCESS_SETTING"
+    advise_on replica "$1" 'To see why' "$(operator_command logs "$1")" looks
 }
 
 # A command that changes the cluster switches over on purpose. After any other promotion, it shows that the operator is awake.
 check_failover() { # PROCESS, TIME of its promotion
-    local now
+    local now text
     [ "$2" -gt "$(time_of_last_command)" ] || return 0
     printf -v now '%(%s)T' -1
-    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
-        'To see why' "$(operator_command logs "$1")" looks
+    text="$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC"
+    if [ "$((now - $2))" -lt "$ALERT_SECONDS" ]; then
+        problem failover "$1" "$text"
+    elif [ "$((now - $2))" -lt "$WARNING_SECONDS" ]; then
+        report_row problems failover "$1" "$text"
+    fi
 }

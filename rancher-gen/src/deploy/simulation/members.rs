@@ -17,6 +17,8 @@ pub(super) struct Members {
     listed: Vec<ListedMember>,
     /// The services with members that each machine has started.
     started: BTreeMap<Ipv4Addr, BTreeSet<String>>,
+    /// The address at which the other members reach each installed machine.
+    addresses: BTreeMap<Ipv4Addr, Ipv4Addr>,
     key_holders: BTreeSet<Ipv4Addr>,
 }
 
@@ -52,12 +54,13 @@ impl Members {
             let member = Member {
                 service: service.clone(),
                 name: host.name.clone(),
-                address: host.address.to_string(),
+                address: host.node_address().to_string(),
             };
             let listed =
                 self.find_or_add(&member, if votes { MemberRole::Voter } else { MemberRole::Replica });
             listed.number = u8::from(votes).to_string();
         }
+        self.addresses.insert(host.address, host.node_address());
         self.started.insert(host.address, services);
     }
 
@@ -73,7 +76,8 @@ impl Members {
             let runs = |member: &ListedMember| {
                 let mut machines = self.started.iter();
                 !switched_off.contains(&member.name)
-                    && machines.any(|(address, all)| member.is_at(*address) && all.contains(service))
+                    && machines
+                        .any(|(address, all)| all.contains(service) && member.is_at(self.addresses[address]))
             };
             let mut members: Vec<ListedMember> =
                 self.listed.iter().filter(|member| member.service == *service).cloned().collect();
@@ -84,9 +88,9 @@ impl Members {
                 for (member, role) in members.iter_mut().zip([MemberRole::Leader, MemberRole::Synchronous]) {
                     member.role = role;
                 }
-                members.first().is_some_and(|leader| leader.is_at(host.address))
+                members.first().is_some_and(|leader| leader.is_at(self.addresses[&host.address]))
             } else {
-                voters.iter().any(|voter| voter.is_at(host.address))
+                voters.iter().any(|voter| voter.is_at(self.addresses[&host.address]))
                     && 2 * voters.iter().filter(|voter| runs(voter)).count() > voters.len()
             };
             if knows_them {

@@ -18,9 +18,12 @@ const DATABASE: &str = "databases: {db: {engine: postgres-17, placement: all, ba
 
 /// Each digit of `nodes` is one node.
 fn file(nodes: &str, entry: &str) -> Version {
-    let hosts: Vec<String> = nodes.chars().map(|digit| format!("s{digit}: 10.0.0.{digit}")).collect();
+    let hosts: Vec<String> = nodes
+        .chars()
+        .map(|digit| format!("s{digit}: {{address: 203.0.113.{digit}, mesh-address: 10.0.0.{digit}}}"))
+        .collect();
     version_of(format!(
-        "name: shop\nnodes:\n  all: {{os: debian-13, engine: docker-29, hosts: {{{}}}}}\nbackups: {{to: 's3://shop-backups'}}\n{entry}\n",
+        "name: shop\nmesh: {{kind: wireguard, cidr: 10.0.0.0/24}}\nnodes:\n  all: {{os: debian-13, engine: docker-29, hosts: {{{}}}}}\nbackups: {{to: 's3://shop-backups'}}\n{entry}\n",
         hosts.join(", ")
     ))
 }

@@ -68,6 +68,11 @@ fn listed_by<'m>(machine: &'m Machine, service: &str) -> Vec<&'m ListedMember> {
     machine.state.members.iter().filter(|member| member.service == service).collect()
 }
 
+/// Only a former node itself knows the address that it has in the mesh.
+fn is_on(member: &ListedMember, machine: &Machine) -> bool {
+    member.is_at(machine.host.mesh_address.or(machine.state.mesh_address).unwrap_or(machine.host.address))
+}
+
 fn stays(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> bool {
     !machine.leaves() && machine.node.is_some_and(|node| input.topology[id].placement.contains(&node))
 }

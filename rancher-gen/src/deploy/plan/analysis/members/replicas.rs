@@ -3,7 +3,7 @@
 use crate::answers::failure::words::listed;
 use rancher_topology::topology::ServiceId;
 
-use super::{has_survivor, listed_by, stays};
+use super::{has_survivor, is_empty, is_on, listed_by, stays};
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
@@ -29,7 +29,9 @@ pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -
         .map(|machine| listed_by(machine, name))
         .max_by_key(Vec::len)
         .unwrap_or_default();
-    let is_current = |machine: &&&Machine| members.iter().any(|member| member.is_at(machine.host.address));
+    let is_current = |machine: &&&Machine| {
+        !is_empty(input, id, machine) && members.iter().any(|member| is_on(member, machine))
+    };
     let current = staying.iter().filter(is_current).count();
     if current == 0 {
         if !leaving.is_empty() && topology.database_cluster_of(id).is_some() && has_survivor(input, id) {

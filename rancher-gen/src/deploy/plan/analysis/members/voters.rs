@@ -3,7 +3,7 @@
 use crate::answers::failure::words::listed;
 use rancher_topology::topology::ServiceId;
 
-use super::{Members, has_survivor, is_empty, listed_by, stays};
+use super::{Members, has_survivor, is_empty, is_on, listed_by, stays};
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::step::members::MemberStep;
@@ -43,14 +43,13 @@ impl Members {
         }
         for (node, machine) in input.survey.members().filter(|(_, machine)| stays(input, id, machine)) {
             let host = &machine.host;
-            let known = quorum
-                .member_on(machine)
-                .filter(|_| !leaving.iter().any(|member| member.is_at(host.address)));
+            let known =
+                quorum.member_on(machine).filter(|_| !leaving.iter().any(|member| is_on(member, machine)));
             let has_started = known.is_some_and(ListedMember::has_started);
             let member = Member {
                 service: quorum.name.to_owned(),
                 name: host.name.clone(),
-                address: host.address.to_string(),
+                address: host.node_address().to_string(),
             };
             if !has_started {
                 let step = MemberStep::Add {
@@ -81,18 +80,20 @@ impl<'a> Quorum<'a> {
     }
 
     fn member_on(&self, machine: &Machine) -> Option<&'a ListedMember> {
-        self.members.iter().copied().find(|member| member.is_at(machine.host.address))
+        self.members.iter().copied().find(|member| is_on(member, machine))
     }
 
     fn machine_of(&self, member: &ListedMember) -> Option<&'a Machine> {
-        self.input.survey.machines.iter().find(|machine| member.is_at(machine.host.address))
+        self.input.survey.machines.iter().find(|machine| is_on(member, machine))
     }
 
     fn is_healthy(&self, member: &ListedMember) -> bool {
-        self.machine_of(member).is_some_and(|machine| !listed_by(machine, self.name).is_empty())
+        // In a mesh, a machine and its successor of the same name have one address.
+        let mut machines = self.input.survey.machines.iter();
+        machines.any(|machine| is_on(member, machine) && !listed_by(machine, self.name).is_empty())
     }
 
-    /// Returns the nodes that work, although the quorum does not list them under their name and address.
+    /// Returns the nodes that work, although the quorum does not list them at their address.
     fn strangers(&self) -> Vec<&'a str> {
         let mut names = Vec::new();
         for machine in self.input.survey.machines.iter().filter(|machine| stays(self.input, self.id, machine))
