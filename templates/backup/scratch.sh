@@ -219,6 +219,11 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     SAVED=$(saved_folders "$id" "$kib") || die "$SUBJECT cannot be restored"
     add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
+    # The backups of a large database must not fail each night for lack of their proof.
+    if [[ -n $problem && $METHOD == in-place && -z ${3-} ]] && can_prove; then
+        echo "note: there is no room for a scratch copy, so $SUBJECT is not proven: $problem"
+        SCRIPTS['start-scratch']='' problem=$(short_of_room "$((bytes / 1024))" "$WORK")
+    fi
     [ -z "$problem" ] || die "there is no room to restore $SUBJECT beside the present data: $problem"
     guarded "${places[@]}" -- unpack "$id" "${@:2}" || die "$SUBJECT cannot be restored" # never empty
 }

@@ -148,3 +148,20 @@ fn the_plan_has_the_commands_for_other_products() {
     );
     assert!(planned.contains("To add s4: `consul join 10.0.0.4`"), "{planned}");
 }
+
+#[test]
+fn an_upgrade_is_refused_if_a_client_could_write_after_the_last_dump() {
+    let worker = "services: {worker: {image: 'worker:1', placement: s1, traffic-to: db}}";
+    let office = "endpoints: {office: {addresses: 198.51.100.0/24, traffic-to: db}}";
+    for (before, after, reason) in [
+        (worker, worker, ""),
+        (worker, "", "would not stop each worker"),
+        (worker, &worker.replace("s1", "s2"), "would not stop each worker"),
+        (office, "", "Clients outside the file's services"),
+    ] {
+        let old = file("123", &format!("{}\n{before}", DATABASE.replace("-17", "-16")));
+        let new = file("123", &format!("{DATABASE}\n{after}"));
+        let refused = refusals(&plan(&old, &new, &Options { upgrade: vec!["db".to_owned()], ..options() }));
+        assert!(refused.contains(reason) && refused.is_empty() == reason.is_empty(), "{after}: {refused}");
+    }
+}

@@ -177,6 +177,10 @@ pub(super) fn render(
         let mode = if mode.is_executable() { Mode::Executable } else { Mode::Plain };
         out.file(&file_path(topology, instance, &path), text, mode)?;
     }
+    // Patroni reads its name only at its start.
+    if topology.database_cluster_of(id).is_some_and(|cluster| cluster.server == id) {
+        definition.insert(topology[node].name.to_string());
+    }
     definition.extend(address_in_mesh(topology, instance, &contents));
     for (name, text) in super::members::scripts(topology, id) {
         out.file(&format!("{folder}/members/{name}"), text, Mode::Plain)?;

@@ -37,6 +37,7 @@ retire_processes() { # [all]
     for name in $INSTALLED_PROCESSES; do
         unit=$(process_setting "$ROOT$ETC" "$name" unit)
         if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
+        if [ -z "${1-}" ]; then hand_over_lead "$name"; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
         attempt "${SYSTEMCTL[@]}" disable "$unit"
         if live && [ "$(property "$unit" LoadState)" != not-found ]; then units+=("$unit"); fi

@@ -75,6 +75,12 @@ pub(super) fn patroni(database: &Placed) -> String {
     let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
     let settings: Vec<String> =
         cluster_settings(database).iter().map(|(key, value)| format!("{key}: {value}")).collect();
+    // A restore loads its dump before the job runs, and a dump can need these.
+    let parameters =
+        database.spec.settings.iter().map(|(name, value)| (name.to_ascii_lowercase(), json!(value)));
+    let for_restore: Map<String, Value> = parameters
+        .filter(|(name, _)| name == "shared_preload_libraries" || name == "max_locks_per_transaction")
+        .collect();
     include_str!("patroni.yml")
         .replace("@SETTINGS", &settings.join("\n    "))
         .replace("@CERTIFICATE", &certificate)
@@ -84,6 +90,7 @@ pub(super) fn patroni(database: &Placed) -> String {
         .replace("@REPLICATOR", REPLICATOR)
         .replace("@STORE", &database.store())
         .replace("@SETUP", &database.setup())
+        .replace("@PARAMETERS", &Value::Object(for_restore).to_string())
 }
 
 /// The prefix keeps a secret such as `PGPASSWORD` from configuring the job's own client.

@@ -27,6 +27,8 @@ bootstrap:
   initdb: [data-checksums, {encoding: UTF8}, {locale: C.UTF-8}]
   dcs:
     @SETTINGS
+    postgresql:
+      parameters: @PARAMETERS
 
 postgresql:
   listen: 0.0.0.0:@PORT

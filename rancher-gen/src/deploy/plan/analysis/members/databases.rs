@@ -1,16 +1,14 @@
 //! The key and the major version of a database with `placement`.
 
-use rancher_topology::Topology;
-use rancher_topology::topology::{DatabaseCluster, NodeId, TrafficTarget};
+use rancher_topology::topology::DatabaseCluster;
 
-use super::listed_by;
+use super::{has_our_postgresql, is_empty};
 use crate::deploy::plan::PlanInput;
 use crate::deploy::plan::analysis::jobs;
 use crate::deploy::refusal::{Consent, Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::members::MemberStep;
 use crate::deploy::survey::Machine;
-use crate::remote::protocol::backups::Choice;
 
 /// Copies the key of the working members to the others. If no member has one, the first member creates it.
 pub(super) fn share_key(input: PlanInput<'_>, cluster: &DatabaseCluster) -> Option<MemberStep> {
@@ -68,6 +66,16 @@ pub(super) fn check_version(input: PlanInput<'_>, cluster: &DatabaseCluster, pla
     // A member that has missed an upgrade, or a new one with old files, gets its data from the others.
     let is_in_use =
         folders.iter().any(|(machine, folder)| **folder == wanted && machine.state.health.runs(&name));
+    let has_other_etcd =
+        machine.state.member_key_digest.is_none() && !is_empty(input, cluster.store, machine);
+    if !is_in_use && has_other_etcd && !has_our_postgresql(machine) {
+        let reason = format!(
+            "{} has the data of another etcd, and of a PostgreSQL in {folder}.\n\
+             Give {name} other nodes, and restore a backup there.",
+            machine.host.name
+        );
+        return plan.refuse(Obstacle::new(Refusal::Members, reason));
+    }
     if is_in_use || request.decides_data_of(&name, options) {
         return;
     }
@@ -83,71 +91,4 @@ pub(super) fn check_version(input: PlanInput<'_>, cluster: &DatabaseCluster, pla
         );
     }
     plan.refuse(obstacle.unless("To go on without that data", Consent::Leave(name)));
-}
-
-/// Returns the node that makes and loads the last dump: the one that has begun, or else the leader or the single container.
-pub(in crate::deploy::plan) fn source_of_upgrade(
-    input: PlanInput<'_>,
-    cluster: &DatabaseCluster,
-) -> Option<NodeId> {
-    let name = cluster.name.as_str();
-    let placement = &input.topology[cluster.server].placement;
-    let members = || input.survey.members().filter(|(node, _)| placement.contains(node));
-    let has_begun = |machine: &Machine| {
-        let mut choices = machine.state.unfinished_choices.iter().filter(|record| record.service == name);
-        machine.state.restoring.iter().any(|service| service == name)
-            && choices.any(|record| Choice::from_record(&record.choice) == Choice::Upgrade)
-    };
-    let takes_writes = |machine: &Machine| {
-        let is_container = !machine.state.once_healthy.iter().any(|process| process == name)
-            && machine.state.postgresql_folder.is_none();
-        let is_active =
-            machine.state.image_of(name).is_some() || is_container || !listed_by(machine, name).is_empty();
-        is_active && machine.state.retention_of(name).is_some()
-    };
-    let found = members()
-        .find(|(_, machine)| has_begun(machine))
-        .or_else(|| members().find(|(_, machine)| takes_writes(machine)));
-    found.map(|(node, _)| node)
-}
-
-/// Returns why the last dump could lack a write, or could not be made.
-pub(in crate::deploy::plan) fn upgrade_obstacle(
-    input: PlanInput<'_>,
-    cluster: &DatabaseCluster,
-) -> Option<Obstacle> {
-    let name = cluster.name.as_str();
-    let reason = if input.survey.is_assumed {
-        return None;
-    } else if input.survey.machines.iter().any(|machine| machine.is_skipped) {
-        format!("An upgrade of {name} needs all nodes, because a skipped one could go on with the old data")
-    } else if source_of_upgrade(input, cluster).is_none() {
-        format!(
-            "An upgrade needs the container or the leader of {name}, with its `backup`, on a node of the new `placement`.\n\
-             Deploy it there with the old version first"
-        )
-    } else if input
-        .survey
-        .earlier
-        .iter()
-        .chain([input.topology])
-        .any(|topology| has_outside_clients(topology, name))
-    {
-        format!(
-            "Clients outside the file's services can write to {name} during the upgrade, and these writes would be lost.\n\
-             Remove {name} from the `traffic-to` of endpoints and pools, and deploy that first. Add it again after the upgrade"
-        )
-    } else {
-        return None;
-    };
-    Some(Obstacle::new(Refusal::Undeployed, reason))
-}
-
-fn has_outside_clients(topology: &Topology, database: &str) -> bool {
-    let clusters = topology.database_clusters.iter().filter(|cluster| cluster.name.as_str() == database);
-    let targets: Vec<TrafficTarget> =
-        clusters.flat_map(|cluster| &cluster.proxies).map(|id| TrafficTarget::LoadBalancer(*id)).collect();
-    let of_endpoints = topology.externals.iter().flat_map(|endpoint| &endpoint.traffic_to);
-    let of_pools = topology.pools.iter().flat_map(|pool| pool.traffic_to.iter());
-    of_endpoints.chain(of_pools).any(|traffic| targets.contains(&traffic.to))
 }

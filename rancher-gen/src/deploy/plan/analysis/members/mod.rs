@@ -5,6 +5,7 @@
 
 mod databases;
 mod replicas;
+mod upgrade;
 mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,7 @@ use rancher_topology::rollout::planning::member_scripts;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{NodeId, ServiceId};
 
-pub(in crate::deploy::plan) use databases::{source_of_upgrade, upgrade_obstacle};
+pub(in crate::deploy::plan) use upgrade::{source_of_upgrade, upgrade_obstacle};
 
 use crate::deploy::plan::PlanInput;
 use crate::deploy::report::Plan;
@@ -93,6 +94,13 @@ fn has_survivor(input: PlanInput<'_>, id: ServiceId) -> bool {
     survey.machines.iter().any(|machine| {
         // Empty machines have no records, so a silent node can be the only member that is left.
         let can_have_data = machine.is_skipped && machine.problem.is_some() && stays(input, id, machine);
-        can_have_data || (machine.state.once_healthy.contains(&name) && !is_empty(input, id, machine))
+        // `uninstall` and a new name end the records of a process, and leave its data.
+        let was_member = machine.state.once_healthy.contains(&name)
+            || (has_our_postgresql(machine) && stays(input, id, machine));
+        can_have_data || (was_member && !is_empty(input, id, machine))
     })
+}
+
+fn has_our_postgresql(machine: &Machine) -> bool {
+    machine.state.postgresql_folder.as_ref().is_some_and(|folder| folder.ends_with("/rancher-gen"))
 }

@@ -38,7 +38,8 @@ pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -
             let names: Vec<&str> = leaving.iter().map(|machine| machine.host.name.as_str()).collect();
             let reason = format!(
                 "No member of {name} that stays is its leader or follows it, so only {} may have the newest data.\n\
-                 If a failover is in progress, wait for it. Otherwise keep that node in the file until another member is healthy.",
+                 If a failover is in progress, wait for it. Otherwise keep that node in the file until another member is healthy.\n\
+                 If it is gone for good, see \"No member becomes the leader\" in docs/postgresql.md.",
                 listed(&names)
             );
             plan.refuse(Obstacle::new(Refusal::Members, reason));

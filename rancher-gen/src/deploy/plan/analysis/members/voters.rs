@@ -109,7 +109,8 @@ impl<'a> Quorum<'a> {
     fn refuse_strangers(&self) -> Box<Obstacle> {
         refusal(format!(
             "{} on {} has another address than in this file, or belongs to another cluster than on {}.\n\
-             Keep the addresses of running members. To change one, replace its node with a new one.",
+             Keep the addresses of running members. To change one, replace its node with a new one. To change all, as a new `mesh` does, \
+             restore a backup onto empty servers.",
             self.name,
             listed(&self.strangers()),
             self.voter.host.name
@@ -122,9 +123,16 @@ impl<'a> Quorum<'a> {
         let mut leaving = self.members.clone();
         leaving.retain(|member| match self.machine_of(member) {
             Some(machine) if stays(input, id, machine) => {
-                member.has_started() && is_empty(input, id, machine)
+                // A written service can keep its data in another folder than the file says.
+                let is_certain =
+                    owns_all_members || !machine.state.installed || !machine.state.lost_data.is_empty();
+                member.has_started() && is_certain && is_empty(input, id, machine)
             }
-            Some(_) => true,
+            Some(machine) => {
+                owns_all_members
+                    || machine.leaves()
+                    || machine.state.health.names().any(|name| name == self.name)
+            }
             // A written service can have members outside the file.
             None => {
                 owns_all_members
