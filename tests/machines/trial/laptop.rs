@@ -21,7 +21,7 @@ impl Laptop {
         Self::with_base("trial/base.tar")
     }
 
-    /// Returns a machine whose trials start sooner. Its nodes can install no further package.
+    /// Returns a machine whose trials start sooner. Its nodes can install only a database and the mesh.
     pub(super) fn with_installed_packages() -> Self {
         Self::with_base("trial-installed/base.tar")
     }

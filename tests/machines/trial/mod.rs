@@ -7,3 +7,4 @@ mod laptop;
 mod manual;
 mod page;
 mod released;
+mod three_servers;

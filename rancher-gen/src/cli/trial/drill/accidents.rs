@@ -1,7 +1,9 @@
 //! Lets each node suffer each accident, and waits for the cluster's health after each one.
 
+use rancher_topology::failure::{Failure as Loss, Simulation};
 use rancher_topology::topology::NodeId;
 
+use super::writes::Writers;
 use super::{Check, CheckKind, Context, Finding, isolation, losses, progress};
 use crate::cli::Failure;
 use crate::cli::trial::containers::Container;
@@ -11,6 +13,12 @@ enum Accident {
     PowerLoss,
     Isolation,
     Freeze,
+}
+
+struct Aftermath {
+    findings: Vec<Finding>,
+    /// The problems that remain after the node has returned.
+    problems: Vec<String>,
 }
 
 pub(super) fn check(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
@@ -25,15 +33,8 @@ pub(super) fn check(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
             let Some(container) = trial.node_container(topology[node].machine_address)? else { continue };
             let check = |kind, finding| Check { kind, subject: topology[node].name.to_string(), finding };
             let (during, afterwards) = accident.kinds();
-            let findings = accident.cause_and_observe(context, node, &container);
-            // The node also returns after an error.
-            let returned = trial.end_faults().and_then(|()| container.switch_on());
-            checks.extend(findings?.into_iter().map(|finding| check(during, finding)));
-
-            let problems = match returned {
-                Ok(()) => losses::await_health(context)?,
-                Err(failure) => vec![failure.to_string()],
-            };
+            let Aftermath { findings, problems } = accident.play(context, node, &container)?;
+            checks.extend(findings.into_iter().map(|finding| check(during, finding)));
             if !problems.is_empty() {
                 // Each further accident would show only this one again.
                 let found = format!("{}. The drill lets no further node fail", problems.join("; "));
@@ -54,6 +55,35 @@ impl Accident {
             Self::Isolation => (CheckKind::Isolation, CheckKind::Reconnection),
             Self::Freeze => (CheckKind::Freeze, CheckKind::Thaw),
         }
+    }
+
+    fn play(self, context: &Context<'_>, node: NodeId, container: &Container) -> Result<Aftermath, Failure> {
+        let simulation = Simulation::of(context.topology);
+        let outcome = match self {
+            Self::Isolation => isolation::outcome(&simulation, node),
+            Self::PowerLoss | Self::Freeze => simulation.outcome(&[Loss::Node(node)]),
+        };
+        let mut findings = Vec::new();
+        let mut all_writers = Vec::new();
+        for database in &context.topology.database_clusters {
+            match Writers::start(context, database, node, &simulation, &outcome) {
+                Ok(writers) => all_writers.push(writers),
+                Err(finding) => findings.push(finding),
+            }
+        }
+
+        let observed = self.cause_and_observe(context, node, container);
+        all_writers.iter_mut().for_each(Writers::await_failover);
+        // The node also returns after an error.
+        let returned = context.trial.end_faults().and_then(|()| container.switch_on());
+        findings.extend(observed?);
+        let problems = match returned {
+            Ok(()) => losses::await_health(context)?,
+            Err(failure) => vec![failure.to_string()],
+        };
+        // A former leader can discard writes when it returns, so they are counted only now.
+        findings.extend(all_writers.into_iter().map(Writers::finish));
+        Ok(Aftermath { findings, problems })
     }
 
     fn cause_and_observe(

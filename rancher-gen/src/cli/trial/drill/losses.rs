@@ -17,7 +17,7 @@ use crate::cli::trial::sites::Site;
 pub(super) const TIME_TO_NOTICE: Duration = Duration::from_secs(15);
 pub(super) const TIME_TO_RECOVER: Duration = Duration::from_secs(45);
 /// The time that a failover or a boot may take.
-const PATIENCE: Duration = Duration::from_secs(150);
+pub(super) const PATIENCE: Duration = Duration::from_secs(150);
 /// A proxy takes turns among its targets, so one answer proves little.
 pub(super) const ROUNDS_IN_A_ROW: usize = 3;
 pub(super) const PAUSE: Duration = Duration::from_secs(1);

@@ -6,6 +6,7 @@ mod isolation;
 mod losses;
 mod ports;
 mod visits;
+mod writes;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,7 +29,7 @@ use crate::cli::{Failure, Format, deploy, json, print, render, tell};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Scans each address from outside, and runs `probe` on each node. Switches off,
 isolates and freezes one node after another, and compares the sites and the
-services with `simulate`.
+services with `simulate`. Meanwhile it writes to each database with `placement`.
 Makes each backup, and restores it onto empty nodes in a second trial.
 `rancher-gen schema drill` prints the JSON Schema.
 
@@ -72,20 +73,26 @@ struct Finding {
     result: CheckResult,
     /// The observation, for people.
     found: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    writes: Option<writes::WriteCounts>,
 }
 
 impl Finding {
     fn ok(found: impl Into<String>) -> Self {
-        Self { result: CheckResult::Ok, found: found.into() }
+        Self { result: CheckResult::Ok, writes: None, found: found.into() }
     }
 
     fn unconfirmed(found: impl Into<String>) -> Self {
-        Self { result: CheckResult::Unconfirmed, found: found.into() }
+        Self { result: CheckResult::Unconfirmed, writes: None, found: found.into() }
     }
 
     /// The text can be an error of several lines.
     fn differs(found: &str) -> Self {
-        Self { result: CheckResult::Differs, found: found.split_whitespace().collect::<Vec<_>>().join(" ") }
+        Self {
+            result: CheckResult::Differs,
+            writes: None,
+            found: found.split_whitespace().collect::<Vec<_>>().join(" "),
+        }
     }
 }
 
@@ -178,6 +185,10 @@ impl<'a> Context<'a> {
         let mut sites = sites::all(topology, &clients);
         // The proxy answers for these, whatever becomes of their services.
         sites.retain(|site| !site.rule.is_some_and(|rule| rule.settings.is_in_maintenance));
+        // Outside clients usually cannot reach these. `writes` uses them from the nodes.
+        sites.retain(|site| {
+            topology.database_clusters.iter().all(|database| !database.proxies.contains(&site.balancer))
+        });
         Ok(Self {
             trial,
             version,
@@ -238,7 +249,7 @@ fn progress(text: &str) {
 }
 
 fn human(DrillReport { differences, checks }: &DrillReport) -> String {
-    let row = |Check { kind, subject, finding: Finding { result, found } }: &Check| {
+    let row = |Check { kind, subject, finding: Finding { result, found, .. } }: &Check| {
         let title = match kind {
             CheckKind::Ports => format!("ports of {subject}"),
             CheckKind::Connections => format!("probe on {subject}"),
