@@ -13,7 +13,7 @@ use crate::support::cli::rancher_gen;
 use crate::support::examples::top;
 
 /// The folder of the expected files, and the arguments of `render`. Paths are relative to `examples`.
-const EXAMPLES: [(&str, &[&str]); 13] = [
+const EXAMPLES: [(&str, &[&str]); 14] = [
     ("rancher-1-ha-aws/rendered/as-written", &["rancher-1-ha-aws/as-written.yaml"]),
     ("rancher-1-ha-aws/rendered/hardened", &["rancher-1-ha-aws/hardened.yaml"]),
     ("rendered/init", &["../templates/init/topology.yaml"]),

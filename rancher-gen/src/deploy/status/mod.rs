@@ -79,7 +79,11 @@ impl Status {
         self.differences.extend(differences::builds(&states));
         let members = states.iter().map(|(name, state)| (*name, &state.kubernetes));
         self.problems.extend(split_cluster(members));
-        for member in states.iter().flat_map(|(_, state)| &state.members) {
+    }
+
+    /// Gives the rows their roles. Only the leader knows those of its replicas.
+    fn add_roles(&mut self, topology: &Topology, machines: &[Machine]) {
+        for member in machines.iter().flat_map(|machine| &machine.state.members) {
             let Some(node) = topology.nodes.iter().find(|node| member.is_at(node.address)) else { continue };
             for instance in &mut self.services {
                 if instance.name == member.service && instance.node == node.name.as_str() {
@@ -197,6 +201,7 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
             status.add_unreported(topology, node, Absence::Missing);
         }
     }
+    status.add_roles(topology, &machines);
     status.find_skipped_nodes(&machines, &history);
     status.visit_sites(nodes, topology, &machines);
     status.services.sort_by(|instance, next| instance.name.cmp(&next.name));

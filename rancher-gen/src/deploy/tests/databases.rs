@@ -1,11 +1,14 @@
 //! The members of a database with `placement`, and its major version.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::Value;
 
-use super::{Options, Version, options, refusals, run, text, version_of};
+use super::{Options, Version, options, run, text, version_of};
+use crate::deploy::request::{Request, Restore, Source};
 use crate::deploy::simulation::machines::Machines;
+use crate::deploy::survey::healthy;
 use crate::deploy::{Plan, plan};
 use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::Remarks;
@@ -39,7 +42,7 @@ fn running(nodes: &str, dead: &str) -> Machines {
 /// Returns the node and the verb of each change of members.
 fn changes(plan: &Plan) -> String {
     let tasks = plan.tasks.iter().filter(|task| task.action == "members");
-    let words = tasks.map(|task| format!("{} {}", task.node, task.text.split(' ').next().unwrap()));
+    let words = tasks.map(|task| format!("{} {}", task.node, task.description.split(' ').next().unwrap()));
     words.collect::<Vec<_>>().join(", ")
 }
 
@@ -120,6 +123,24 @@ fn a_replacement_continues_after_each_interruption() {
     assert_eq!(rests, ["s4 becomes, s4 gets", "s4 gets", ""]);
 }
 
+fn plan_upgrade(old: &Version, new: &Version) -> Plan {
+    let files = old.tree.iter().map(|(path, file)| (path.to_string(), Arc::clone(&file.contents)));
+    let survey = &healthy::survey(&old.topology, &files.collect(), new);
+    let request = &Request::Restore(Restore {
+        services: vec!["db".to_owned()],
+        backups: Vec::new(),
+        source: Source::LastDump,
+    });
+    plan::make(plan::PlanInput {
+        topology: &new.topology,
+        record: &new.record,
+        request,
+        options: &options(),
+        survey,
+    })
+    .plan
+}
+
 #[test]
 fn another_major_version_or_a_former_container_needs_the_upgrade() {
     let container = "services: {db: {image: 'postgres:17.6', product: postgresql, placement: s2, backup: '@daily', \
@@ -130,16 +151,16 @@ fn another_major_version_or_a_former_container_needs_the_upgrade() {
         let (old, new) = (file("123", old), file("123", DATABASE));
         let refused = refusals(&plan(&old, &new, &options()));
         assert!(refused.contains("--upgrade db"), "{refused}");
-        let upgrade = plan(&old, &new, &Options { upgrade: vec!["db".to_owned()], ..options() });
+        let upgrade = plan_upgrade(&old, &new);
         assert_eq!(refusals(&upgrade), "");
-        let loads = upgrade.tasks.iter().filter(|task| task.text.contains("loads that dump"));
+        let loads = upgrade.tasks.iter().filter(|task| task.description.contains("loads that dump"));
         assert_eq!(loads.map(|task| task.node.as_str()).collect::<Vec<_>>(), [source], "{upgrade}");
     }
 }
 
 #[test]
 fn the_plan_has_the_commands_for_other_products() {
-    let consul = "services: {store: {product: consul, product-role: server, unit: consul}, \
+    let consul = "services: {store: {product: consul, product-role: server, unit: consul, placement: all}, \
                   files: {image: 'files:1', placement: s2, volumes: 'files:/data', backup: {schedule: '@daily', copy: running}}}";
     let planned = text(&plan(&file("123", consul), &file("234", consul), &options()));
     assert!(
@@ -161,7 +182,12 @@ fn an_upgrade_is_refused_if_a_client_could_write_after_the_last_dump() {
     ] {
         let old = file("123", &format!("{}\n{before}", DATABASE.replace("-17", "-16")));
         let new = file("123", &format!("{DATABASE}\n{after}"));
-        let refused = refusals(&plan(&old, &new, &Options { upgrade: vec!["db".to_owned()], ..options() }));
+        let refused = refusals(&plan_upgrade(&old, &new));
         assert!(refused.contains(reason) && refused.is_empty() == reason.is_empty(), "{after}: {refused}");
     }
+}
+
+/// Returns the obstacles with their reasons.
+fn refusals(plan: &Plan) -> String {
+    plan.obstacles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }

@@ -371,7 +371,7 @@ lacks_address() { # ADDRESS
 }
 
 record_machine() {
-    local address=${ADDRESSES%% *}
+    local address=${MACHINE_ADDRESS:-${ADDRESSES%% *}}
     if lacks_address "$address"; then address=''; fi
     find_system_id
     put_setting "$MACHINE_RECORD" "$DIGEST $address"
@@ -675,13 +675,15 @@ end_guarded() { [ -z "$GUARDED" ] || { kill -- "-$GUARDED" && wait "$GUARDED"; }
 
 # Set while CONTAINER is the scratch copy.
 SCRATCH=''
+# Set while the scripts of a host process work on its scratch copy.
+SCRATCH_FOLDER=''
 # The options of the script `restore`.
 LENIENT=${LENIENT-} WITHOUT_PASSWORDS=''
 
 on_server() { # SCRIPT
     local script=${SCRIPTS[setup]}$'\n'${SCRIPTS[$1]} options=("LENIENT=$LENIENT" "WITHOUT_PASSWORDS=$WITHOUT_PASSWORDS")
     if [ -z "$CONTAINER" ]; then
-        runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
+        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
         return
     fi
     # The arguments can have a password, so they are on no command line.
@@ -772,7 +774,11 @@ load() {
     guarded "${paths[@]}" -- load_dump || die "$SERVICE keeps its present data" # never empty
     name_new_logins "$before"
     # No scratch copy has compared this dump. Without the option, any error would have stopped the load.
-    if [ -n "$LENIENT" ]; then compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"; fi
+    if [ "$choice" = upgrade ]; then
+        compare_with_dump 'To go on anyway, add: --accept backup-differs'
+    elif [ -n "$LENIENT" ]; then
+        compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"
+    fi
 }
 
 # Prints the cause first.
@@ -970,7 +976,7 @@ begin_between_migrations() {
 needs_check() {
     local proven
     if [ -e "$WORK/unchecked" ]; then return 0; fi
-    [ "$METHOD" != in-place ] && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
+    can_prove && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
 }
 
 save() {
@@ -1066,6 +1072,7 @@ remove_scratch() {
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
     if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
+    if [ -e "$WORK/scratch/has-server" ]; then SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}") on_server stop-scratch </dev/null >/dev/null 2>&1; fi
     for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
             rm -rf "$(scratch_of "$folder")"{,.unpacking}
@@ -1213,6 +1220,19 @@ fill_scratch() { # ID, PERCENT of the available memory, [`restore`]
     has_memory_limits || echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
 }
 
+# Only the check needs it: a restore loads the dump into the running server, beside the present data.
+fill_scratch_of_process() {
+    local SCRATCH_FOLDER told
+    SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}")
+    chown "$RUN_AS" "$SCRATCH_FOLDER" && touch "$WORK/scratch/has-server" || return
+    # Without a network, no subscription or foreign table in the dump reaches a real server. The server must not inherit our locks.
+    told=$(echo 1000 >/proc/self/oom_score_adj; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null 4>&- 5>&- 6>&- 7>&-) ||
+        die "the scratch copy of $SERVICE cannot start: $told"
+    load_dump || return
+    rm "$WORK/scratch/dump"
+    compare_with_dump 'To restore it anyway, add: --accept backup-differs'
+}
+
 unpack() { # ID PERCENT [`restore`]
     case $1/$(kind_of_backup) in
     undo/*) copy_folders_set_aside; return ;;
@@ -1220,7 +1240,12 @@ unpack() { # ID PERCENT [`restore`]
     file/*) take_file ;;
     upgrade/*) ln "$WORK/final"/{dump,facts} "$WORK/scratch" ;;
     *) read_repository restore "$1" --verify --target "$WORK/scratch" >/dev/null ;;
-    esac && { [ "$METHOD" = in-place ] || fill_scratch "$@"; }
+    esac || return
+    if [ "$METHOD" != in-place ]; then
+        fill_scratch "$@"
+    elif [ -z "${3-}" ] && can_prove; then
+        fill_scratch_of_process
+    fi
 }
 
 # Adds to `needs` and `places` of the caller. A folder that the backup does not name has no known size, and is only watched.
@@ -1229,8 +1254,8 @@ add_needs() { # `restore` or nothing
     for folder in "${FOLDERS[@]}"; do # never empty
         kib=$(saved_column "$folder" 3) place=$(dirname "$(scratch_of "$folder")")
         if [ "$METHOD" = in-place ]; then
-            if [ -z "$1" ]; then kib=0; fi
-            if [[ $folder == /* && -d $folder ]]; then place=$folder; fi
+            if [ -z "$1" ] && ! can_prove; then kib=0; fi
+            if [[ -n $1 && $folder == /* && -d $folder ]]; then place=$folder; fi
         elif [[ -n $1 && $folder == /* ]] && mountpoint -q "$folder"; then
             # A mount point cannot be renamed. Its present data is copied aside, and the restored data into it.
             present=$(size_of -k "$folder/")
@@ -1252,12 +1277,19 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     SAVED=$(saved_folders "$id" "$kib") || die "$SUBJECT cannot be restored"
     add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
+    # The backups of a large database must not fail each night for lack of their proof.
+    if [[ -n $problem && $METHOD == in-place && -z ${3-} ]] && can_prove; then
+        echo "note: there is no room for a scratch copy, so $SUBJECT is not proven: $problem"
+        SCRIPTS['start-scratch']='' problem=$(short_of_room "$((bytes / 1024))" "$WORK")
+    fi
     [ -z "$problem" ] || die "there is no room to restore $SUBJECT beside the present data: $problem"
     guarded "${places[@]}" -- unpack "$id" "${@:2}" || die "$SUBJECT cannot be restored" # never empty
 }
 
+can_prove() { [[ $METHOD != in-place || -n ${SCRIPTS[start-scratch]-} ]]; }
+
 # Reading a dump proves nothing, and neither does a load whose errors or differences were accepted.
-is_proof() { [[ $METHOD != in-place && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
+is_proof() { [[ ($METHOD != in-place || -e $WORK/scratch/has-server) && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
 
 check() {
     local all
@@ -1371,6 +1403,7 @@ freeze() {
     local at path kib=0
     if [ -e "$WORK/final" ]; then echo "note: $SERVICE has not run since its last dump, so this run uses that dump" && return; fi
     remove_scratch
+    if [ "$METHOD" = in-place ]; then freeze_process && return; fi
     { mkdir -p "$WORK/scratch/data" && copy_other_mounts && copy_configuration; } || die "$WORK cannot be written"
     for at in "${!FOLDERS[@]}"; do
         { path=$(real_path_of "${FOLDERS[at]}") && ln -s "$path" "$WORK/scratch/data/$at"; } || exit 1
@@ -1382,7 +1415,18 @@ freeze() {
     start_scratch
     SCRATCH='' guarded -- dump_into "$WORK/new" || { stop_scratch; die "the last dump of $SERVICE has failed or is incomplete"; }
     stop_scratch
-    { echo "$kib" >"$WORK/new/kib" && sync && mv -T "$WORK/new" "$WORK/final" && sync; } || die "$WORK cannot be written"
+    keep_last_dump "$kib"
+}
+
+# The server runs on. `deploy` has stopped its clients, and the firewall allows no others.
+freeze_process() {
+    if is_standby; then die "this member of $SERVICE does not lead any more"; fi
+    guarded -- dump_into "$WORK/new" || die "the last dump of $SERVICE has failed or is incomplete"
+    keep_last_dump "$(size_of -k "${FOLDERS[@]}")" # never empty
+}
+
+keep_last_dump() { # KIB of the data
+    { echo "$1" >"$WORK/new/kib" && sync && mv -T "$WORK/new" "$WORK/final" && sync; } || die "$WORK cannot be written"
 }
 
 # A job gets only its own secrets, but a scratch container needs those of the service. install.sh passes all of them.

@@ -2,7 +2,7 @@
 # Guards the firewall and the data of this node between deployments. Rendered by rancher-gen, the same on every node.
 # The rendered units call this script:
 #
-#   guard.sh round             bring a lost firewall back, notice the first files of a folder, and start the services whose data has arrived
+#   guard.sh round             bring a lost firewall or tunnel back, notice the first files of a folder, and start the services whose data has arrived
 #   guard.sh before-docker     keep Docker from starting the containers whose data is missing
 #   guard.sh waiting NAMES     print the containers among these that have to wait for their data
 #   guard.sh may-start NAME    fail if the data of a host process, a job or a container is missing
@@ -404,12 +404,14 @@ missing_mount_of_docker() {
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-small_mtu() {
+# shellcheck disable=SC2120 # only guard.sh names a device
+small_mtu() { # [FURTHER DEVICE]
     local device mtu smallest=1500 address
     address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(
+        echo "${1-}"
         ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
         if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
     )
@@ -502,6 +504,26 @@ accept_files() { # FOLDER|VOLUME PATH
 }
 
 rewrite_record() { "${@:2}" "$1" >"$1.new" && sync "$1.new" && mv -f "$1.new" "$1" && sync "${1%/*}"; } # FILE COMMAND...
+
+# --- the installed mesh ----------------------------------------------------------------------------------------------
+# Owns the place of its script, its key and its members. mesh.sh writes them.
+
+MESH_FOLDER=/var/lib/rancher-gen/mesh
+
+has_mesh() { [ -e "$MESH_FOLDER/mesh.sh" ]; }
+
+installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
+
+# Prints NAME ADDRESS ENDPOINT PUBLIC-KEY of each member, also of this node.
+mesh_members() { print_file "$MESH_FOLDER/members"; }
+
+# Sets JOINED_ADDRESS to this node's address in the tunnel.
+# shellcheck disable=SC2034 # guard.sh does not use it
+find_joined_address() {
+    local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
+    read_file "$MESH_FOLDER/mesh.conf"
+    [[ $FILE_TEXT =~ $pattern ]] && JOINED_ADDRESS=${BASH_REMATCH[1]}
+}
 
 guarded() { [ ! -e "$HERE/guarded.list" ] || cat "$HERE/guarded.list"; }
 
@@ -631,12 +653,18 @@ may_save() { # SERVICE
 # If the creation fails here, the caller's own command creates the network, or tells why it cannot.
 create_networks() {
     local mtu words
-    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu); then return 0; fi
+    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu rgen-mesh); then return 0; fi
     while IFS=$TAB read -ra words; do
         if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty
     done <"$HERE/networks.list"
     return 0
+}
+
+# An installer can be changing the tunnel.
+repair_mesh() {
+    if ! has_mesh || ! installed_mesh fault >/dev/null; then return 0; fi
+    { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK"
 }
 
 main() { # ACTION OPERANDS
@@ -648,6 +676,7 @@ main() { # ACTION OPERANDS
     case ${1-} in
     round)
         if [ -e "$FIREWALL" ]; then bash "$FIREWALL" repair || code=1; fi
+        repair_mesh || code=1
         notice_first_files
         start_waiting
         return "$code"

@@ -83,9 +83,14 @@
 #   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
 #                                them; both lists have commas
 #   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
+#   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes, or
+#                                `leave` the mesh
+#   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
 #                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
+#   --members WORDS              a change of members, as one argument: add, promote or remove SERVICE MEMBER ADDRESS; stop, reset or
+#                                join SERVICE; export-key or import-key
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
@@ -120,9 +125,11 @@ TAB=$'\t'
 # From node.conf and firewall.conf.
 NODE='' ADDRESSES='' MODES='' ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STARTED='' CONTAINERS=() CLIENTS=() ACTIVE=() SECRETS=() PATIENCE=60
 BUILT='' ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=() KERNEL_MODULES='' SELINUX_BOOLEANS='' TAKES_OVER='' NAMES=() PORTS=() MOUNTS=() NETWORKS=()
+# With a mesh, ADDRESSES is the address in the tunnel, and this one tells the machine from others.
+MACHINE_ADDRESS=''
 # From kubernetes.conf. KUBERNETES is the name of its host process.
 KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
-K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_FIXED=() K8S_CHECKSUMS=()
+K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_ENTRANCES='' K8S_FIXED=() K8S_CHECKSUMS=()
 # By the path of a configuration file: its own mode and owner.
 declare -A MODES_OF=() OWNERS_OF=()
 
@@ -307,8 +314,11 @@ declare -A ACTIONS=(
     [undrain]='2 drain_option changes'
     [beside]='2 run_beside changes'
     [follow]='1 follow_option changes'
+    [mesh]='1 mesh_action changes'
+    [visit]='1 visit_sites reads'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
+    [members]='1 members_option changes'
     [await-servers]='1 await_servers changes'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'
@@ -2082,16 +2092,40 @@ layers_of_images() {
     if [ -n "$ids" ]; then print_from_docker inspect --type=image -f '{{json .RootFS.Layers}}' $ids; fi
 }
 
+# --- the scripts of a product for its members ------------------------------------------------------------------------
+# Owns the way in which they run beside a host process.
+
+# The process controls its variables, so they take effect only after the change to its user. They are on no command line.
+# shellcheck disable=SC2016 # the inner bash expands the text in single quotes
+run_beside_process() { # UNIT SECONDS SCRIPT MEMBER ADDRESS
+    local pid owner
+    pid=$(property "$1" MainPID)
+    owner=$(stat -c %u:%g "/proc/${pid:-0}" 2>/dev/null) || { echo "$1 does not run" >&2 && return 1; }
+    timeout -k 1 "$2" chroot "--userspec=$owner" / env -i "PATH=$PATH" bash -c 'while IFS= read -rd "" variable; do export "$variable"; done 2>/dev/null
+        ARGUMENTS=$(tr "\0" "\n" <"/proc/$0/cmdline") MEMBER=$2 ADDRESS=$3 exec sh -ec "$1"' "$pid" "${@:3}" <"/proc/$pid/environ"
+}
+
+# Prints the data folder that a PostgreSQL of this machine has written last.
+newest_postgresql_folder() {
+    local path newest=''
+    for path in /var/lib/postgresql/*/*/global/pg_control; do
+        if [ "$path" -nt "$newest" ]; then newest=$path; fi
+    done
+    [ -n "$newest" ] && echo "${newest%/global/pg_control}"
+}
+
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-small_mtu() {
+# shellcheck disable=SC2120 # only guard.sh names a device
+small_mtu() { # [FURTHER DEVICE]
     local device mtu smallest=1500 address
     address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(
+        echo "${1-}"
         ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
         if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
     )
@@ -2728,6 +2762,8 @@ RECORDS_TO_FORGET=(
     'paused-for-move'
     'held'
     'jobs'
+    'last-command'
+    'member-key'
     'former-secrets'
     'images'
     'builds'
@@ -2854,6 +2890,11 @@ forget_staged() { change rm "$BACKUPS/$1/staged"; } # SERVICE
 scratch_folder() { readlink "$BACKUPS/$1/scratch/data/$2"; } # SERVICE POSITION
 
 forget_scratch() { change rm -rf "$BACKUPS/$1/scratch"; } # SERVICE
+
+# The format of the host process that a last dump is meant for. It is empty for a container.
+record_target_format() { write_file "$BACKUPS/$1/final/format" "$2"; } # SERVICE FORMAT
+
+has_target_format() { file_has_line "$BACKUPS/$1/final/format" "$2"; } # SERVICE FORMAT
 
 # After a power loss, the folder is either complete or gone.
 forget_last_dump() { # SERVICE
@@ -3548,6 +3589,13 @@ record_rerun() { # JOB
     write_file "$ROOT$JOBS/$1/succeeded"
 }
 
+# Counts the run on another node as this node's own. An earlier failure here is no problem any more.
+adopt_success() { # JOB VERSION
+    [[ "$1 $2" =~ ^[[:alnum:]][[:alnum:]_.-]*\ [0-9a-f]+$ ]] || die "expected \`succeeded JOB VERSION\`, and not: succeeded $*"
+    grep -qsxF "$2" "$ROOT$JOBS/$1/succeeded" || append_lines "$ROOT$JOBS/$1/succeeded" "$2"
+    write_file "$ROOT$JOBS/$1/last" "$2 $(date +%s) 0"
+}
+
 # A deployment names the jobs that have succeeded on all their nodes. Without one, the records of this node decide.
 has_succeeded() { # JOB VERSION NODE
     if [ "$3" = "$NODE" ] && is_due "$1"; then return 1; fi
@@ -3686,11 +3734,17 @@ release_lock() {
     { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
     read_lock
     if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
+        if compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_COMMAND"; fi
         rm -f "$DEPLOYMENT"
         remove_holder_folder
     fi
     exec 7>&-
 }
+
+# The time of this file tells a planned switch from a failover.
+LAST_COMMAND=$STATE/last-command
+
+time_of_last_command() { stat -c %Y "$LAST_COMMAND" 2>/dev/null || echo 0; }
 
 respect_lock() {
     case $ACTION/${HOLDER:+holder}/$DRY in
@@ -3731,7 +3785,7 @@ lacks_address() { # ADDRESS
 }
 
 record_machine() {
-    local address=${ADDRESSES%% *}
+    local address=${MACHINE_ADDRESS:-${ADDRESSES%% *}}
     if lacks_address "$address"; then address=''; fi
     find_system_id
     put_setting "$MACHINE_RECORD" "$DIGEST $address"
@@ -3748,6 +3802,49 @@ is_other_machine() {
     find_system_id
     DIFFERENCE='this machine has another machine-id than at its installation'
     [ "$DIGEST" != "$id" ]
+}
+
+# --- the key of the members of a database ----------------------------------------------------------------------------
+# Owns its file, a private key as PEM. postgres/certificate.sh signs the certificates of etcd and Patroni with it.
+
+MEMBER_KEY=$STATE/member-key
+
+report_member_key() { if [ -s "$MEMBER_KEY" ]; then report_string member-key-digest "$(digest "$MEMBER_KEY")"; fi; }
+
+export_member_key() {
+    local key
+    if [ ! -s "$MEMBER_KEY" ]; then
+        key=$(openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256) || die 'openssl cannot create the key of the members'
+        write_private "$MEMBER_KEY" "$key"
+    fi
+    read_file "$MEMBER_KEY"
+    report_string member-key "$FILE_TEXT"
+}
+
+import_member_key() { # with the key on standard input
+    local key
+    key=$(openssl pkey) || die 'the key of the members has not arrived completely'
+    write_private "$MEMBER_KEY" "$key"
+}
+
+# --- the installed mesh ----------------------------------------------------------------------------------------------
+# Owns the place of its script, its key and its members. mesh.sh writes them.
+
+MESH_FOLDER=/var/lib/rancher-gen/mesh
+
+has_mesh() { [ -e "$MESH_FOLDER/mesh.sh" ]; }
+
+installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
+
+# Prints NAME ADDRESS ENDPOINT PUBLIC-KEY of each member, also of this node.
+mesh_members() { print_file "$MESH_FOLDER/members"; }
+
+# Sets JOINED_ADDRESS to this node's address in the tunnel.
+# shellcheck disable=SC2034 # guard.sh does not use it
+find_joined_address() {
+    local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
+    read_file "$MESH_FOLDER/mesh.conf"
+    [[ $FILE_TEXT =~ $pattern ]] && JOINED_ADDRESS=${BASH_REMATCH[1]}
 }
 
 # --- the stops for a copy of data ------------------------------------------------------------------------------------
@@ -3922,7 +4019,7 @@ forget_site_ports() {
 # --- the settings that host processes run with -----------------------------------------------------------------------
 # Owns their records.
 
-# For each process: its secrets, digests of the settings that it runs with, and whether it was healthy once.
+# For each process: its secrets, digests of the settings that it runs with, whether it was healthy once, and the variables with which it joins.
 APPLIED=$STATE/processes
 
 applied() { # PROCESS RECORD
@@ -5030,12 +5127,12 @@ right_host() {
     local address remedy='--any-host skips this check'
     right_environment
     if [ -n "$ANY_HOST" ]; then return; fi
-    for address in $ADDRESSES; do
+    for address in ${MACHINE_ADDRESS:-$ADDRESSES}; do
         if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
     done
     # The programs that call this script have no such option.
     if [ -n "$WITH_RESULT" ]; then remedy="check \`address\` and \`ssh\` of the host in the topology file"; fi
-    die "this host is not $NODE: it has none of its addresses ($ADDRESSES); $remedy"
+    die "this host is not $NODE: it has none of its addresses (${MACHINE_ADDRESS:-$ADDRESSES}); $remedy"
 }
 
 # Prints the unit that restarts a container in place of Docker.
@@ -5104,7 +5201,7 @@ last_lines_of_job() { # JOB
 # A peer to which this node sends keepalives needs no rule, and Tailscale opens its way from the inside too.
 report_tunnel() {
     local device dump port endpoint allowed keepalive
-    read -r _ device _ < <(ip -o addr show to "${ADDRESSES%% *}" 2>/dev/null) || return 0
+    read -r _ device _ < <(ip -o addr show to "${MACHINE_ADDRESS:-${ADDRESSES%% *}}" 2>/dev/null) || return 0
     # The first line has the private key, which stays in this variable.
     if ! command -v wg >/dev/null || ! dump=$(wg show "$device" dump 2>/dev/null); then
         if file_has_line "/sys/class/net/$device/uevent" DEVTYPE=wireguard; then
@@ -5167,6 +5264,57 @@ needs_reboot() {
 }
 
 report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report needs-reboot true; fi; }
+
+# --- the members of a host process -----------------------------------------------------------------------------------
+# Owns the calls of its product's scripts, and the list of members that this node sees.
+
+# Sets MEMBER_SCRIPT. An installation of an earlier release has no scripts, so those of this folder come first.
+find_member_script() { # PROCESS list|add|promote|remove|switch|take-lead
+    local folder
+    for folder in "$HERE" "$ETC"; do
+        read_file "$folder/processes/$1/members/$2"
+        if [ -n "$FILE_TEXT" ]; then MEMBER_SCRIPT=$FILE_TEXT && return; fi
+    done
+    return 1
+}
+
+run_member_script() { # PROCESS SCRIPT SECONDS [MEMBER ADDRESS]
+    find_member_script "$1" "$2" || { echo "the product of $1 has no script \`$2\`" >&2 && return 1; }
+    find_process_setting "$ETC" "$1" unit
+    run_beside_process "$PROCESS_SETTING" "$3" "$MEMBER_SCRIPT" "${4:-$NODE}" "${5:-$ADDRESSES}"
+}
+
+# Prints ROLE NAME ADDRESS NUMBER for each member, or nothing if another member knows them. It fails without an answer.
+list_members() { run_member_script "$1" list 15 2>/dev/null; } # PROCESS
+
+report_member_state() {
+    local name folder
+    report_member_key
+    if [ -d /var/lib/postgresql ] && folder=$(newest_postgresql_folder); then report_string postgresql-folder "$folder"; fi
+    for name in $INSTALLED_PROCESSES; do
+        if has_applied "$name" healthy; then report_text once-healthy "$name"; fi
+    done
+}
+
+# --- the mesh --------------------------------------------------------------------------------------------------------
+# Owns the reports from which `deploy` tells whether the nodes have to exchange their keys.
+
+wants_mesh() { [ -e "$HERE/mesh/mesh.sh" ]; }
+
+report_mesh() {
+    local name address endpoint key
+    if ! has_mesh || ! find_joined_address; then return; fi
+    report_string mesh-address "$JOINED_ADDRESS"
+    while read -r name address endpoint key; do report_row mesh-members "$name" "$address" "$endpoint" "$key"; done < <(mesh_members)
+}
+
+report_mesh_change() {
+    if wants_mesh && ! bash "$HERE/mesh/mesh.sh" is-current 2>/dev/null; then report joins-mesh true; fi
+}
+
+lacks_wireguard() {
+    [ ! -e /sys/module/wireguard ] && ! command -v wireguard-go wireguard >/dev/null && ! modprobe -qn wireguard 2>/dev/null
+}
 
 # --- containers with new files ---------------------------------------------------------------------------------------
 # Owns the question which containers need a restart.
@@ -5536,6 +5684,8 @@ suits_the_pod_network() {
     if ufw_blocks && refuses ufw; then
         die "ufw would drop the packets of pods, and nothing was changed. Run \`ufw disable\` just before you try again: the node is open until the rendered firewall is loaded. If ufw allows the pod network, add --accept ufw"
     fi
+    # The rendered settings name the interface of the mesh.
+    if wants_mesh; then return; fi
     read -r _ own _ < <(ip -o addr show to "${ADDRESSES%% *}") || return 0
     if [[ $(ip route show default) =~ \ dev\ ([^[:space:]]+) && ${BASH_REMATCH[1]} != "$own" ]]; then
         say "  note: the pod network follows the default route through ${BASH_REMATCH[1]}, but the node's address is on $own. Name $own in \`flannel-iface\` for K3s, or in a HelmChartConfig for RKE2"
@@ -5679,11 +5829,25 @@ kubernetes_can_start() {
     fi
 }
 
+# Prints the URL at which this node joins. Among K8S_ENTRANCES, it prefers a server whose API answers.
+# The present one comes first, because an agent remembers all servers only for as long as its URL stays.
+join_url() {
+    local server servers='' port=${K8S_JOIN##*:}
+    if [ -z "$K8S_ENTRANCES" ]; then echo "$K8S_JOIN" && return; fi
+    for server in $K8S_ENTRANCES; do
+        if file_has_line "$K8S_JOIN_FILE" "server: https://$server:$port"; then servers="$server $servers"; else servers+="$server "; fi
+    done
+    for server in $servers; do
+        if accepts_connections "$server" 6443; then echo "https://$server:$port" && return; fi
+    done
+    echo "https://${servers%% *}:$port"
+}
+
 # Every server has an address to join, except while it founds or restores the cluster.
 set_join() { # [alone]
     if [ -z "$K8S_JOIN" ]; then return; fi
     if [ -z "${1-}" ]; then
-        put_setting "$K8S_JOIN_FILE" "server: $K8S_JOIN"
+        put_setting "$K8S_JOIN_FILE" "server: $(join_url)"
     elif [ "$K8S_PROGRAM" = k3s ]; then
         put_setting "$K8S_JOIN_FILE" 'cluster-init: true'
     else
@@ -6114,11 +6278,13 @@ lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-sel
 CHECKS=(
     'check_machine status'
     'check_firewall status'
+    'check_mesh status'
     'check_memory status'
     'check_docker_rules deploy'
     'check_data deploy'
     'check_builds deploy'
     'check_timers deploy'
+    'check_members deploy'
     'check_backups status'
     'check_disks status'
     'check_proxy_certificates status'
@@ -6401,6 +6567,45 @@ check_maintenance() {
     done < <(sites_in_maintenance)
 }
 
+# --- the roles of members --------------------------------------------------------------------------------------------
+# Owns their report, and the problems that the leader sees.
+
+check_members() {
+    local name rows role member address number
+    for name in $INSTALLED_PROCESSES; do
+        find_member_script "$name" list || continue
+        if ! rows=$(list_members "$name"); then undecided replica "$name" && continue; fi
+        while read -r role member address number; do
+            [[ $number =~ ^[0-9]+$ ]] || continue
+            report_row members "$name" "$role" "$member" "$address" "$number"
+            if [ "$role" = leader ] && [ "$ACTION" != inspect ]; then
+                check_synchronous_replica "$name" "$rows"
+                check_failover "$name" "$number"
+            fi
+        done <<<"$rows"
+    done
+}
+
+check_synchronous_replica() { # PROCESS ROWS
+    find_process_setting "$ETC" "$1" without-replica
+    if [[ -z $PROCESS_SETTING || $'\n'$2 == *$'\nsynchronous '* ]]; then return; fi
+    problem replica "$1" "$1 has no synchronous replica, so $PROCESS_SETTING"
+    advise_on replica "$1" 'To see why' "$(operator_command logs "$1")" looks
+}
+
+# A command that changes the cluster switches over on purpose. After any other promotion, it shows that the operator is awake.
+check_failover() { # PROCESS, TIME of its promotion
+    local now text
+    [ "$2" -gt "$(time_of_last_command)" ] || return 0
+    printf -v now '%(%s)T' -1
+    text="$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC"
+    if [ "$((now - $2))" -lt "$ALERT_SECONDS" ]; then
+        problem failover "$1" "$text"
+    elif [ "$((now - $2))" -lt "$WARNING_SECONDS" ]; then
+        report_row problems failover "$1" "$text"
+    fi
+}
+
 # --- memory -------------------------------------------------------------------------------------------------------------
 # Owns the report of low memory, and of the services that the kernel has killed for it.
 
@@ -6454,6 +6659,22 @@ report_memory_for_stand_ins() {
         if facts_of "$name" && find_used_memory "${FACT[pid]}"; then report_item used-memory "[\"$name\",$KIBIBYTES]"; fi
     done
     if [ -d "$HERE/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
+}
+
+# --- the tunnel to the other nodes -----------------------------------------------------------------------------------
+# Owns its check.
+
+check_mesh() {
+    local fault name endpoint
+    has_mesh || return 0
+    if fault=$(installed_mesh fault); then
+        broken_promise tunnel - "the WireGuard tunnel $fault" 'To restore it' "$(command_to_install_again)" repairs
+        return
+    fi
+    while read -r name endpoint; do
+        broken_promise tunnel "$name" "the WireGuard tunnel to $name is dead, so no traffic passes. That node is off, lacks this node's key, or $endpoint/udp is blocked" \
+            'To see the last handshake, run there' 'wg show rgen-mesh' looks
+    done < <(installed_mesh silent)
 }
 
 # --- jobs, stand-ins and certificates --------------------------------------------------------------------------------
@@ -6765,10 +6986,15 @@ replace_data() { # SERVICE
 }
 
 load_backup() { # SERVICE
-    local told
+    local told note="$1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back"
+    if is_staged "$1" upgrade; then
+        # No other member has the last dump.
+        take_lead "$1"
+        note="the files of the old version of $1 stay in their place, until you remove them"
+    fi
     call_backup "$1 to load its dump" load "$1" </dev/null
     case $? in
-    0) report changed true && say "  note: $1 keeps its earlier databases as before-restore-…, until you drop them. \`restore --undo\` brings them back" ;;
+    0) report changed true && say "  note: $note" ;;
     3) ;;
     *) die "$told" ;;
     esac
@@ -6847,13 +7073,28 @@ stop_writers() { # FOLDER|VOLUME
 }
 
 make_last_dump() { # SERVICE
-    local folder told
+    local told
+    # The new server is installed, and is empty until it has loaded this dump.
+    if awaits_last_dump "$ETC" "$1"; then return; fi
+    if is_process "$1"; then forget_last_dump "$1"; else stop_for_last_dump "$1"; fi
+    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+    record_target_format "$1" "$(backup_setting "$HERE" "$1" FORMAT)"
+}
+
+# Succeeds if the last dump of a service has yet to be loaded into the host process that a folder describes.
+awaits_last_dump() { # FOLDER SERVICE
+    local format
+    format=$(backup_setting "$1" "$2" FORMAT 2>/dev/null)
+    [ -n "$format" ] && has_target_format "$2" "$format" && has_line "$(unfinished_restores)" "$2"
+}
+
+stop_for_last_dump() { # SERVICE
+    local folder
     [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
     # An installer of 0.1.3 starts the service again, and leaves that dump.
     if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
     with_installed_clients remember_addresses
     while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
-    call_backup "the last dump of $1" freeze "$1" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
 }
 
 # The last dump has all writes only as long as the service cannot start. So this comes before the fences go.
@@ -6867,6 +7108,7 @@ end_upgrades() {
         forget_scratch "$service"
     done
     for service in $(services_with final); do
+        if awaits_last_dump "$HERE" "$service"; then continue; fi
         if [ "$(chosen_backup "$service")" = upgrade ]; then end_restore "$service"; fi
         forget_last_dump "$service"
     done
@@ -8469,6 +8711,7 @@ process_files() { # SOURCE<tab>TARGET, a line each
     for name in $PROCESSES; do
         templates=$(process_setting "$HERE" "$name" template)
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
+        for path in "$HERE/processes/$name"/members/*; do goes "$path" "$ETC${path#"$HERE"}"; done
         for path in $(process_setting "$HERE" "$name" variable); do
             goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
         done
@@ -8653,6 +8896,7 @@ needed() {
     certificates_are_valid
     lego_is_usable
     files_are_there
+    mesh_range_is_free
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
     if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
@@ -8857,6 +9101,44 @@ remind() { # [SECONDS]: until the old rules come back
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
 }
 
+# --- the mesh --------------------------------------------------------------------------------------------------------
+# Owns the calls of mesh.sh that change the tunnel, and the checks before them.
+
+# The topology knows only the networks that it names.
+mesh_range_is_free() {
+    local route range
+    if ! wants_mesh || { find_joined_address && [ "$JOINED_ADDRESS" = "$ADDRESSES" ]; }; then return; fi
+    range=$(sed -n "s/^RANGE=['\"]*\([0-9./]*\).*/\1/p" "$HERE/mesh/mesh.conf")
+    if route=$(ip -4 route show type unicast root "$range" | grep -vm1 ' dev rgen-mesh '); then
+        die "this host already has a route to ${route%% *}, inside the range of the mesh, and nothing was changed. Write a free range: \`mesh: {kind: wireguard, cidr: RANGE}\`"
+    fi
+}
+
+# The services listen on the address in the tunnel.
+require_mesh() {
+    if ! wants_mesh || ! live || [ -n "$DRY" ] || ! lacks_address "$ADDRESSES"; then return; fi
+    die "the tunnel to the other nodes is not up, and no service was changed. Run \`$(operator_command deploy)\`, or exchange the keys with $HERE/mesh/mesh.sh"
+}
+
+leave_mesh() {
+    local told
+    if ! live || ! has_mesh; then return; fi
+    say "  mesh.sh remove"
+    change_quietly installed_mesh remove || die "${told##*mesh.sh: }"
+}
+
+mesh_action() { # key|join|await=NAMES|leave
+    local told words
+    IFS='=,' read -ra words <<<"$1"
+    case $1 in
+    leave) leave_mesh && return ;;
+    key | join | await=*) wants_mesh || die "the topology of this folder has no \`mesh\`" ;;
+    *) usage ;;
+    esac
+    waiting_for 'the tunnel to the other nodes' '' change_quietly bash "$HERE/mesh/mesh.sh" "${words[@]}" || die "${told##*mesh.sh: }" # never empty
+    if [ "$1" = key ]; then report_string mesh-key "${told##* }"; fi
+}
+
 # --- read-only mounts ------------------------------------------------------------------------------------------------
 # Owns the check that their sources exist. Docker would create an empty folder, and the service would look healthy.
 
@@ -8932,6 +9214,10 @@ lacks_packages() {
     # A minimal system of the Red Hat family has no tar, which copies of data need too.
     if wants_kubernetes || command -v dnf >/dev/null 2>&1; then command -v tar >/dev/null 2>&1 || missing+=(tar); fi
     if { wants_kubernetes && [ -z "$K8S_AIR_GAP" ]; } || [ -n "$ALERT_SECRETS" ]; then command -v curl >/dev/null 2>&1 || missing+=(curl ca-certificates); fi
+    if wants_mesh; then
+        command -v wg >/dev/null 2>&1 || missing+=(wireguard-tools)
+        if lacks_wireguard; then missing+=(wireguard-go); fi
+    fi
     if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
@@ -9960,6 +10246,62 @@ prepare() {
     provide_assets
 }
 
+# --- changes of the members of a host process ------------------------------------------------------------------------
+# Owns the switch before a planned stop, and the steps with which a member joins or leaves.
+
+# etcd refuses a change for some seconds after the last one, and a promotion until the learner has caught up.
+poll_member_script() { # PROCESS SCRIPT [MEMBER ADDRESS]: sets `told` of the caller
+    local until=$((SECONDS + 90))
+    until change_quietly run_member_script "$1" "$2" 600 "${@:3}"; do
+        [ "$SECONDS" -lt "$until" ] || return 1
+        pause 1
+    done
+}
+
+change_member() { # PROCESS add|promote|remove MEMBER ADDRESS
+    local told
+    waiting_for "$1 to $2 $3" '' poll_member_script "$@" || die "$1 cannot $2 the member $3: $(tail -n 3 <<<"$told" | without_secrets)"
+    if [ "$2" = add ]; then report_string join-variables "$(grep -E '^[A-Za-z_0-9]+=' <<<"$told")"; fi
+}
+
+# The stop can be the repair of a member that does not answer, so a failed switch does not prevent it.
+hand_over_lead() { # PROCESSES
+    local name told
+    if [ -n "$DRY" ] || ! live; then return; fi
+    for name; do
+        if ! is_process "$name" || ! find_member_script "$name" switch || [[ $(list_members "$name") != *'leader '* ]]; then continue; fi
+        if ! waiting_for "$name to switch over" '' poll_member_script "$name" switch; then
+            say "  note: $name could not switch over, so it fails over when it stops: $(tail -n 1 <<<"$told" | without_secrets)"
+        elif [ -n "$told" ]; then
+            say "  note: $name has switched over: ${told##*$'\n'}"
+        fi
+    done
+}
+
+take_lead() { # PROCESS
+    local told
+    waiting_for "$1 to take the lead" '' poll_member_script "$1" take-lead || die "$1 cannot take the lead on $NODE: $told"
+}
+
+stop_member() { # PROCESS
+    is_process "$1" || return 0
+    hand_over_lead "$1"
+    run systemctl stop "$(process_setting "$ETC" "$1" unit)"
+}
+
+# With the data of a former membership, the server would not join again. The folder itself stays, because it can be a mount point.
+set_member_data_aside() { # PROCESS
+    local folder path aside
+    stop_member "$1"
+    while IFS= read -r folder; do
+        aside=$folder/before-join-$(date +%Y-%m-%d-%H%M%S)
+        for path in "$folder"/*; do
+            if [[ -e $path && $path != "$folder"/before-join-* ]]; then run mkdir -p "$aside" && run mv "$path" "$aside/"; fi
+        done
+        if [ -d "$aside" ]; then say "  note: the earlier data of $1 is in $aside, until you remove it"; fi
+    done < <(process_setting "$HERE" "$1" data)
+}
+
 # --- host processes --------------------------------------------------------------------------------------------------
 # Owns their start, restart and removal.
 
@@ -9999,6 +10341,7 @@ retire_processes() { # [all]
     for name in $INSTALLED_PROCESSES; do
         unit=$(process_setting "$ROOT$ETC" "$name" unit)
         if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
+        if [ -z "${1-}" ]; then hand_over_lead "$name"; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
         attempt "${SYSTEMCTL[@]}" disable "$unit"
         if live && [ "$(property "$unit" LoadState)" != not-found ]; then units+=("$unit"); fi
@@ -10058,6 +10401,8 @@ change_process() { # PROCESS
         control reload "$unit"
         ;;
     *start)
+        # In an upgrade, all members restart together.
+        if [ "$action" = restart ] && ! has_line "$(unfinished_restores)" "$1"; then hand_over_lead "$1"; fi
         record_applied "$1" definition unknown
         # The start of etcd, for example, ends only when a majority of its members runs.
         run systemctl "$action" --no-block "$unit"
@@ -11019,6 +11364,7 @@ install_all() {
     close_replaced_containers
     # Whatever can refuse comes before the first change of a file or a service.
     prepare
+    require_mesh
     hold_waiting
     refuse_wrong_data
     # A version that fails with its first clients is never installed.
@@ -11237,6 +11583,7 @@ restart_in_turn() { # NAMES of containers and processes
     local name unit restarted=''
     for name; do
         if is_process "$name"; then
+            hand_over_lead "$name"
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
@@ -11260,6 +11607,9 @@ maintain() { # WORK
     local names
     if ! live || [ -n "$DRY" ]; then die "--maintain is for the running host, without --root and --dry-run"; fi
     right_host
+    # An updated package restarts its service.
+    # shellcheck disable=SC2086
+    if [[ $1 == upgrade || $1 == reboot=* ]]; then hand_over_lead $INSTALLED_PROCESSES; fi
     case $1 in
     due) mark_reboot_due ;;
     jobs) wait_for_running_jobs ;;
@@ -11269,6 +11619,25 @@ maintain() { # WORK
     look) report_health || true ;;
     wait) wait_for_installed ;;
     restart=?*) IFS=, read -ra names <<<"${1#*=}" && restart_in_turn "${names[@]}" ;; # never empty
+    *) usage ;;
+    esac
+}
+
+# --- install.sh --members --------------------------------------------------------------------------------------------
+# Owns the requests with which `rancher-gen deploy` changes the members of a host process.
+
+members_option() { # WORDS
+    local action name member address
+    if ! live || [ -n "$DRY" ]; then die "--members is for the running host, without --root and --dry-run"; fi
+    read -r action name member address <<<"$1"
+    if [[ $name == */* || ($action != *-key && -z $name) ]]; then usage; fi
+    case $action in
+    add | promote | remove) change_member "$name" "$action" "$member" "${address:?}" ;;
+    stop) stop_member "$name" ;;
+    reset) set_member_data_aside "$name" ;;
+    join) record_applied "$name" join.env "$(cat)" ;;
+    export-key) export_member_key ;;
+    import-key) import_member_key ;;
     *) usage ;;
     esac
 }
@@ -11537,7 +11906,7 @@ prepare_one_off() { # CONTAINER|JOB
 # --- install.sh --record ---------------------------------------------------------------------------------------------
 # Owns the lines that `rancher-gen deploy` sends.
 
-# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `forget-data FOLDER`,
+# Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `succeeded JOB VERSION`, `forget-data FOLDER`,
 # `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
 # `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
@@ -11550,6 +11919,7 @@ write_records() {
         expect) record_expected "$value" ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;
+        succeeded) adopt_success "${value%% *}" "${value#* }" ;;
         build) record_pin "$value" ;;
         backup-terms) record_terms "${value%% *}" "${value#* }" ;;
         installed)
@@ -11584,10 +11954,12 @@ report_state() {
     docker_is_stopped || read_state_of_containers
     report_cluster_record
     report_machine
+    report_mesh
     report_data
     report_lost_data
     report_restores
     report_retention
+    report_member_state
     report_builds
     if ! is_installed; then return; fi
     report installed true
@@ -11636,6 +12008,7 @@ inspect_all() {
     report_memory_for_stand_ins
     report_empty_data
     report_tunnel
+    report_mesh_change
     report_versions
     run_checks
     install_all
@@ -11785,7 +12158,12 @@ installed_here() {
 
 uninstall_all() {
     local target kept=() folders=()
-    if ! has_list; then say "$NODE: nothing is installed here" && return; fi
+    if ! has_list; then
+        # A first deployment can have stopped after the exchange of the keys.
+        leave_mesh
+        say "$NODE: nothing is installed here"
+        return
+    fi
     if live; then installed_here; fi
     ! has_empty_list || die "the list of installed files in $STATE is empty, so nothing tells which files to remove. Run install.sh --accept edited-files, and then --uninstall"
     # Docker would start the containers later, without the firewall.
@@ -11804,6 +12182,7 @@ uninstall_all() {
         remove_started
         remove_network
     fi
+    leave_mesh
     if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
     say "$NODE: files"
     while IFS= read -r target; do
@@ -11844,6 +12223,43 @@ uninstall_all() {
     fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
+}
+
+# --- install.sh --visit ----------------------------------------------------------------------------------------------
+# Owns the requests that `rancher-gen status` sends through this node's proxy.
+
+# Prints the status, `none` if there is no answer, or `unchecked`. Other checks judge the certificate.
+request_site() { # ADDRESS PORT http|https HOST PATH
+    local request status=''
+    printf -v request 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: rancher-gen\r\nAccept: */*\r\nConnection: close\r\n\r\n' "$5" "$4"
+    if [ "$3" = http ]; then
+        # shellcheck disable=SC2016 # the inner shell expands them
+        read -r _ status _ < <(timeout 10 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$1" "$2" "$request")
+    elif command -v openssl >/dev/null; then
+        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 10 openssl s_client -quiet -connect "$1:$2" -servername "$4")
+    else
+        status=unchecked
+    fi
+    status=${status%$'\r'}
+    echo "${status:-none}"
+}
+
+# All requests run at once, so that sites that hang share one time limit.
+request_sites() { # REQUESTS
+    local address port scheme host path number=0
+    while read -r address port scheme host path; do
+        echo "$number $(request_site "$address" "$port" "$scheme" "$host" "$path")" &
+        number=$((number + 1))
+    done <<<"$1"
+}
+
+visit_sites() { # REQUESTS
+    local status
+    if ! live; then die "--visit is for the running host, without --root"; fi
+    while read -r _ status; do
+        say "$status"
+        report_text site-statuses "$status"
+    done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

@@ -198,7 +198,7 @@ for_this_host() { # FILE
 tell_others() {
     local name word known others=''
     case $INTERFACES in *[!+]) return ;; esac
-    known=" $(default_devices | tr '\n' ' ')"
+    known=" rgen-mesh $(default_devices | tr '\n' ' ')"
     for word in $ADDRESSES; do known="$known$(device_of "$word") "; done
     for name in $(ip -o addr show scope global | awk '{ print $2 }' | sort -u); do
         if is_guest "$name" || ! covered "$name"; then continue; fi

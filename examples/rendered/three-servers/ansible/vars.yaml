@@ -1,0 +1,1 @@
+../../../rancher-1-ha-aws/rendered/as-written/ansible/vars.yaml

@@ -1,0 +1,1 @@
+../../../patroni/nodes/db-1/backup.sh

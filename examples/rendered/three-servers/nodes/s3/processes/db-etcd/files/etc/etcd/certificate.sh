@@ -1,0 +1,1 @@
+../../../../../../s1/processes/db-etcd/files/etc/etcd/certificate.sh

@@ -1,0 +1,1 @@
+../../../../../../../../rented-servers/nodes/shop-1/processes/haproxy/files/etc/haproxy/acme.sh

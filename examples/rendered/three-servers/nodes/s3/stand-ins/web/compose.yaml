@@ -1,0 +1,1 @@
+../../../s1/stand-ins/web/compose.yaml
