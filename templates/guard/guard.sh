@@ -164,11 +164,18 @@ may_save() { # SERVICE
     done < <(guarded)
 }
 
+# Like `small_mtu`, with the tunnel of a mesh. That one is always below Docker's default.
+mtu_for_networks() {
+    local tunnel other
+    read -r tunnel 2>/dev/null </sys/class/net/rgen-mesh/mtu || { small_mtu; return; }
+    if other=$(small_mtu) && [ "$other" -lt "$tunnel" ]; then echo "$other"; else echo "$tunnel"; fi
+}
+
 # A line of networks.list has the name of a network, and then the words after `docker network create`.
 # If the creation fails here, the caller's own command creates the network, or tells why it cannot.
 create_networks() {
     local mtu words
-    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu rgen-mesh); then return 0; fi
+    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(mtu_for_networks); then return 0; fi
     while IFS=$TAB read -ra words; do
         if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty

@@ -19,5 +19,5 @@ fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
     // A slow machine adds renewals of the lock, and so the limits leave some room. The lower ones show that the counting works.
     assert!((300..900).contains(&cost.processes), "{cost:?}");
     assert!((20..63).contains(&cost.docker_calls), "{cost:?}");
-    assert!((100..650).contains(&cost.sent_kilobytes), "{cost:?}");
+    assert!((100..250).contains(&cost.sent_kilobytes), "{cost:?}");
 }

@@ -12,7 +12,7 @@ use super::network::Cidr;
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct NodeMesh {
-    /// The program that encrypts.
+    /// The program that encrypts: `wireguard`.
     pub kind: Spanned<MeshKind>,
     /// The private range of the nodes' addresses in the tunnel. Default: `10.213.0.0/16`.
     #[serde(default)]

@@ -37,8 +37,9 @@ const BY_HAND: &[(&str, &[&str])] = &[
     ),
     (
         "the user chooses the release, and the time for the upgrade",
-        &["product-version", "kubernetes-version", "kubernetes-support"],
+        &["product-version", "database-package", "kubernetes-version", "kubernetes-support"],
     ),
+    ("only the user knows which range and port are free", &["wireguard-mesh"]),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (
         "only the user knows which containers belong together",

@@ -206,7 +206,7 @@ fn each_mistake_has_one_finding_with_its_remedy() {
         (PLAIN, "air-gap: {folder: /srv/a}", "kubernetes-cluster", "`registry`"),
         (PLAIN, "10.60.1.100 => 10.60.1.11", "duplicate-address", "`server-1` already has"),
         (PLAIN, "10.60.1.100 => 10.60.2.100", "address-outside-subnet", "free address"),
-        (PLAIN, "10.60.1.100 => k8s.example.com", "unknown-name", "belongs under `names`"),
+        (PLAIN, "10.60.1.100 => k8s", "unknown-name", "a DNS name of the servers"),
         (PLAIN, "servers: server => servers: sever", "unknown-name", "did you mean `server`?"),
         (
             PLAIN,

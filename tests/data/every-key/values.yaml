@@ -252,11 +252,13 @@ exceptions:
     balancers:/security-groups/nodes/title balancers:/security-groups/extra/title: only AWS has a place for it, and elsewhere it explains the file
     External.host: it is the name that clients use, which the lints about addresses compare with theirs
     servers:/bridges/back/create: it asks for what happens anyway
-    servers:/nodes/app/bastion: the only pool has no other pool behind it
+    servers:/nodes/app/bastion database:/nodes/app/bastion: the only pool has no other pool behind it
     Service.active-passive: it needs a second instance, which another environment can have
     rancher:/services/db/restart: its tunnels share its network, so systemd restarts them together; the compose file says so
   # These need a name that only some of the files define.
   unfit:
+    database:/nodes/app/hosts: the database names the counted nodes
+    kubernetes-aws:/databases/store/placement rancher:/databases/store/placement: these clusters need a database of a provider
     Pool.groups Database.groups LoadBalancer.groups LoadBalancer.subnets Service.started-by Kubernetes.address Kubernetes.ingress Kubernetes.datastore: another file has the name
   # Changed alone, these give only findings.
   findings:

@@ -32,11 +32,11 @@ impl Members {
         match request.downcast() {
             Some(ChangeMembers::Add(member)) => _ = self.find_or_add(member, MemberRole::Learner),
             Some(ChangeMembers::Promote(member)) => {
-                self.find_or_add(member, MemberRole::Learner).role = MemberRole::Voter
+                self.find_or_add(member, MemberRole::Learner).role = MemberRole::Voter;
             }
             Some(ChangeMembers::Remove(member)) => self.listed.retain(|listed| !is_same(listed, member)),
             Some(ChangeMembers::Stop(service)) => {
-                _ = self.started.entry(host.address).or_default().remove(service)
+                self.started.entry(host.address).or_default().remove(service);
             }
             Some(ChangeMembers::Reset(_) | ChangeMembers::Join { .. }) => {}
             None => return false,

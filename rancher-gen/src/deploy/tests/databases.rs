@@ -71,8 +71,8 @@ fn members_leave_first_and_join_one_at_a_time() {
 #[test]
 fn no_option_endangers_the_majority() {
     for (dead, after, skipped, reason) in [
-        ("12", "345", "", "db-etcd has no majority that could accept s4 and s5"),
-        ("123", "345", "s3", "db-etcd has no majority that could accept s4 and s5"),
+        ("12", "345", "", "db-etcd has no majority that could accept s4, s5"),
+        ("123", "345", "s3", "db-etcd has no majority that could accept s4, s5"),
         ("3", "234", "s3", "db-etcd would lose its majority with a healthy member, because it is down on s3"),
         ("23", "234", "s2 s3", "only s1 may have the newest data"),
     ] {

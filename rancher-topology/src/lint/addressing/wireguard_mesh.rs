@@ -12,6 +12,8 @@ network: {service-network: 172.16.0.0/22}
 security-groups: {}
 nodes:
   node: {os: debian-13, engine: docker-29, hosts: {one: 203.0.113.17, two: 198.51.100.42}}
+services:
+  worker: {image: \"shop/worker:1.0.0\"}
 "
         )
     };

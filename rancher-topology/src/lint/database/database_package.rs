@@ -12,14 +12,16 @@ pub(super) const LINT: Lint = Lint {
              If you have added apt.postgresql.org to all these nodes, allow this finding.",
     source: "The package `postgresql` of Debian and Ubuntu.",
     bad: "\
+security-groups: {}
 nodes:
-  data: {count: 3, first-address: {a: 10.0.1.50}, os: debian-13, engine: none}
+  data: {count: 3, first-address: {a: 10.0.1.50, b: 10.0.2.50, c: 10.0.3.50}, os: debian-13, engine: none}
 databases:
   store: {engine: postgres-16, placement: data}
 ",
     good: "\
+security-groups: {}
 nodes:
-  data: {count: 3, first-address: {a: 10.0.1.50}, os: debian-13, engine: none}
+  data: {count: 3, first-address: {a: 10.0.1.50, b: 10.0.2.50, c: 10.0.3.50}, os: debian-13, engine: none}
 databases:
   store: {engine: postgres-17, placement: data}
 ",
@@ -34,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let Some(os) = systems.find(|os| DatabaseCluster::packaged_major(*os) != Some(cluster.major)) else {
             continue;
         };
-        let message = format!("{} has no package of PostgreSQL {}", os.title(), cluster.major);
+        let message = format!("there is no package of PostgreSQL {} in {}", cluster.major, os.title());
         let help = format!(
             "write {}; or add apt.postgresql.org to the nodes, and accept this finding with `allow`",
             DatabaseCluster::choices()

@@ -61,6 +61,7 @@ fn proxy(database: &Placed, placement: OneOrMany<Spanned<Name>>) -> LoadBalancer
     LoadBalancer {
         kind: Some(Spanned::new(LoadBalancerKind::Haproxy, span)),
         placement,
+        title: database.spec.title.clone(),
         targets: database.spec.placement.clone(),
         health_check: Some(at("HTTPS:8008/primary", span)),
         listeners: vec![Spanned::new(listener, span)],

@@ -404,14 +404,12 @@ missing_mount_of_docker() {
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-# shellcheck disable=SC2120 # only guard.sh names a device
-small_mtu() { # [FURTHER DEVICE]
+small_mtu() {
     local device mtu smallest=1500 address
     address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(
-        echo "${1-}"
         ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
         if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
     )
@@ -649,11 +647,18 @@ may_save() { # SERVICE
     done < <(guarded)
 }
 
+# Like `small_mtu`, with the tunnel of a mesh. That one is always below Docker's default.
+mtu_for_networks() {
+    local tunnel other
+    read -r tunnel 2>/dev/null </sys/class/net/rgen-mesh/mtu || { small_mtu; return; }
+    if other=$(small_mtu) && [ "$other" -lt "$tunnel" ]; then echo "$other"; else echo "$tunnel"; fi
+}
+
 # A line of networks.list has the name of a network, and then the words after `docker network create`.
 # If the creation fails here, the caller's own command creates the network, or tells why it cannot.
 create_networks() {
     local mtu words
-    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(small_mtu rgen-mesh); then return 0; fi
+    if [ ! -e "$HERE/networks.list" ] || ! mtu=$(mtu_for_networks); then return 0; fi
     while IFS=$TAB read -ra words; do
         if docker_has network "${words[0]}"; then continue; fi
         docker network create -o "com.docker.network.driver.mtu=$mtu" "${words[@]:1}" >/dev/null # never empty

@@ -2118,14 +2118,12 @@ newest_postgresql_folder() {
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
-# shellcheck disable=SC2120 # only guard.sh names a device
-small_mtu() { # [FURTHER DEVICE]
+small_mtu() {
     local device mtu smallest=1500 address
     address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(
-        echo "${1-}"
         ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'
         if [ -n "$address" ]; then ip -o addr show to "$address" | awk '{ print $2 }'; fi
     )

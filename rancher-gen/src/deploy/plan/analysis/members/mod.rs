@@ -17,6 +17,7 @@ use rancher_topology::topology::{NodeId, ServiceId};
 pub(in crate::deploy::plan) use upgrade::{source_of_upgrade, upgrade_obstacle};
 
 use crate::deploy::plan::PlanInput;
+use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::Change;
 use crate::deploy::step::members::MemberStep;
@@ -49,8 +50,8 @@ impl Members {
             members.first_steps.extend(replicas::departures(input, id, plan));
         }
         for (id, _) in scripted().filter(|(_, scripts)| !scripts.add.is_empty()) {
-            if let Err(obstacle) = members.change_voters(input, id) {
-                plan.refuse(*obstacle);
+            if let Err(reason) = members.change_voters(input, id) {
+                plan.refuse(Obstacle::new(Refusal::Members, reason));
             }
         }
         members

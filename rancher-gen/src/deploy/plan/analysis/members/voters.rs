@@ -5,7 +5,6 @@ use rancher_topology::topology::ServiceId;
 
 use super::{Members, has_survivor, is_empty, is_on, listed_by, stays};
 use crate::deploy::plan::PlanInput;
-use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::step::members::MemberStep;
 use crate::deploy::survey::Machine;
 use crate::remote::protocol::members::{ListedMember, Member, MemberRole};
@@ -21,7 +20,8 @@ struct Quorum<'a> {
 }
 
 impl Members {
-    pub(super) fn change_voters(&mut self, input: PlanInput<'_>, id: ServiceId) -> Result<(), Box<Obstacle>> {
+    /// The error is the reason for a refusal.
+    pub(super) fn change_voters(&mut self, input: PlanInput<'_>, id: ServiceId) -> Result<(), String> {
         let is_derived = input.topology.database_cluster_of(id).is_some();
         // The user of a written service can have reasons for any state, and keeps the commands of its product.
         let quorum = match Quorum::find(input, id) {
@@ -106,15 +106,15 @@ impl<'a> Quorum<'a> {
         names
     }
 
-    fn refuse_strangers(&self) -> Box<Obstacle> {
-        refusal(format!(
+    fn refuse_strangers(&self) -> String {
+        format!(
             "{} on {} has another address than in this file, or belongs to another cluster than on {}.\n\
              Keep the addresses of running members. To change one, replace its node with a new one. To change all, as a new `mesh` does, \
              restore a backup onto empty servers.",
             self.name,
             listed(&self.strangers()),
             self.voter.host.name
-        ))
+        )
     }
 
     /// Returns the members to remove, the dead ones first. A voter that has lost its data must not vote under its old id.
@@ -143,7 +143,7 @@ impl<'a> Quorum<'a> {
         leaving
     }
 
-    fn check_majority_without(&self, leaving: &[&ListedMember]) -> Result<(), Box<Obstacle>> {
+    fn check_majority_without(&self, leaving: &[&ListedMember]) -> Result<(), String> {
         // The removal of a dead voter never costs the majority.
         if !leaving.iter().any(|member| self.is_healthy(member)) {
             return Ok(());
@@ -157,16 +157,16 @@ impl<'a> Quorum<'a> {
         if 2 * down.len() < voters.len() {
             return Ok(());
         }
-        Err(refusal(format!(
+        Err(format!(
             "{} would lose its majority with a healthy member, because it is down on {down}.\nRepair or replace {down} first.",
             self.name,
             down = listed(&down)
-        )))
+        ))
     }
 }
 
 /// Empty members would found a second cluster beside the survivors, with an empty database.
-fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), Box<Obstacle>> {
+fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), String> {
     let machines = input.topology[id].placement.iter().map(|node| input.survey.of(*node));
     let empty: Vec<&str> = machines
         .filter(|machine| is_empty(input, id, machine))
@@ -175,14 +175,10 @@ fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), Bo
     if empty.is_empty() || !has_survivor(input, id) {
         return Ok(());
     }
-    Err(refusal(format!(
+    Err(format!(
         "{} has no majority that could accept {}, and another node can still have the data.\n\
          Start the missing members, and run the command again. If most members are gone for good, see \"Two servers are gone\" in docs/postgresql.md.",
         input.topology[id].name,
         listed(&empty)
-    )))
-}
-
-fn refusal(reason: String) -> Box<Obstacle> {
-    Box::new(Obstacle::new(Refusal::Members, reason))
+    ))
 }
