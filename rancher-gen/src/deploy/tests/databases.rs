@@ -74,7 +74,6 @@ fn no_option_endangers_the_majority() {
         ("12", "345", "", "db-etcd has no majority that could accept s4, s5"),
         ("123", "345", "s3", "db-etcd has no majority that could accept s4, s5"),
         ("3", "234", "s3", "db-etcd would lose its majority with a healthy member, because it is down on s3"),
-        ("23", "234", "s2 s3", "only s1 may have the newest data"),
     ] {
         let both = vec!["db".to_owned(), "db-etcd".to_owned()];
         let skip = skipped.split_whitespace().map(str::to_owned).collect();
@@ -82,6 +81,17 @@ fn no_option_endangers_the_majority() {
         let refused = refusals(&run(&running("123", dead), &file(after, DATABASE), &options).0.schedule.plan);
         assert!(refused.contains(reason), "{dead}: {refused}");
     }
+}
+
+#[test]
+fn the_only_member_with_the_newest_data_cannot_leave() {
+    let (machines, version) = (running("123", ""), file("234", DATABASE));
+    for node in version.topology.node_ids().take(2) {
+        let stop = ChangeMembers::Stop("db".to_owned());
+        assert!(machines.send(&Host::of(&version.topology, node), &stop, &|_| {}).is_ok());
+    }
+    let refused = refusals(&run(&machines, &version, &options()).0.schedule.plan);
+    assert!(refused.contains("only s1 may have the newest data"), "{refused}");
 }
 
 /// The reply to one change of a node is lost.
