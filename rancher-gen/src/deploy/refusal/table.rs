@@ -142,11 +142,6 @@ refusals! {
         cause: "A quorum loses several voters at once.",
         acceptance: Acceptance::Option("`--interrupt SERVICE`")
     },
-    Members {
-        id: "members",
-        cause: "A change of [members](postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
-        acceptance: Acceptance::Nothing
-    },
     Undeployed {
         id: "undeployed",
         cause: "A reboot or restart finds another version than the file, an unfinished deployment, or lost data. A restore or an upgrade does not find its server on its node.",
@@ -301,6 +296,11 @@ refusals! {
         id: "unsaved-data",
         cause: "A deployment, a restart or a reboot would stop a Redis or Valkey that cannot save, or that does not answer this question in time.",
         acceptance: Acceptance::Planner("the keys since its last save are lost")
+    },
+    Members {
+        id: "members",
+        cause: "A change of [members](postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
+        acceptance: Acceptance::Nothing
     },
 }
 
