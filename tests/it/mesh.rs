@@ -141,3 +141,23 @@ fn the_pods_of_kubernetes_use_the_tunnel() {
         assert!(validate(&text).findings.iter().any(|finding| finding.message == expected), "{expected}");
     }
 }
+
+#[test]
+fn a_private_rancher_answers_its_own_pods_and_an_alert_names_its_records() {
+    let text = include_str!("../data/kubernetes/mesh.yaml")
+        .replace("addresses: internet", "addresses: 192.0.2.9")
+        + "  rancher: {version: 2.13.1, hostname: rancher.example.com}\nalerts: {webhook: {secret: HOOK}}\n";
+    let tree = rendered(&text).tree;
+    let texts: String = tree
+        .iter()
+        .filter(|(path, _)| path.to_string().starts_with("nodes/s1/alerts/"))
+        .map(|(_, file)| file.contents.to_string())
+        .collect();
+    assert_says(&texts, "the DNS records of k8s.example.com and rancher.example.com for 203.0.113.12");
+    let topology = rancher_topology::Topology::from_yaml(&text).unwrap();
+    let outside = topology.externals.iter().find(|endpoint| endpoint.name.as_str() == "wireguard").unwrap();
+    let ingress = rancher_topology::topology::TrafficTarget::LoadBalancer(
+        topology.kubernetes.as_ref().unwrap().ingress.unwrap(),
+    );
+    assert_eq!(outside.traffic_to.iter().filter(|traffic| traffic.to == ingress).count(), 2);
+}

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::OneOrMany;
 use crate::scalar::Text;
 
-/// The scripts for `sh` with which `deploy` and `status` manage the members of a host process. Each runs beside a running
+/// The scripts for `sh` that let `deploy` and `status` manage the members of a host process. Each runs beside a running
 /// member, with its user and its variables. `$MEMBER` and `$ADDRESS` are the name and the address of the member in question.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]

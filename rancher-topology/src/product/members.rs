@@ -4,7 +4,7 @@ use super::{named_or_recognised, replication};
 use crate::document::{ProductMembers, ReplicationMode};
 use crate::topology::{ServiceId, Topology};
 
-/// Returns the scripts with which nodes list and change the members of a service, if it has all that they need.
+/// Returns the scripts that list and change the members of a service, if it has all that they need.
 #[must_use]
 pub fn member_scripts(topology: &Topology, id: ServiceId) -> Option<&ProductMembers> {
     let service = &topology[id];

@@ -38,6 +38,10 @@ pub struct DatabaseCluster {
 }
 
 impl DatabaseCluster {
+    /// It tells our data folders from the system's.
+    #[doc(hidden)]
+    pub const DATA_FOLDER_END: &str = "/rancher-gen";
+
     /// The port of PostgreSQL itself, behind the proxies.
     pub const SERVER_PORT: u16 = 15432;
 
@@ -48,7 +52,7 @@ impl DatabaseCluster {
     /// Returns the data folder of a major version on the nodes.
     #[must_use]
     pub fn data_folder(major: u32) -> String {
-        format!("/var/lib/postgresql/{major}/rancher-gen")
+        format!("/var/lib/postgresql/{major}{}", Self::DATA_FOLDER_END)
     }
 
     /// Returns the file with the certificate and key of a system user, and the file with their authority.

@@ -39,7 +39,7 @@ pub struct Pool {
     pub tags: Vec<(Key, String)>,
     /// The named external interfaces. [`Self::interface_patterns`] also covers the defaults without a name.
     pub interfaces: Known<Vec<Name>>,
-    /// The prefixes of the external interfaces, if the instance type decides their names, or that of the mesh.
+    /// The prefixes of the external interfaces, if the instance type decides their names, or the mesh's interface.
     pub(crate) interface_prefixes: &'static [&'static str],
     /// The address ranges of the engine's bridge networks, or of the pods and services of Kubernetes.
     pub container_networks: Known<Vec<Ipv4Net>>,

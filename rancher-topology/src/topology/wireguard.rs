@@ -24,7 +24,7 @@ impl Wireguard {
     /// The systemd unit that creates the interface.
     pub const UNIT: &str = "rancher-gen-mesh@wireguard.service";
 
-    /// Returns the socket to which the other nodes send a node's encrypted packets.
+    /// Returns the socket that receives a node's encrypted packets.
     #[must_use]
     pub fn endpoint(&self, node: NodeId) -> SocketAddrV4 {
         SocketAddrV4::new(self.endpoints[node.position()], *self.port)

@@ -1,5 +1,5 @@
 # --- install.sh --members --------------------------------------------------------------------------------------------
-# Owns the requests with which `rancher-gen deploy` changes the members of a host process.
+# Owns the requests of `rancher-gen deploy` that change the members of a host process.
 
 members_option() { # WORDS
     local action name member address

@@ -2,7 +2,7 @@
 # Owns the lines that `rancher-gen deploy` sends.
 
 # Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `succeeded JOB VERSION`, `forget-data FOLDER`,
-# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
+# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`, `expect-switch`; after the steps `installed`; if they reached all nodes, `complete`,
 # `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
     local key value summary=''
@@ -12,6 +12,7 @@ write_records() {
         summary) summary=$value ;;
         history) write_history "$value" "$summary" ;;
         expect) record_expected "$value" ;;
+        expect-switch) expect_switch ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;
         succeeded) adopt_success "${value%% *}" "${value#* }" ;;

@@ -5,6 +5,8 @@ check_members() {
     local name rows role member address number
     for name in $INSTALLED_PROCESSES; do
         find_member_script "$name" list || continue
+        # The watcher asks each minute, and only a leader can have a problem.
+        [ -n "$WITH_RESULT" ] || find_member_script "$name" switch || continue
         if ! rows=$(list_members "$name"); then undecided replica "$name" && continue; fi
         while read -r role member address number; do
             [[ $number =~ ^[0-9]+$ ]] || continue
@@ -24,15 +26,10 @@ check_synchronous_replica() { # PROCESS ROWS
     advise_on replica "$1" 'To see why' "$(operator_command logs "$1")" looks
 }
 
-# A command that changes the cluster switches over on purpose. After any other promotion, it shows that the operator is awake.
 check_failover() { # PROCESS, TIME of its promotion
-    local now text
-    [ "$2" -gt "$(time_of_last_command)" ] || return 0
+    local now
+    [ "$2" -gt "$(time_of_last_switch)" ] || return 0
     printf -v now '%(%s)T' -1
-    text="$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC"
-    if [ "$((now - $2))" -lt "$ALERT_SECONDS" ]; then
-        problem failover "$1" "$text"
-    elif [ "$((now - $2))" -lt "$WARNING_SECONDS" ]; then
-        report_row problems failover "$1" "$text"
-    fi
+    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
+        'To see why' "$(operator_command logs "$1")" looks
 }

@@ -1,5 +1,5 @@
 # --- the mesh --------------------------------------------------------------------------------------------------------
-# Owns the reports from which `deploy` tells whether the nodes have to exchange their keys.
+# Owns the reports that tell `deploy` whether the nodes have to exchange their keys.
 
 wants_mesh() { [ -e "$HERE/mesh/mesh.sh" ]; }
 

@@ -20,7 +20,7 @@ RECORDS_TO_FORGET=(
     'paused-for-move'
     'held'
     'jobs'
-    'last-command'
+    'last-switch'
     'member-key'
     'former-secrets'
     'images'

@@ -81,7 +81,7 @@ release_lock() {
     { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
     read_lock
     if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
-        if compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_COMMAND"; fi
+        if [ -e "$HERE.switches" ] && compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_SWITCH"; fi
         rm -f "$DEPLOYMENT"
         remove_holder_folder
     fi
@@ -89,9 +89,11 @@ release_lock() {
 }
 
 # The time of this file tells a planned switch from a failover.
-LAST_COMMAND=$STATE/last-command
+LAST_SWITCH=$STATE/last-switch
 
-time_of_last_command() { stat -c %Y "$LAST_COMMAND" 2>/dev/null || echo 0; }
+expect_switch() { change_lock create_file 022 "$HERE.switches"; }
+
+time_of_last_switch() { stat -c %Y "$LAST_SWITCH" 2>/dev/null || echo 0; }
 
 respect_lock() {
     case $ACTION/${HOLDER:+holder}/$DRY in

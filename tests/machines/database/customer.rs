@@ -63,7 +63,7 @@ impl Customer {
         self.0.lock().unwrap().confirmations.iter().map(|confirmation| confirmation.order).collect()
     }
 
-    /// Returns the times of the confirmations since a moment. Those of a victim do not count, because it may be cut off.
+    /// Returns the times of the confirmations since a moment. The victim does not count, because it may be cut off.
     pub(super) fn times_since(&self, start: Instant, victim: &str) -> Vec<Instant> {
         let records = self.0.lock().unwrap();
         let counted =

@@ -31,15 +31,15 @@ const ROUND: [(Fault, bool); 15] = [
     (Fault::PowerLoss, true),
     (Fault::Partition, false),
     (Fault::Partition, false),
-    (Fault::Partition, false),
     (Fault::Partition, true),
     (Fault::CutLink, false),
     (Fault::CutLink, false),
-    (Fault::CutLink, false),
+    (Fault::CutLink, true),
     (Fault::Freeze, false),
     (Fault::Freeze, false),
     (Fault::Freeze, true),
     (Fault::Replacement, false),
+    (Fault::Replacement, true),
 ];
 
 #[test]
@@ -60,12 +60,7 @@ fn no_confirmed_order_is_lost_unless_replication_is_asynchronous() {
         let position = random.choice([0, 0, 0, 1, 1, 2]).unwrap();
         let victim = roles.remove(position);
         let release = is_in_release.then(|| start_release(&shop, &mut random));
-        let gap = suffer(&mut shop, fault, &victim, &roles);
-        if let Some(mut release) = release {
-            release.wait().unwrap();
-            shop.await_order("");
-            shop.deploy("--take-lock");
-        }
+        let gap = suffer(&mut shop, fault, &victim, &roles, release);
         let role = ["leader", "synchronous replica", "replica"][position];
         let during = if is_in_release { " during a release" } else { "" };
         println!("{number}: {fault:?} of the {role} {victim}{during}: {gap:.1} s without an order");
@@ -83,7 +78,7 @@ fn no_confirmed_order_is_lost_unless_replication_is_asynchronous() {
     shop.edit("    placement: all\n", "    placement: all\n    replication: asynchronous\n");
     shop.deploy("");
     let roles = await_roles(&shop.cluster);
-    suffer(&mut shop, Fault::Partition, &roles[0], &roles[1..]);
+    suffer(&mut shop, Fault::Partition, &roles[0], &roles[1..], None);
     await_roles(&shop.cluster);
     let lost = shop.lost_orders().len();
     println!("with asynchronous replication, one partition has lost {lost} confirmed orders");
@@ -112,7 +107,7 @@ fn start_release(shop: &Shop, random: &mut Rng) -> Child {
 }
 
 /// Lets an accident happen and end. Returns the longest time in which the other servers have confirmed no order.
-fn suffer(shop: &mut Shop, fault: Fault, victim: &str, others: &[String]) -> f64 {
+fn suffer(shop: &mut Shop, fault: Fault, victim: &str, others: &[String], release: Option<Child>) -> f64 {
     let start = Instant::now();
     set_fault(shop, fault, victim, others, true);
     sleep(LEASE);
@@ -120,6 +115,14 @@ fn suffer(shop: &mut Shop, fault: Fault, victim: &str, others: &[String]) -> f64
     set_fault(shop, fault, victim, others, false);
     // The return of a deposed leader is the most dangerous moment.
     sleep(Duration::from_secs(8));
+    shop.await_order(victim);
+    if let Some(mut release) = release {
+        release.wait().unwrap();
+    } else if fault != Fault::Replacement {
+        return shop.customer.longest_gap(start, victim);
+    }
+    // This finishes the release, and installs the new server.
+    shop.deploy("--take-lock");
     shop.await_order(victim);
     shop.customer.longest_gap(start, victim)
 }
@@ -134,7 +137,6 @@ fn set_fault(shop: &mut Shop, fault: Fault, victim: &str, others: &[String], is_
         Fault::Replacement if is_present => shop.discard(victim),
         Fault::Replacement => {
             let server = shop.rent();
-            shop.deploy("");
             shop.visit(&server);
         }
     }

@@ -30,15 +30,20 @@ fn settings_restarts_and_a_total_loss_keep_all_orders() {
     let mut shop = Shop::new();
     shop.deploy("");
     shop.open();
-    let roles = shop.assert_whole();
+    let mut leader = shop.assert_whole().remove(0);
     let answers = shop.cluster.run("s1", &format!("docker exec web python -c '{INTRUDER}'"));
     assert_eq!(answers, "200\n403\nclosed\nclosed\nTrue\nTrue");
 
-    let start = Instant::now();
-    assert_says(&shop.cluster.ends_with(0, "restart db --yes"), "db has switched over");
-    println!("a restart of all members: {:.1} s without an order", shop.customer.longest_gap(start, ""));
-    assert_ne!(shop.assert_whole()[0], roles[0]);
-    assert!(!shop.cluster.ends_with(0, "status").contains("failed over"));
+    for command in ["restart db", "reboot LEADER"] {
+        let start = Instant::now();
+        let printed = shop.cluster.ends_with(0, &format!("{command} --yes").replace("LEADER", &leader));
+        assert_says(&printed, "db has switched over");
+        println!("{command}: {:.1} s without an order", shop.customer.longest_gap(start, ""));
+        let successor = shop.assert_whole().remove(0);
+        assert_ne!(successor, leader);
+        assert!(!shop.cluster.ends_with(0, "status").contains("failed over"));
+        leader = successor;
+    }
 
     change_settings(&mut shop);
     replace_dead_leader(&mut shop);

@@ -144,6 +144,12 @@ fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
     cluster.deploy(SITE, "");
     assert_eq!(capture(&cluster, || assert!(downloads(&cluster, "s1"))), ["wireguard"]);
 
+    // Only s3 blocks the new port, and all nodes go back.
+    cluster.run("s3", "iptables -t raw -I PREROUTING -p udp --dport 51999 -j DROP");
+    let other_port = SITE.replace("mesh: wireguard", "mesh: {kind: wireguard, port: 51999}");
+    cluster.deploy_fails(&other_port, "", "s1 has its earlier tunnel again");
+    eventually("the earlier tunnel", || downloads(&cluster, "s3") && downloads(&cluster, "s1"));
+
     let device = format!("cat /sys/class/net/rgen-mesh/ifindex; systemctl show -p InvocationID {UNIT}");
     let first_device = cluster.run("s2", &device);
     let [key_of_s1, key_of_s3] = ["s1", "s3"].map(|node| cluster.run(node, "wg show rgen-mesh public-key"));

@@ -34,18 +34,12 @@ fn a_message_has_the_meaning_and_ends_with_a_command() {
 fn the_message_about_a_dead_proxy_names_its_records_and_its_scheduled_job() {
     let services = "  shop: {image: 'shop:1', domain: shop.example.com, listen: 3000}
   report: {image: 'shop:1', schedule: '@daily', scale: 1}\n";
-    let records = "the DNS records of shop.example.com for 10.0.1.10";
-    for (accident, advice) in [
-        ("begin off-1", format!("report cannot run. Remove {records}.")),
-        (
-            "begin off-1; begin off-3",
-            format!("n-2 may be cut off itself. Remove {records} only if the sites fail there."),
-        ),
-    ] {
-        let hook = Webhook::new(TcpListener::bind("127.0.0.1:0").unwrap());
-        Watchers::with_services(3, &hook.secrets(), services).run(&format!("{accident}; pass 4"));
-        assert_says(&hook.texts()[0], &advice);
-    }
+    let hook = Webhook::new(TcpListener::bind("127.0.0.1:0").unwrap());
+    Watchers::with_services(3, &hook.secrets(), services).run("begin off-1; pass 4");
+    assert_says(
+        &hook.texts()[0],
+        "report cannot run. If requests to n-1 fail for you too, remove the DNS records of shop.example.com for 10.0.1.10.",
+    );
 }
 
 #[test]

@@ -75,6 +75,18 @@ impl<'a> Records<'a> {
         records
     }
 
+    /// Tells the members of the databases that a new leader is no failover.
+    pub(super) fn expected_switches(&self, schedule: &Schedule) -> Vec<NodeRecords<'a>> {
+        let topology = &self.version.topology;
+        if !schedule.can_switch_over(topology) {
+            return Vec::new();
+        }
+        let nodes =
+            topology.database_clusters.iter().flat_map(|database| &topology[database.server].placement);
+        let machines = nodes.map(|node| self.survey.of(*node)).filter(|machine| machine.takes_part());
+        machines.map(|machine| NodeRecords::new(machine, vec![RecordEntry::ExpectSwitch])).collect()
+    }
+
     /// Makes jobs due again, also after an interruption, and tells nodes of the jobs that have succeeded elsewhere.
     /// It also gives up the lost folders that their services can do without.
     pub(super) fn resets(&self, schedule: &Schedule) -> Vec<NodeRecords<'a>> {

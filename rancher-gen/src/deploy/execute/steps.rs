@@ -29,10 +29,12 @@ impl<'a> Execution<'a> {
     pub(super) fn run(&self, records: &mut Records<'_>) -> Result<(), Errors> {
         match self.context.request {
             Request::Deploy | Request::Rollback(_) | Request::Restore(_) | Request::Kubernetes { .. } => {
+                self.write(&records.expected_switches(self.schedule))?;
                 self.install_version(records)
             }
-            // The version stays, so there is nothing to record.
+            // The version stays, so the history does too.
             Request::Reboot(_) | Request::Restart { .. } => {
+                self.write(&records.expected_switches(self.schedule))?;
                 self.change_and_check(&mut |_| self.await_healthy_nodes())
             }
             // No service and no load balancer is left to check.

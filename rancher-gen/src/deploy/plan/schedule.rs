@@ -9,7 +9,7 @@ use crate::deploy::builds::Builds;
 use crate::deploy::history::{Handover, SingleJob};
 use crate::deploy::report::Plan;
 use crate::deploy::step::move_data::DataMove;
-use crate::deploy::step::{Change, Stage, Step, StepEffect};
+use crate::deploy::step::{Change, Stage, Step, StepEffect, members, restore};
 
 #[derive(Default)]
 pub(in crate::deploy) struct Schedule {
@@ -21,7 +21,7 @@ pub(in crate::deploy) struct Schedule {
     pub(in crate::deploy) reruns: Vec<String>,
     /// The state of the jobs with `scale: 1` before the first step, by their names.
     pub(in crate::deploy) single_jobs: BTreeMap<String, SingleJob>,
-    /// The names of those that have succeeded on another node, each with its new node.
+    /// The names of the jobs that have succeeded on another node, each with its new node.
     pub(in crate::deploy) adopted_jobs: Vec<(NodeId, String)>,
     /// The lost folders that their services can do without.
     pub(in crate::deploy) dispensable: Vec<(NodeId, String)>,
@@ -71,6 +71,16 @@ impl Schedule {
 
     pub(in crate::deploy) fn installations(&self) -> impl Iterator<Item = &Change> {
         self.effects().filter_map(StepEffect::installation)
+    }
+
+    /// True if a step can give a database another leader on purpose.
+    pub(in crate::deploy) fn can_switch_over(&self, topology: &Topology) -> bool {
+        let actions = [members::ACTION, restore::ACTION];
+        let changes_members = self.plan.tasks.iter().any(|task| actions.contains(&task.action));
+        topology.database_clusters.iter().any(|database| {
+            let mut changes = self.effects().flat_map(StepEffect::services);
+            changes_members || changes.any(|change| change.name == database.name.as_str())
+        })
     }
 
     pub(in crate::deploy) fn moves(&self) -> Vec<&DataMove> {

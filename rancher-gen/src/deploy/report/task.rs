@@ -13,7 +13,7 @@ pub struct Task {
     pub step: usize,
     /// The name of the node, or `(local)` for the machine that runs the deployment.
     pub node: String,
-    /// `build`, `ship`, `pull`, `close-sites`, `open-firewall`, `mesh`, `move-data`, `stand-in`, `drain`, `install`, `run-job`, `restart`,
+    /// `build`, `ship`, `pull`, `close-sites`, `open-firewall`, `mesh`, `members`, `move-data`, `stand-in`, `drain`, `install`, `run-job`, `restart`,
     /// `reboot`, `restore`, `uninstall`, `open-sites`, `kubernetes` or `order-certificates`.
     pub action: &'static str,
     /// Its effects, for people.

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use super::files::{Files, below, value};
 use crate::remote::protocol::mesh::{
-    AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey, ProvidedKey, PublicKey,
+    AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey, ProvidedKey, PublicKey, RevertMesh,
+    RevertedMesh,
 };
 use crate::remote::protocol::{Done, NodeRequest, encode};
 
@@ -37,6 +38,10 @@ impl Tunnel {
             let key =
                 self.key.get_or_insert_with(|| PublicKey::invented(KEYS.fetch_add(1, Ordering::Relaxed)));
             return Some(encode(&ProvidedKey { key: key.clone() }));
+        }
+        // A simulated tunnel has no endpoints.
+        if request.is::<RevertMesh>() {
+            return Some(encode(&RevertedMesh { is_reverted: false }));
         }
         if let Some(JoinMesh { members }) = request.downcast() {
             self.members.clone_from(members);

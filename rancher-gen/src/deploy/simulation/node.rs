@@ -241,6 +241,7 @@ impl Node {
             RecordEntry::Unlock => self.is_locked = false,
             RecordEntry::Complete => self.left.clear(),
             RecordEntry::Pin { .. }
+            | RecordEntry::ExpectSwitch
             | RecordEntry::ForgetData { .. }
             | RecordEntry::BackupTerms { .. }
             | RecordEntry::KeepBuilds(_)

@@ -16,6 +16,7 @@ use super::history::{Deployment, History};
 use super::locks::holder;
 use super::refusal::Advice;
 use super::report::Certificate;
+use super::survey::members::current_members;
 use super::survey::{Machine, differences, identify, newest_history, unfinished};
 use crate::remote::protocol::kubernetes::split_cluster;
 use crate::remote::protocol::state::{NodeState, ProblemKind};
@@ -81,14 +82,22 @@ impl Status {
         self.problems.extend(split_cluster(members));
     }
 
-    /// Gives the rows their roles. Only the leader knows those of its replicas.
+    /// Gives the rows their roles. Without the leader's answer, nothing has checked the synchronous replica.
     fn add_roles(&mut self, topology: &Topology, machines: &[Machine]) {
-        for member in machines.iter().flat_map(|machine| &machine.state.members) {
+        let reported = machines.iter().flat_map(|machine| &machine.state.members);
+        let services: BTreeSet<&str> = reported.map(|member| member.service.as_str()).collect();
+        for member in services.iter().flat_map(|service| current_members(machines, service)) {
             let Some(node) = topology.nodes.iter().find(|node| member.is_at(node.address)) else { continue };
             for instance in &mut self.services {
                 if instance.name == member.service && instance.node == node.name.as_str() {
                     (instance.role, instance.lag_bytes) = (Some(member.role), member.lag());
                 }
+            }
+        }
+        for name in topology.database_clusters.iter().map(|cluster| cluster.name.as_str()) {
+            if !services.contains(name) && self.services.iter().any(|instance| instance.name == name) {
+                self.problems
+                    .push(format!("no member of {name} answers as its leader, so it may take no writes"));
             }
         }
     }

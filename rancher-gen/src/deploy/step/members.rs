@@ -9,7 +9,7 @@ use crate::deploy::report::Task;
 use crate::remote::Host;
 use crate::remote::protocol::members::{ChangeMembers, ExportMemberKey, ImportMemberKey, Member};
 
-const ACTION: &str = "members";
+pub(in crate::deploy) const ACTION: &str = "members";
 
 #[derive(Debug, Clone)]
 pub(in crate::deploy) enum MemberStep {

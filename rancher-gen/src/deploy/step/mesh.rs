@@ -8,8 +8,10 @@ use rancher_topology::topology::NodeId;
 use super::{Errors, Step, StepContext, at_once};
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
-use crate::remote::locked;
-use crate::remote::protocol::mesh::{AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey};
+use crate::remote::protocol::mesh::{
+    AwaitHandshakes, JoinMesh, LeaveMesh, MeshMember, ProvideKey, RevertMesh,
+};
+use crate::remote::{locked, on_all};
 
 pub(in crate::deploy) const ACTION: &str = "mesh";
 
@@ -29,16 +31,38 @@ impl Step for ConnectMesh {
         let names: Vec<&str> = self.nodes.iter().map(|(node, _)| context.host(*node).name.as_str()).collect();
         context.progress.task(number, ACTION, &names, || {
             let join = JoinMesh { members: self.collect_members(context)? };
-            at_once(&self.nodes, |(node, _)| context.ask(context.host(*node), &join).map(drop))?;
-
-            // A provider's firewall can block the port, and no service depends on a new tunnel yet.
-            let handshakes = AwaitHandshakes { names: names.iter().map(ToString::to_string).collect() };
-            at_once(&self.nodes, |(node, _)| context.ask(context.host(*node), &handshakes).map(drop))
+            self.join_and_prove(context, &join, &names)
+                .map_err(|errors| [errors, self.revert(context)].concat())
         })
     }
 }
 
 impl ConnectMesh {
+    fn join_and_prove(
+        &self,
+        context: &StepContext<'_>,
+        join: &JoinMesh,
+        names: &[&str],
+    ) -> Result<(), Errors> {
+        at_once(&self.nodes, |(node, _)| context.ask(context.host(*node), join).map(drop))?;
+        // A provider's firewall can block the port.
+        let handshakes = AwaitHandshakes { names: names.iter().map(ToString::to_string).collect() };
+        at_once(&self.nodes, |(node, _)| context.ask(context.host(*node), &handshakes).map(drop))
+    }
+
+    /// All nodes go back together, because a tunnel needs the same settings at both ends. Returns the lines for the error.
+    fn revert(&self, context: &StepContext<'_>) -> Errors {
+        let lines = on_all(&self.nodes, |(node, _)| {
+            let host = context.host(*node);
+            match context.ask(host, &RevertMesh) {
+                Ok(mesh) if mesh.is_reverted => vec![format!("{} has its earlier tunnel again", host.name)],
+                Ok(_) => Vec::new(),
+                Err(errors) => errors,
+            }
+        });
+        lines.concat()
+    }
+
     fn collect_members(&self, context: &StepContext<'_>) -> Result<Vec<MeshMember>, Errors> {
         let topology = context.topology;
         let members = Mutex::new(self.absent_members.clone());

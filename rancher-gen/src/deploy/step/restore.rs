@@ -11,7 +11,7 @@ use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::remote::protocol::backups::{Choice, RestoreAction};
 
-pub(super) const ACTION: &str = "restore";
+pub(in crate::deploy) const ACTION: &str = "restore";
 
 #[derive(Default)]
 pub(in crate::deploy) struct RestoreStep {

@@ -13,6 +13,7 @@ mod healthy_members;
 pub(super) mod identity;
 pub(super) mod kubernetes;
 mod machine;
+pub(super) mod members;
 mod recorded;
 mod recreated;
 mod replicas;

@@ -94,6 +94,47 @@ fn the_only_member_with_the_newest_data_cannot_leave() {
     assert!(refused.contains("only s1 may have the newest data"), "{refused}");
 }
 
+/// Returns a version with one edit of its text.
+fn edited(version: &Version, old: &str, new: &str) -> Version {
+    assert!(version.record.topology.contains(old), "{old}");
+    version_of(version.record.topology.replace(old, new))
+}
+
+#[test]
+fn a_member_leaves_after_the_tunnel_of_its_successor_works_unless_that_takes_its_address() {
+    for (address, expected) in [("10.0.0.4", "mesh"), ("10.0.0.1", "members")] {
+        let new = edited(&file("234", DATABASE), "10.0.0.4", address);
+        let planned = plan(&file("123", DATABASE), &new, &options());
+        let first = planned.tasks.iter().find(|task| ["mesh", "members"].contains(&task.action));
+        assert_eq!(first.unwrap().action, expected, "{planned}");
+    }
+}
+
+#[test]
+fn a_member_cannot_take_the_name_of_another() {
+    for (old, new, is_refused) in [("s2:", "s1:", true), ("s4:", "s1:", false)] {
+        let refused =
+            refusals(&plan(&file("123", DATABASE), &edited(&file("234", DATABASE), old, new), &options()));
+        assert_eq!(refused.contains("would get the name of the member s1"), is_refused, "{refused}");
+    }
+}
+
+#[test]
+fn only_a_change_of_the_database_can_switch_over() {
+    let entries = format!("{DATABASE}\nservices: {{worker: {{image: 'worker:1', traffic-to: db}}}}");
+    let old = file("123", &entries);
+    for (new, expected) in [
+        (edited(&old, "worker:1", "worker:2"), false),
+        (edited(&old, "all, backup", "all, settings: {max_connections: 150}, backup"), true),
+        (file("234", &entries), true),
+    ] {
+        let machines = Machines::default();
+        run(&machines, &old, &options());
+        let schedule = run(&machines, &new, &options()).0.schedule;
+        assert_eq!(schedule.can_switch_over(&new.topology), expected, "{}", schedule.plan);
+    }
+}
+
 /// The reply to one change of a node is lost.
 struct Interrupted<'a> {
     machines: &'a Machines,

@@ -160,3 +160,18 @@ fn the_voters_of_a_quorum_do_not_change_their_addresses() {
     assert_eq!(refusals(&outcome.schedule.plan), "voters --interrupt votes");
     assert!(printed.contains("restore it with this file on empty servers"), "{printed}");
 }
+
+#[test]
+fn a_host_that_changes_the_outer_addresses_of_the_others_is_an_interruption() {
+    let behind_nat =
+        text(MESH, "a1 b2").replace("a: 203.0.113.1", "a: {address: 10.0.0.1, public: 203.0.113.1}");
+    for (address, is_cut) in [("203.0.113.4", false), ("10.0.0.4", true)] {
+        let new = version_of(behind_nat.replace(", b:", &format!(", d: {address}, b:")));
+        let plan = crate::deploy::plan(&version_of(behind_nat.clone()), &new, &options());
+        assert_eq!(
+            plan.interruptions.iter().any(|interruption| interruption.reason.contains("mesh")),
+            is_cut,
+            "{plan}"
+        );
+    }
+}

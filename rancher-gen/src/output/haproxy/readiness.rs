@@ -42,7 +42,7 @@ impl Readiness {
         balancer: &LoadBalancer,
         listener: &Listener,
     ) -> Result<Self, Unquotable> {
-        // Many balancers check only port 80, so a listener also answers for the one that it redirects to.
+        // Many balancers check only port 80, so a listener also answers for the target of its redirect.
         let redirected = balancer.listeners.iter().find(|other| Some(other.listen) == listener.redirect);
         let listeners = || std::iter::once(listener).chain(redirected);
         let mut backends = Vec::new();
@@ -72,9 +72,9 @@ fn destinations(listener: &Listener) -> Vec<Destination<'_>> {
         |host: &String| listener.rules.iter().any(|rule| rule.paths.is_empty() && rule.hosts.contains(host));
     let mut destinations = Vec::new();
     for (position, group) in listener.target_groups.iter().enumerate() {
-        let mut is_used = position == 0 && listener.default_group().is_some();
+        let is_default = position == 0 && listener.default_group().is_some();
         let mut hosts = Vec::new();
-        if is_used {
+        if is_default {
             hosts.extend(
                 listener.rules.iter().flat_map(|rule| &rule.hosts).filter(|host| !has_main_rule(host)),
             );
@@ -83,14 +83,13 @@ fn destinations(listener: &Listener) -> Vec<Destination<'_>> {
         for rule in
             listener.rules.iter().filter(|rule| rule.group == position && !rule.settings.is_in_maintenance)
         {
-            is_used = true;
             for host in &rule.hosts {
                 if rule.paths.is_empty() || (!has_main_rule(host) && listener.default_group().is_none()) {
                     hosts.push(host);
                 }
             }
         }
-        if is_used {
+        if is_default || !hosts.is_empty() {
             destinations.push(Destination { listener, group, hosts });
         }
     }

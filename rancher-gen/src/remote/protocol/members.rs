@@ -110,7 +110,7 @@ impl NodeRequest for ChangeMembers {
     }
 }
 
-/// The private key with which the members of a database sign their certificates.
+/// The private key that signs the certificates of a database's members.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct MemberKey {

@@ -104,6 +104,25 @@ impl NodeRequest for AwaitHandshakes {
     }
 }
 
+/// Takes back the last [`JoinMesh`], if it has changed the endpoint of a member.
+#[derive(Debug)]
+pub(crate) struct RevertMesh;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RevertedMesh {
+    #[serde(rename = "changed")]
+    pub(crate) is_reverted: bool,
+}
+
+impl NodeRequest for RevertMesh {
+    type Reply = RevertedMesh;
+
+    fn invocation(&self) -> Invocation<'_> {
+        Invocation::locked(&["--mesh", "revert"])
+    }
+}
+
 /// Removes the tunnel and the key.
 #[derive(Debug)]
 pub(crate) struct LeaveMesh;

@@ -45,6 +45,8 @@ pub(crate) enum RecordEntry {
         service: String,
         terms: String,
     },
+    /// A step can switch over, so a new leader during this command is no failover.
+    ExpectSwitch,
     /// The node runs the files of this deployment.
     Installed,
     /// All nodes run them, so the folders that no service uses are forgotten.
@@ -69,6 +71,7 @@ impl RecordEntry {
             Self::Succeeded { job, version } => format!("succeeded {job} {version}\n"),
             Self::ForgetData { folder } => format!("forget-data {folder}\n"),
             Self::BackupTerms { service, terms } => format!("backup-terms {service} {terms}\n"),
+            Self::ExpectSwitch => "expect-switch\n".to_owned(),
             Self::Installed => "installed\n".to_owned(),
             Self::Complete => "complete\n".to_owned(),
             Self::KeepBuilds(builds) => list_line("keep-builds", builds),

@@ -8,7 +8,7 @@ use ipnet::{IpNet, Ipv4Net};
 use super::Resolver;
 use super::alerts::owner_of;
 use super::hosts::as_public;
-use super::kubernetes::at;
+use super::kubernetes::{at, connections_to_named_ingress};
 use super::service_network::SHORTEST_PEER;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{Document, External, Host, Lost, NodeMesh, Scope, Spanned, TrafficTo};
@@ -176,6 +176,8 @@ fn add_endpoint(document: &mut Document, mesh: &NodeMesh, errors: &mut Vec<Diagn
             .traffic_to
             .push(Spanned::new(TrafficTo { to, through: None, scope: Scope::EveryNode }, span));
     }
+    // Rancher's agent uses the public name, which leads to the outer addresses.
+    endpoint.traffic_to.0.extend(connections_to_named_ingress(document));
     if !endpoint.addresses.is_empty() {
         document.endpoints.insert(name, Spanned::new(endpoint, span));
     }

@@ -24,14 +24,15 @@ leave_mesh() {
     change_quietly installed_mesh remove || die "${told##*mesh.sh: }"
 }
 
-mesh_action() { # key|join|await=NAMES|leave
+mesh_action() { # key|join|await=NAMES|revert|leave
     local told words
     IFS='=,' read -ra words <<<"$1"
     case $1 in
     leave) leave_mesh && return ;;
-    key | join | await=*) wants_mesh || die "the topology of this folder has no \`mesh\`" ;;
+    key | join | await=* | revert) wants_mesh || die "the topology of this folder has no \`mesh\`" ;;
     *) usage ;;
     esac
     waiting_for 'the tunnel to the other nodes' '' change_quietly bash "$HERE/mesh/mesh.sh" "${words[@]}" || die "${told##*mesh.sh: }" # never empty
     if [ "$1" = key ]; then report_string mesh-key "${told##* }"; fi
+    if [[ $1/$told == revert/*reverted ]]; then report changed true; fi
 }

@@ -206,6 +206,9 @@ impl Drop for Client {
     }
 }
 
+/// The lease of the leader, the promotion and a client's timeout together take about half of this.
+const SLOW_FAILOVER: Duration = Duration::from_secs(60);
+
 impl Observation {
     fn finding(self, database: &str) -> Finding {
         let Self { confirmed, missing, .. } = self;
@@ -223,6 +226,10 @@ impl Observation {
             Finding::ok(format!("{text}; `simulate` predicts this risk of its `replication`"))
         } else if self.is_outage_predicted {
             Finding::ok(format!("{text}; `simulate` predicts an outage until the node returns"))
+        } else if self.longest_pause > SLOW_FAILOVER {
+            Finding::unconfirmed(format!(
+                "{text}. A failover should take about 30 s; repeat the drill on an idle machine"
+            ))
         } else {
             Finding::ok(text)
         };
@@ -261,4 +268,6 @@ fn only_what_simulate_does_not_predict_is_a_difference() {
         let finding = observation.finding("db");
         assert_eq!(finding.result == super::CheckResult::Differs, differs, "{}", finding.found);
     }
+    let slow = Observation { longest_pause: Duration::from_secs(150), ..usual };
+    assert!(slow.finding("db").result == super::CheckResult::Unconfirmed);
 }

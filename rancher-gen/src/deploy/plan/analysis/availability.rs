@@ -211,11 +211,11 @@ impl<'a> Transition<'a> {
             Some(task) if self.old.wireguard.is_some() => task.step.min(self.step_at(0)),
             _ => self.step_at(0),
         };
-        for client in self.mesh.cut_clients() {
+        for client in &self.mesh.cut_clients {
             let reason =
                 "its connections to other nodes can fail until both ends have the change of the mesh";
             plan.interrupt(
-                &client,
+                client,
                 Some(format!("{first_change} to {}", self.last_change)),
                 reason.to_owned(),
             );

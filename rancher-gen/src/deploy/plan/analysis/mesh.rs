@@ -15,6 +15,8 @@ pub(super) struct MeshChange<'a> {
     new: &'a Topology,
     /// The old nodes whose machines get another address.
     readdressed: BTreeSet<NodeId>,
+    /// The names of the services and load balancers whose connections to other nodes break.
+    pub(super) cut_clients: BTreeSet<String>,
 }
 
 impl<'a> MeshChange<'a> {
@@ -24,7 +26,9 @@ impl<'a> MeshChange<'a> {
         let changes = |node: &NodeId| {
             addresses.get(&old[*node].machine_address).is_some_and(|address| *address != old[*node].address)
         };
-        Self { old, new, readdressed: old.node_ids().filter(changes).collect() }
+        let readdressed = old.node_ids().filter(changes).collect();
+        let change = Self { old, new, readdressed, cut_clients: BTreeSet::new() };
+        Self { cut_clients: change.find_cut_clients(), ..change }
     }
 
     /// Returns the names of the quorums that stay, and whose voters know each other by an address that ends.
@@ -42,13 +46,23 @@ impl<'a> MeshChange<'a> {
         names
     }
 
-    /// Returns the names of the services and load balancers whose connections to other nodes break.
-    pub(super) fn cut_clients(&self) -> BTreeSet<String> {
-        let old = self.old;
-        let restarts_tunnels = match (&old.wireguard, &self.new.wireguard) {
-            (Some(before), Some(after)) => (*before.port, *before.cidr) != (*after.port, *after.cidr),
-            _ => false,
+    /// True if the range changes, or the outer address or port of a machine that stays.
+    fn restarts_tunnels(&self) -> bool {
+        let Self { old, new, .. } = *self;
+        let (Some(before), Some(after)) = (&old.wireguard, &new.wireguard) else { return false };
+        let endpoints: BTreeMap<_, _> =
+            new.node_ids().map(|node| (new[node].machine_address, after.endpoint(node))).collect();
+        let moves = |node: NodeId| {
+            endpoints
+                .get(&old[node].machine_address)
+                .is_some_and(|endpoint| *endpoint != before.endpoint(node))
         };
+        *before.cidr != *after.cidr || old.node_ids().any(moves)
+    }
+
+    fn find_cut_clients(&self) -> BTreeSet<String> {
+        let old = self.old;
+        let restarts_tunnels = self.restarts_tunnels();
         let mut clients = BTreeSet::new();
         if self.readdressed.is_empty() && !restarts_tunnels {
             return clients;
@@ -69,10 +83,9 @@ impl<'a> MeshChange<'a> {
 
     /// The model takes the new addresses for servers that move, and would give the cut clients a remedy for that.
     pub(super) fn drop_explained(&self, interruptions: &mut Vec<Interruption>) {
-        let cut_clients = self.cut_clients();
         interruptions.retain(|interruption| match (interruption.thing, &interruption.reason) {
             (Thing::Service(client), Reason::StaleMembers { .. } | Reason::Blocked(_)) => {
-                !cut_clients.contains(self.new[client].name.as_str())
+                !self.cut_clients.contains(self.new[client].name.as_str())
             }
             _ => true,
         });

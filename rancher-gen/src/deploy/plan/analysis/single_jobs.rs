@@ -39,31 +39,8 @@ pub(super) fn hand_over(
             Some(last) => last.node != state.node && (last.is_on_spare_node || state.is_on_spare_node),
             None => state.is_on_spare_node,
         };
-        if moves && !schedule.reruns.contains(&name) {
-            match recorded {
-                Some(last) if last.has_succeeded && last.version == state.version => {
-                    due.remove(&id);
-                    schedule.adopted_jobs.push((node, name.clone()));
-                    let note =
-                        format!("the job {name} has succeeded already, so {} does not run it", state.node);
-                    schedule.plan.notes.push(note);
-                }
-                Some(last) if last.has_succeeded => {}
-                // A success that the node remembers can be that of an earlier build.
-                _ => {
-                    due.insert(id, vec![node]);
-                    schedule.reruns.push(name.clone());
-                }
-            }
-        }
-        if moves
-            && let Some(last) = recorded
-            && !last.has_succeeded
-        {
-            schedule.plan.warnings.push(format!(
-                "no success of the job {name} on {} is recorded, so {} runs it. Make sure that the earlier run has ended",
-                last.node, state.node
-            ));
+        if moves {
+            decide_run(input, id, &state, due, schedule);
         }
         if let Some(usual) = job.job.as_ref().and_then(|settings| settings.usual_node) {
             let note = format!("{} has the job {name} while {} is skipped", state.node, topology[usual].name);
@@ -74,7 +51,43 @@ pub(super) fn hand_over(
     }
 }
 
-/// Keeps each scheduled job on its node, and names those that a skipped node keeps.
+/// Decides whether the new node of a job runs it.
+fn decide_run(
+    input: PlanInput<'_>,
+    id: ServiceId,
+    state: &SingleJob,
+    due: &mut BTreeMap<ServiceId, Vec<NodeId>>,
+    schedule: &mut Schedule,
+) {
+    let job = &input.topology[id];
+    let name = job.name.to_string();
+    let recorded = input.survey.history.single_jobs.get(&name);
+    if let Some(last) = recorded.filter(|last| !last.has_succeeded) {
+        schedule.plan.warnings.push(format!(
+            "no success of the job {name} on {} is recorded, so {} runs it. Make sure that the earlier run has ended",
+            last.node, state.node
+        ));
+    }
+    if schedule.reruns.contains(&name) {
+        return;
+    }
+    let Some(success) = recorded.filter(|last| last.has_succeeded) else {
+        // A success that the node remembers can belong to an earlier build.
+        due.insert(id, job.placement.to_vec());
+        schedule.reruns.push(name);
+        return;
+    };
+    if success.version == state.version {
+        due.remove(&id);
+        schedule
+            .plan
+            .notes
+            .push(format!("the job {name} has succeeded already, so {} does not run it", state.node));
+        schedule.adopted_jobs.push((job.placement[0], name));
+    }
+}
+
+/// Keeps each scheduled job on its node, and names the jobs that a skipped node keeps.
 pub(super) fn check_schedules(input: PlanInput<'_>, plan: &mut Plan) {
     let PlanInput { topology, survey, request, options, .. } = input;
     for job in topology.services.iter().filter(|service| is_single_and_scheduled(service)) {

@@ -14,9 +14,6 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
-    // A member can hand over and leave only while the others still reach it.
-    members::prepare(&rollout, schedule);
-
     // A request that the new version refuses must reach no job and no new container.
     let gated_proxies = sites::close(&rollout, schedule);
 
@@ -24,7 +21,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     firewalls::open(&rollout, schedule);
 
     // The firewalls allow the tunnel now, and no service or job of a new node has started.
-    mesh::connect(input, schedule);
+    members::connect_and_prepare(&rollout, schedule);
 
     // A snapshot has to precede an upgrade, and an empty machine cannot join while Kubernetes knows its predecessor.
     kubernetes::prepare_cluster(&mut rollout, schedule);

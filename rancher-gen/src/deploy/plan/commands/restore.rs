@@ -16,10 +16,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
-    members::prepare(&rollout, schedule);
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
-    mesh::connect(input, schedule);
+    members::connect_and_prepare(&rollout, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
     // The data is in place before any installation could start a service on an empty folder.

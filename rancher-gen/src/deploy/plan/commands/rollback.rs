@@ -16,10 +16,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
 
-    members::prepare(&rollout, schedule);
     let gated_proxies = sites::close(&rollout, schedule);
     firewalls::open(&rollout, schedule);
-    mesh::connect(input, schedule);
+    members::connect_and_prepare(&rollout, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
     // No job is due, because the nodes were asked with `--skip-jobs`.

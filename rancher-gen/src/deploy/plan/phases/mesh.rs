@@ -12,7 +12,7 @@ use crate::deploy::survey::{Machine, Survey};
 use crate::remote::protocol::mesh::MeshMember;
 
 /// Connects the nodes of the file. A former node that does not answer loses its access here.
-pub(in crate::deploy::plan) fn connect(input: PlanInput<'_>, schedule: &mut Schedule) {
+pub(super) fn connect(input: PlanInput<'_>, schedule: &mut Schedule) {
     let PlanInput { topology, survey, .. } = input;
     if topology.wireguard.is_none() {
         return;
@@ -30,11 +30,19 @@ pub(in crate::deploy::plan) fn connect(input: PlanInput<'_>, schedule: &mut Sche
     }
     schedule.append(topology, ConnectMesh { nodes, absent_members });
     for machine in skipped_nodes(survey) {
-        schedule.plan.warnings.push(format!(
-            "{} keeps its peers in the mesh until a deployment reaches it: it knows no new node, and still trusts removed ones",
-            machine.host.name
-        ));
+        let name = &machine.host.name;
+        schedule.plan.warnings.push(if known_member(survey, machine).is_some() {
+            format!("{name} keeps its peers in the mesh until a deployment reaches it: it knows no new node, and still trusts removed ones")
+        } else {
+            format!("{name} is not in the mesh, so it is cut off from the other nodes until a deployment reaches it")
+        });
     }
+}
+
+/// True if [`connect`] cuts off a former node that still runs, because its successor takes its `mesh-address`.
+pub(super) fn displaces_former_node(survey: &Survey) -> bool {
+    let joined = former_nodes(survey).filter_map(|machine| known_member(survey, machine));
+    joined.count() > leaving_members(survey).len()
 }
 
 /// Ends the access of the nodes that were just uninstalled, or removes a mesh that the file no longer has.

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use std::net::Ipv4Addr;
+
 use indexmap::IndexSet;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Entry, Failure, Outcome, Simulation, Thing};
-use rancher_topology::topology::{NodeId, ServiceId, ServiceKind, Topology};
+use rancher_topology::topology::{LoadBalancerId, NodeId, ServiceId, ServiceKind, Topology};
 use rancher_topology::wording::with_and_at_most;
 use serde::Serialize;
 
@@ -124,16 +126,28 @@ fn sites_of(topology: &Topology, entry: &Entry) -> Vec<String> {
 
 fn dns_records(simulation: &Simulation<'_>, node: NodeId) -> Option<String> {
     let topology = simulation.topology();
-    let mut domains = IndexSet::new();
-    for (balancer, proxy) in topology.haproxies() {
-        let in_dns = simulation.visited_nodes(balancer);
-        // Otherwise DNS has the virtual address, or that of the balancer in front.
+    let is_in_dns = |balancer: LoadBalancerId| {
+        let Some(proxy) = &topology[balancer].haproxy else { return false };
+        let visited = simulation.visited_nodes(balancer);
+        // Otherwise DNS has the virtual address, or the address of the balancer in front.
         let is_direct = proxy.virtual_address().is_none() && proxy.trusted_proxies.is_empty();
-        if is_direct && in_dns.len() > 1 && in_dns.contains(&node) {
+        is_direct && visited.len() > 1 && visited.contains(&node)
+    };
+    let mut domains = IndexSet::new();
+    for (balancer, _) in topology.haproxies() {
+        if is_in_dns(balancer) {
             for listener in &topology[balancer].listeners {
                 domains.extend(listener.domains.iter().map(|domain| domain.name.to_string()));
                 domains.extend(listener.rules.iter().flat_map(|rule| rule.hosts.iter().cloned()));
             }
+        }
+    }
+    if let Some(cluster) = &topology.kubernetes {
+        if is_in_dns(cluster.address) && cluster.host.parse::<Ipv4Addr>().is_err() {
+            domains.insert(cluster.host.clone());
+        }
+        if cluster.ingress.is_some_and(is_in_dns) {
+            domains.extend(cluster.rancher.iter().map(|rancher| rancher.hostname.clone()));
         }
     }
     if domains.is_empty() {

@@ -13,7 +13,7 @@ pub(super) const LONGEST_NAME: usize = 40;
 /// More voters make each write to etcd slower, and five already survive two failures.
 const MOST_VOTERS: usize = 5;
 
-/// The major versions for which Patroni 4.0.7 and our settings were written. Source: Patroni's README.
+/// The major versions that Patroni 4.0.7 and our settings support. Source: Patroni's README.
 const MAJORS: std::ops::RangeInclusive<u32> = 15..=18;
 
 /// The settings on which failover and the promise about confirmed writes depend, with the remedy.

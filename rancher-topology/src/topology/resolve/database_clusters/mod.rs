@@ -21,7 +21,7 @@ use crate::topology::{DatabaseCluster, DatabaseUser, Known, LoadBalancerId, Serv
 
 /// A database that has left `databases` in the copy of the document.
 pub(super) struct Placed {
-    name: Spanned<Name>,
+    pub(super) name: Spanned<Name>,
     spec: Spanned<Database>,
     span: Span,
     proxies: Vec<Spanned<Name>>,

@@ -9,7 +9,7 @@ use crate::document::{
 use crate::scalar::{Connection, Duration};
 use crate::topology::DatabaseCluster;
 
-/// The time for which a deployment waits while a new replica copies the data.
+/// A deployment waits this long while a new replica copies the data.
 const COPY_TIME: Duration = Duration { milliseconds: 600_000 };
 
 pub(super) fn add(document: &mut Document, database: &Placed) {

@@ -225,7 +225,13 @@ impl Resolver<'_> {
     fn check_datastore(&mut self, spec: &Kubernetes) {
         let document = self.document;
         let Some(name) = &spec.datastore else { return };
-        if let Some(database) = document.databases.get(name) {
+        if self.placed_databases.iter().any(|database| database.name.value == name.value) {
+            let error =
+                refused("K3s cannot store the cluster in a database with `placement`".to_owned(), name.span);
+            self.error(
+                error.help("remove `datastore`: three servers then keep the cluster in their own etcd"),
+            );
+        } else if let Some(database) = document.databases.get(name) {
             if database.engine.is_cache() {
                 let error =
                     refused(format!("K3s cannot store the cluster in {}", database.engine.value), name.span);

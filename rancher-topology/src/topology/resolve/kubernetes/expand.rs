@@ -50,7 +50,7 @@ pub(super) fn balancers(document: &Document, spec: &Kubernetes) -> [Spanned<Name
     let is_named = dns_name(document, spec).is_some();
     [(0, &spec.address), (1, ingress)].map(|(position, written)| match written.parse::<Ipv4Addr>() {
         Ok(_) => at(VIRTUAL[usize::from(*written != spec.address)], written.span),
-        // With an entry of their own, the ports 80 and 443 can be public while the API is not.
+        // With a separate entry, the ports 80 and 443 can be public while the API is not.
         Err(_) if is_named && *written == spec.address => at(VIRTUAL[position], written.span),
         Err(_) => written.clone(),
     })
@@ -64,6 +64,17 @@ pub(in super::super) fn service_behind_name(document: &Document, balancer: &Name
         _ => spec.ingress_service()?.to_owned(),
     };
     document.services.keys().position(|service| service.as_str() == name).map(ServiceId)
+}
+
+/// Returns the connections from the pods to an ingress that has the DNS name of the servers. It needs the expanded document.
+pub(in super::super) fn connections_to_named_ingress(document: &Document) -> Vec<Spanned<TrafficTo>> {
+    let Some(spec) = &document.kubernetes else { return Vec::new() };
+    if dns_name(document, spec).is_none() {
+        return Vec::new();
+    }
+    let servers = document.services.iter().filter(|(name, _)| name.as_str() == spec.service("server"));
+    let connections = servers.flat_map(|(_, service)| service.traffic_to.iter());
+    connections.filter(|connection| connection.to.to.as_str() == VIRTUAL[1]).cloned().collect()
 }
 
 /// Returns whether a load balancer is only an address that moves between the servers, or their DNS name.

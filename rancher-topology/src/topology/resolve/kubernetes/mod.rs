@@ -15,7 +15,9 @@ use std::sync::Arc;
 
 use ipnet::Ipv4Net;
 
-pub(super) use self::expand::{at, expand, is_direct_address, service_behind_name};
+pub(super) use self::expand::{
+    at, connections_to_named_ingress, expand, is_direct_address, service_behind_name,
+};
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Cni, IngressController, Product, ProductPort, Quorum, Spanned};

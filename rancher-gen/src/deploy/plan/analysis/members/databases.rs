@@ -33,6 +33,30 @@ pub(super) fn share_key(input: PlanInput<'_>, cluster: &DatabaseCluster) -> Opti
     Some(MemberStep::ShareKey { database: cluster.name.to_string(), source: source.host.clone(), targets })
 }
 
+/// Patroni knows its synchronous replica by name, and could promote a member that lacks confirmed writes.
+pub(super) fn check_names(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
+    let topology = input.topology;
+    for old in &input.survey.earlier {
+        let Some(old_cluster) = old.database_clusters.iter().find(|other| other.name == cluster.name) else {
+            continue;
+        };
+        let old_nodes = || old[old_cluster.server].placement.iter().map(|node| &old[*node]);
+        for node in topology[cluster.server].placement.iter().map(|node| &topology[*node]) {
+            let Some(before) = old_nodes().find(|other| other.machine_address == node.machine_address) else {
+                continue;
+            };
+            if before.name != node.name && old_nodes().any(|other| other.name == node.name) {
+                let reason = format!(
+                    "{} would get the name of the member {}, so a failover of {} could lose confirmed writes.\n\
+                     Keep its name, or choose one that no member has now.",
+                    before.name, node.name, cluster.name
+                );
+                return plan.refuse(Obstacle::new(Refusal::Members, reason));
+            }
+        }
+    }
+}
+
 /// Names what the job of a running database can interrupt. Only PostgreSQL knows which settings need a restart.
 pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
     let name = &cluster.name;

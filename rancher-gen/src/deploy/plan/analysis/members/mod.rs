@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::rollout::planning::member_scripts;
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{NodeId, ServiceId};
+use rancher_topology::topology::{DatabaseCluster, NodeId, ServiceId};
 
 pub(in crate::deploy::plan) use upgrade::{source_of_upgrade, upgrade_obstacle};
 
@@ -22,6 +22,7 @@ use crate::deploy::report::Plan;
 use crate::deploy::step::Change;
 use crate::deploy::step::members::MemberStep;
 use crate::deploy::survey::Machine;
+use crate::deploy::survey::members::listed_by;
 use crate::remote::protocol::members::ListedMember;
 
 #[derive(Default)]
@@ -41,6 +42,7 @@ impl Members {
         let mut members = Self::default();
         for cluster in &topology.database_clusters {
             databases::check_version(input, cluster, plan);
+            databases::check_names(input, cluster, plan);
             databases::describe_setup(input, cluster, plan);
             members.first_steps.extend(databases::share_key(input, cluster));
         }
@@ -63,11 +65,6 @@ impl Members {
             changes.entry(*node).or_insert_with(|| Change::without_effects(*node)).installs = true;
         }
     }
-}
-
-/// Returns the members of a service as a machine sees them. It is empty unless the machine has a majority, or leads.
-fn listed_by<'m>(machine: &'m Machine, service: &str) -> Vec<&'m ListedMember> {
-    machine.state.members.iter().filter(|member| member.service == service).collect()
 }
 
 /// Only a former node itself knows the address that it has in the mesh.
@@ -103,5 +100,9 @@ fn has_survivor(input: PlanInput<'_>, id: ServiceId) -> bool {
 }
 
 fn has_our_postgresql(machine: &Machine) -> bool {
-    machine.state.postgresql_folder.as_ref().is_some_and(|folder| folder.ends_with("/rancher-gen"))
+    machine
+        .state
+        .postgresql_folder
+        .as_ref()
+        .is_some_and(|folder| folder.ends_with(DatabaseCluster::DATA_FOLDER_END))
 }

@@ -1,4 +1,4 @@
-//! The members that leave a service with a leader. They join by themselves, and no step ever rebuilds one.
+//! The members that leave a service with a leader. Joining needs no step, and no step ever rebuilds a member.
 
 use crate::answers::failure::words::listed;
 use rancher_topology::topology::ServiceId;
@@ -9,6 +9,7 @@ use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::members::MemberStep;
 use crate::deploy::survey::Machine;
+use crate::deploy::survey::members::current_members;
 
 /// Returns the steps that stop the leaving members. It refuses them unless a staying member has the newest data.
 pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -> Vec<MemberStep> {
@@ -22,13 +23,7 @@ pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -
     let (staying, mut leaving): (Vec<&Machine>, Vec<&Machine>) =
         survey.machines.iter().partition(|machine| stays(input, id, machine));
     leaving.retain(|machine| was_member(machine));
-    // A deposed leader can still report itself, but no replica follows it.
-    let members = survey
-        .machines
-        .iter()
-        .map(|machine| listed_by(machine, name))
-        .max_by_key(Vec::len)
-        .unwrap_or_default();
+    let members = current_members(&survey.machines, name);
     let is_current = |machine: &&&Machine| {
         !is_empty(input, id, machine) && members.iter().any(|member| is_on(member, machine))
     };

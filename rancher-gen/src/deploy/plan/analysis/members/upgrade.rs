@@ -1,4 +1,4 @@
-//! The last dump with which `--upgrade` brings a container or an earlier major version into a database with `placement`.
+//! The last dump of `--upgrade`, which brings a container or an earlier major version into a database with `placement`.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -14,36 +14,43 @@ use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::survey::Machine;
 use crate::remote::protocol::backups::Choice;
 
-/// Returns the node that makes and loads the last dump: the one that has begun, or else the leader or the single container.
+/// Returns the node that makes and loads the last dump.
 pub(in crate::deploy::plan) fn source_of_upgrade(
     input: PlanInput<'_>,
     cluster: &DatabaseCluster,
 ) -> Option<NodeId> {
-    let name = cluster.name.as_str();
     let placement = &input.topology[cluster.server].placement;
-    let members = || input.survey.members().filter(|(node, _)| placement.contains(node));
-    let has_begun = |machine: &Machine| {
-        let mut choices = machine.state.unfinished_choices.iter().filter(|record| record.service == name);
-        machine.state.restoring.iter().any(|service| service == name)
-            && choices.any(|record| Choice::from_record(&record.choice) == Choice::Upgrade)
-    };
-    let takes_writes = |machine: &Machine| {
-        let is_container = !machine.state.once_healthy.iter().any(|process| process == name)
-            && machine.state.postgresql_folder.is_none();
-        let is_active =
-            machine.state.image_of(name).is_some() || is_container || !listed_by(machine, name).is_empty();
-        is_active && machine.state.retention_of(name).is_some()
-    };
-    // The old members can have failed over since an interrupted attempt.
-    let wanted = Some(DatabaseCluster::data_folder(cluster.major));
-    let leads_old_version = |machine: &Machine| {
-        takes_writes(machine)
-            && !listed_by(machine, name).is_empty()
-            && machine.state.postgresql_folder != wanted
-    };
-    let first =
-        |fits: &dyn Fn(&Machine) -> bool| members().find(|(_, machine)| fits(machine)).map(|(node, _)| node);
-    first(&leads_old_version).or_else(|| first(&has_begun)).or_else(|| first(&takes_writes))
+    let members = input.survey.members().filter(|(node, _)| placement.contains(node));
+    let claims = members.filter_map(|(node, machine)| Some((claim_of(machine, cluster)?, node)));
+    claims.min().map(|(_, node)| node)
+}
+
+/// The reasons to take a machine as the source, the strongest first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Claim {
+    /// The old members can have failed over since an interrupted attempt.
+    LeadsOldVersion,
+    HasBegun,
+    TakesWrites,
+}
+
+fn claim_of(machine: &Machine, cluster: &DatabaseCluster) -> Option<Claim> {
+    let (name, state) = (cluster.name.to_string(), &machine.state);
+    let has_backup = state.retention_of(&name).is_some();
+    let leads = !listed_by(machine, &name).is_empty();
+    if has_backup && leads && state.postgresql_folder != Some(DatabaseCluster::data_folder(cluster.major)) {
+        return Some(Claim::LeadsOldVersion);
+    }
+    let mut choices = state.unfinished_choices.iter().filter(|record| record.service == name);
+    if state.restoring.contains(&name)
+        && choices.any(|record| Choice::from_record(&record.choice) == Choice::Upgrade)
+    {
+        return Some(Claim::HasBegun);
+    }
+    // A removed container reports no image. But a backup on a machine that was never a member can only be a container's.
+    let was_member = state.once_healthy.contains(&name) || state.postgresql_folder.is_some();
+    let has_container = state.image_of(&name).is_some() || !was_member;
+    (has_backup && (leads || has_container)).then_some(Claim::TakesWrites)
 }
 
 /// Returns why the last dump could lack a write, or could not be made.

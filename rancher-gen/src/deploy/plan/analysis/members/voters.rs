@@ -1,4 +1,4 @@
-//! The difference between the voters that a quorum lists and those of the file.
+//! The difference between a quorum's list of voters and the file.
 
 use crate::answers::failure::words::listed;
 use rancher_topology::topology::ServiceId;
@@ -88,7 +88,7 @@ impl<'a> Quorum<'a> {
     }
 
     fn is_healthy(&self, member: &ListedMember) -> bool {
-        // In a mesh, a machine and its successor of the same name have one address.
+        // A successor can have the `mesh-address` of its former machine.
         let mut machines = self.input.survey.machines.iter();
         machines.any(|machine| is_on(member, machine) && !listed_by(machine, self.name).is_empty())
     }
@@ -177,7 +177,8 @@ fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), St
     }
     Err(format!(
         "{} has no majority that could accept {}, and another node can still have the data.\n\
-         Start the missing members, and run the command again. If most members are gone for good, see \"Two servers are gone\" in docs/postgresql.md.",
+         Start the missing members, and run the command again. A first deployment needs all of them.\n\
+         If most members are gone for good, see \"Two servers are gone\" in docs/postgresql.md.",
         input.topology[id].name,
         listed(&empty)
     ))
