@@ -26,26 +26,23 @@ for user in ["postgres", "replicator"]:
 "#;
 
 #[test]
-fn settings_restarts_and_a_total_loss_keep_all_orders() {
+fn settings_and_restarts_keep_all_orders() {
     let mut shop = Shop::new();
     shop.deploy("");
     shop.open();
-    let mut leader = shop.assert_whole().remove(0);
     let answers = shop.cluster.run("s1", &format!("docker exec web python -c '{INTRUDER}'"));
     assert_eq!(answers, "200\n403\nclosed\nclosed\nTrue\nTrue");
 
-    for command in ["restart db", "reboot LEADER"] {
-        let start = Instant::now();
-        let printed = shop.cluster.ends_with(0, &format!("{command} --yes").replace("LEADER", &leader));
-        assert_says(&printed, "db has switched over");
-        println!("{command}: {:.1} s without an order", shop.customer.longest_gap(start, ""));
-        let successor = shop.assert_whole().remove(0);
-        assert_ne!(successor, leader);
-        assert!(!shop.cluster.ends_with(0, "status").contains("failed over"));
-        leader = successor;
-    }
-
+    switch_over(&shop, "restart db");
     change_settings(&mut shop);
+}
+
+#[test]
+fn reboots_a_dead_leader_and_a_total_loss_keep_all_orders() {
+    let mut shop = Shop::new();
+    shop.deploy("");
+    shop.open();
+    switch_over(&shop, "reboot");
     replace_dead_leader(&mut shop);
 
     shop.customer.leave_all();
@@ -57,6 +54,15 @@ fn settings_restarts_and_a_total_loss_keep_all_orders() {
     assert_says(&shop.cluster.ends_with(1, &format!("deploy --yes {SECRETS}")), "restore");
     shop.cluster.ends_with(0, &format!("restore db --yes {SECRETS}"));
     shop.assert_whole();
+}
+
+fn switch_over(shop: &Shop, command: &str) {
+    let leader = shop.assert_whole().remove(0);
+    let start = Instant::now();
+    assert_says(&shop.cluster.ends_with(0, &format!("{command} --yes")), "db has switched over");
+    println!("{command}: {:.1} s without an order", shop.customer.longest_gap(start, ""));
+    assert_ne!(shop.assert_whole()[0], leader);
+    assert!(!shop.cluster.ends_with(0, "status").contains("failed over"));
 }
 
 fn sql(shop: &Shop, server: &str, statement: &str) -> String {
@@ -85,13 +91,14 @@ fn replace_dead_leader(shop: &mut Shop) {
     let roles = shop.assert_whole();
     shop.discard(&roles[0]);
     let alert = format!("db has failed over to {}", roles[1]);
-    for _ in 0..3 {
-        shop.await_order("");
-        roles[1..]
-            .iter()
-            .for_each(|server| drop(shop.cluster.run(server, "systemctl start rancher-gen-alerts")));
-    }
-    eventually("the alert", || shop.webhook.texts().concat().contains(&alert));
+    shop.await_order("");
+    eventually("the alert", || {
+        for server in &roles[1..] {
+            shop.cluster.run(server, "systemctl start rancher-gen-alerts");
+        }
+        shop.webhook.texts().concat().contains(&alert)
+    });
+    println!("{}", shop.webhook.texts().join("\n"));
     shop.rent();
     assert_says(&shop.deploy(""), "gets its vote in db-etcd");
     shop.assert_whole();

@@ -27,6 +27,7 @@ nodes:
   all: {os: debian-13, engine: none, hosts: {s1: 203.0.113.17, s2: 198.51.100.42, s3: 192.0.2.201}}
 endpoints:
   admins: {addresses: 198.51.100.200, traffic-to: 'all:22'}
+alerts: {webhook: {secret: HOOK}}
 databases:
   db:
     engine: postgres-17
@@ -42,7 +43,8 @@ fn the_replica_takes_over_with_the_confirmed_write() {
     for (name, address) in SERVERS {
         cluster.add(name, &format!("{address}/4"));
     }
-    fs::write(cluster.desk().join("secrets.env"), "DB_PASSWORD=open-sesame\n").unwrap();
+    fs::write(cluster.desk().join("secrets.env"), "DB_PASSWORD=open-sesame\nHOOK=https://192.0.2.50/\n")
+        .unwrap();
     cluster.deploy(WITH_WITNESS, "--secrets secrets.env");
     let [leader, replica] = &await_roles(&cluster)[..] else { panic!("two nodes have the data") };
     let sql =
@@ -53,9 +55,11 @@ fn the_replica_takes_over_with_the_confirmed_write() {
     let insert = sql("insert into orders values (2)");
     eventually("a write", || cluster.machines[replica].command(&insert).output().unwrap().status.success());
     assert_eq!(cluster.run(replica, &sql("select distinct id from orders order by 1")), "1\n2");
-    let status = cluster.ends_with(1, "status");
-    assert_says(&status, &format!("db has failed over to {replica}"));
-    assert_says(&status, "db has no synchronous replica, so its new writes have a single copy");
+    let of_watcher = cluster.run(replica, "bash /etc/rancher-gen/alerts/install.sh --problems");
+    for problems in [cluster.ends_with(1, "status"), of_watcher] {
+        assert_says(&problems, &format!("db has failed over to {replica}"));
+        assert_says(&problems, "db has no synchronous replica, so its new writes have a single copy");
+    }
 }
 
 /// Waits until `status` is healthy. Returns the nodes with data: the leader, the synchronous replica, and the other replicas.

@@ -18,6 +18,7 @@ use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::maintenance::{
     AwaitHealth, AwaitJobs, CheckBoot, MarkRebootDue, RebootSoon, SampleHealth, UpgradeSystem,
 };
+use crate::remote::protocol::records::{RecordEntry, WriteRecords};
 use crate::remote::protocol::reports::TakeLock;
 use crate::remote::{Host, locked, on_all};
 
@@ -115,7 +116,21 @@ impl RebootNode {
         // Minutes can have passed since the first check.
         peers::check(context, self.change.node, &self.change.services)?;
         context.ask(host, &RebootSoon)?;
-        watch_until_back(context, self.change.node)
+        watch_until_back(context, self.change.node)?;
+        self.expect_switch_again(context)
+    }
+
+    /// The mark was in the node's memory, and the reboot of a later node can make this one the leader.
+    fn expect_switch_again(&self, context: &StepContext<'_>) -> Result<(), Errors> {
+        let (topology, node) = (context.topology, self.change.node);
+        if topology
+            .database_clusters
+            .iter()
+            .any(|database| topology[database.server].placement.contains(&node))
+        {
+            context.ask(context.host(node), &WriteRecords { entries: vec![RecordEntry::ExpectSwitch] })?;
+        }
+        Ok(())
     }
 }
 
