@@ -83,8 +83,8 @@
 #   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
 #                                them; both lists have commas
 #   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
-#   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes, or
-#                                `leave` the mesh
+#   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes,
+#                                `revert` a new port or endpoint, or `leave` the mesh
 #   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end

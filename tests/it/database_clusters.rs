@@ -67,6 +67,14 @@ fn simulate_knows_each_choice() {
 }
 
 #[test]
+fn k3s_cannot_have_it_as_its_datastore() {
+    let kubernetes =
+        "kubernetes: {version: v1.35.7+k3s1, servers: app, address: 10.0.0.100, datastore: db}\n";
+    let findings = validate(&format!("{}{kubernetes}", FILE.split_once("services:").unwrap().0)).findings;
+    assert_says(&format!("{findings:?}"), "remove `datastore`");
+}
+
+#[test]
 fn each_mistake_is_one_error_with_its_remedy() {
     let choices = "`engine: postgres-17` with `os: debian-13`";
     for (old, new, help) in [

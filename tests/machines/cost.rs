@@ -2,7 +2,9 @@
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
+use crate::support::cluster::Cluster;
 use crate::support::cost::Cost;
+use crate::support::examples::{onto, rendered};
 
 #[test]
 fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
@@ -18,6 +20,21 @@ fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
     let cost = Cost::of(&cluster, || assert_says(&cluster.deploy(&file("2"), ""), "replaces web"));
     // A slow machine adds renewals of the lock, and so the limits leave some room. The lower ones show that the counting works.
     assert!((300..900).contains(&cost.processes), "{cost:?}");
-    assert!((20..63).contains(&cost.docker_calls), "{cost:?}");
+    assert!((20..45).contains(&cost.docker_calls), "{cost:?}");
     assert!((100..250).contains(&cost.sent_kilobytes), "{cost:?}");
+
+    a_later_request_notices_a_stopped_container(&cluster, &file("2"));
+}
+
+/// The requests of one deployment share what Docker has said.
+fn a_later_request_notices_a_stopped_container(cluster: &Cluster, file: &str) {
+    onto(&rendered(file).tree, &cluster.desk().join("rendered"));
+    let installer =
+        format!("{} --holder me --lease 600", cluster.copy("n-1", &cluster.desk().join("rendered")));
+    assert_says(
+        &cluster.run("n-1", &format!("{installer} --inspect && {installer} --health")),
+        "are healthy",
+    );
+    let printed = cluster.run("n-1", &format!("docker stop web && ! {installer} --health"));
+    assert_says(&printed, "not healthy: web: it ended with exit code 137");
 }

@@ -4,7 +4,7 @@
 # The dry run of an inspection needs the other containers of the host too.
 # shellcheck disable=SC2086
 read_state_of_containers() {
-    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers $INSTALLED_CONTAINERS; else look_at $INSTALLED_CONTAINERS; fi
+    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers_and_builds "$INSTALLED_CONTAINERS"; else look_at $INSTALLED_CONTAINERS; fi
 }
 
 report_state() {
@@ -62,6 +62,7 @@ inspect_all() {
     report_reboot_need
     report_acme
     report_state
+    remember_running_containers
     report_second_ports
     report_memory_for_stand_ins
     report_empty_data

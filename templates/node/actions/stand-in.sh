@@ -40,6 +40,7 @@ prepare_stand_ins() {
     choose_mode
     load_secrets
     check_neighbours || docker_cannot_tell
+    discard_cut_transfer
     provide_pinned_builds
 }
 

@@ -131,6 +131,7 @@ settle_healthy_version() {
     check_pinned_builds
     record_running_builds
     if [ -n "$HOLDER" ]; then change_lock create_file 022 "$HERE.installed"; fi
+    remember_running_containers
     forget_cut_transfer
     # shellcheck disable=SC2086
     find_starts $names

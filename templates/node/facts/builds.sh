@@ -1,30 +1,44 @@
 # --- the builds of this node -----------------------------------------------------------------------------------------
 # Owns their reading and their report.
 
+# Sets DISTINCT to the images of this folder and of the installed one, the kept ones, and these.
+find_relevant_images() { # [IDS]
+    find_folder_images
+    find_defined image "$ETC"/compose*.yaml
+    read_kept_images
+    # Those of this folder can be missing. At the end of a call, that costs no second one.
+    # shellcheck disable=SC2086
+    find_distinct "$@" $DEFINED $KEPT_IMAGES $FOLDER_IMAGES
+}
+
+# The images of the containers usually have one of those names, and then `look_at_builds` is not needed.
+read_containers_and_builds() { # CONTAINERS
+    forget_images
+    find_relevant_images
+    read_containers_and_images "$1" "$DISTINCT"
+}
+
 # Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
 look_at_builds() {
-    local name unknown='' images
-    BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
+    local name unknown='' images=''
+    forget_images
     if ! has_engine || docker_is_stopped; then return 1; fi
     for name in $PRESENT_CONTAINERS; do has_looked_at "$name" || unknown+=" $name"; done
     # shellcheck disable=SC2086
     if [ "$DOCKER_STATE" != silent ]; then look_at $unknown; fi
     can_ask_docker || return 1
-    find_folder_images
-    find_defined image "$ETC"/compose*.yaml
-    read_kept_images
-    images="$FOLDER_IMAGES $DEFINED $KEPT_IMAGES"
     for name in $PRESENT_CONTAINERS; do
         if facts_of "$name"; then images+=" ${FACT[image_id]}"; fi
     done
     # shellcheck disable=SC2086
-    find_distinct $images && read_images $DISTINCT
+    find_relevant_images $images && read_images $DISTINCT
     return 0
 }
 
 report_builds() {
     local name build
-    if [ -z "$WITH_RESULT" ] || ! live || ! look_at_builds; then return 0; fi
+    if [ -z "$WITH_RESULT" ] || ! live; then return 0; fi
+    if [ "$ACTION" != inspect ] || ! knows_running_builds; then look_at_builds || return 0; fi
     for name in $FOLDER_IMAGES; do
         if find_image "$name"; then report_row tags "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
     done

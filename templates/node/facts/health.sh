@@ -118,7 +118,7 @@ report_health() {
     if has_engine && docker_is_stopped; then stopped=yes; fi
     names="$INSTALLED_PROCESSES $PRESENT_CONTAINERS"
     # shellcheck disable=SC2086
-    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
+    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then recall_running_containers $PRESENT_CONTAINERS || look_at $names; fi
     find_installed_servers
     for name in $SERVERS; do
         WHY='' SAVES=''

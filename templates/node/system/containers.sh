@@ -90,6 +90,11 @@ container_log() { docker logs --tail 12 "$1" 2>&1; } # CONTAINER
 
 run_in_container() { timeout -k 1 "$1" docker exec "${@:2}"; } # SECONDS CONTAINER COMMAND...
 
+# Each driver of Docker names a container's control group after its id. A process that has ended has no memory.
+runs_in_container() { # PID ID
+    { read_file "/proc/$1/cgroup" && [[ $FILE_TEXT == *"$2"* ]] && find_kibibytes VmSize "/proc/$1/status"; } 2>/dev/null
+}
+
 process_runs() { [ -e "/proc/$1" ]; } # PID
 
 # Sets KIBIBYTES to the memory of a container without caches. If the kernel does not count that, its first process stands for it.

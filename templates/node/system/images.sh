@@ -51,13 +51,20 @@ add_tag() { # ID NAME
     ID_BY_NAME[$SHORT_NAME]=$1
 }
 
+IMAGE_FORMAT='image|{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'$BUILD_FORMAT
+
+forget_images() { BUILD_OF=() ID_BY_NAME=() SOURCE_OF=(); }
+
 read_images() { # NAMES or IDS
-    local id names contents name build
-    local format='{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'
     if [ "$#" = 0 ]; then return; fi
-    ask_docker inspect --type=image -f "$format$BUILD_FORMAT" "$@"
-    while IFS='|' read -r id names contents; do
-        if [ -z "$contents" ]; then continue; fi
+    ask_docker inspect --type=image -f "$IMAGE_FORMAT" "$@"
+    keep_images
+}
+
+keep_images() { # with an ANSWER that has lines in IMAGE_FORMAT
+    local kind id names contents name build
+    while IFS='|' read -r kind id names contents; do
+        if [[ $kind != image || -z $contents ]]; then continue; fi
         if [ -z "${BUILD_OF[$id]-}" ]; then find_digest_of "$contents" && BUILD_OF[$id]=$DIGEST; fi
         build=${BUILD_OF[$id]}
         for name in $names; do

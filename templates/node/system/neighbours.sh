@@ -10,8 +10,10 @@ THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
 HAS_READ_CONTAINERS=''
 
 # Fails if Docker is missing or down.
-read_containers() { # [CONTAINERS] whose facts the same call renews
-    local ids format kind id a b c d e
+read_containers() { read_containers_and_images '' ''; }
+
+read_containers_and_images() { # CONTAINERS whose facts the same call renews, IMAGES
+    local ids format name images='' kind id a b c d e
     NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
     try_docker ps -aq
     if [ "$?" = 2 ] && ! docker_is_down; then docker_cannot_tell; fi
@@ -24,12 +26,20 @@ read_containers() { # [CONTAINERS] whose facts the same call renews
 {{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
+    format="{{if index . \"State\"}}${format//|/$US}$FACTS_FORMAT{{else}}$IMAGE_FORMAT{{end}}"
+    # With its tag, the name of an image cannot be that of a container or a volume.
+    for name in $2; do shorten "$name" && images+=" $SHORT_NAME"; done
     # shellcheck disable=SC2086
-    ask_docker inspect -f "${format//|/$US}$FACTS_FORMAT" $ids
-    keep_facts "$@"
+    find_distinct $images && try_docker inspect -f "$format" $ids $DISTINCT
+    # For a missing image, Docker also asks the drivers of volumes and a swarm, which can fail.
+    # shellcheck disable=SC2086
+    if [ "$?" = 2 ]; then ask_docker inspect -f "$format" $ids; fi
+    # shellcheck disable=SC2086
+    keep_facts $1
+    keep_images
     { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
-        # The facts have another separator, and their last field can have several lines.
+        # Facts and images have another separator, and the last field of the facts can have several lines.
         if [ -z "$id" ]; then continue; fi
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;

@@ -154,8 +154,11 @@ check_neighbours() {
     # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
     if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
         find_stand_ins
-        # shellcheck disable=SC2086
-        read_containers ${HOLDER:+$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}} || return 1
+        if [ -n "$HOLDER" ]; then
+            read_containers_and_builds "$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}" || return 1
+        else
+            read_containers || return 1
+        fi
     fi
     PROBLEMS=()
     find_conflicts

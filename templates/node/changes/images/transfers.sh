@@ -48,5 +48,6 @@ discard_cut_transfer() {
         die "a power loss has damaged an image that is in use, and no service was changed. To remove its containers, run on $NODE: docker rm -f \$(docker ps -aq --filter ancestor=$id)
 Then run the same command again"
     done
+    forget_images
     forget_transfer
 }

@@ -12,7 +12,7 @@ use crate::deploy::survey::{Machine, Survey};
 use crate::remote::protocol::mesh::MeshMember;
 
 /// Connects the nodes of the file. A former node that does not answer loses its access here.
-pub(super) fn connect(input: PlanInput<'_>, schedule: &mut Schedule) {
+pub(in crate::deploy::plan) fn connect(input: PlanInput<'_>, schedule: &mut Schedule) {
     let PlanInput { topology, survey, .. } = input;
     if topology.wireguard.is_none() {
         return;

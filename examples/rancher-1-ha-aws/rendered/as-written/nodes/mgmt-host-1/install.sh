@@ -83,8 +83,8 @@
 #   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
 #                                them; both lists have commas
 #   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
-#   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes, or
-#                                `leave` the mesh
+#   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes,
+#                                `revert` a new port or endpoint, or `leave` the mesh
 #   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
 #   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
@@ -1589,6 +1589,11 @@ container_log() { docker logs --tail 12 "$1" 2>&1; } # CONTAINER
 
 run_in_container() { timeout -k 1 "$1" docker exec "${@:2}"; } # SECONDS CONTAINER COMMAND...
 
+# Each driver of Docker names a container's control group after its id. A process that has ended has no memory.
+runs_in_container() { # PID ID
+    { read_file "/proc/$1/cgroup" && [[ $FILE_TEXT == *"$2"* ]] && find_kibibytes VmSize "/proc/$1/status"; } 2>/dev/null
+}
+
 process_runs() { [ -e "/proc/$1" ]; } # PID
 
 # Sets KIBIBYTES to the memory of a container without caches. If the kernel does not count that, its first process stands for it.
@@ -2034,13 +2039,20 @@ add_tag() { # ID NAME
     ID_BY_NAME[$SHORT_NAME]=$1
 }
 
+IMAGE_FORMAT='image|{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'$BUILD_FORMAT
+
+forget_images() { BUILD_OF=() ID_BY_NAME=() SOURCE_OF=(); }
+
 read_images() { # NAMES or IDS
-    local id names contents name build
-    local format='{{index . "Id"}}|{{range index . "RepoTags"}}{{.}} {{end}}{{range index . "RepoDigests"}}{{.}} {{end}}|'
     if [ "$#" = 0 ]; then return; fi
-    ask_docker inspect --type=image -f "$format$BUILD_FORMAT" "$@"
-    while IFS='|' read -r id names contents; do
-        if [ -z "$contents" ]; then continue; fi
+    ask_docker inspect --type=image -f "$IMAGE_FORMAT" "$@"
+    keep_images
+}
+
+keep_images() { # with an ANSWER that has lines in IMAGE_FORMAT
+    local kind id names contents name build
+    while IFS='|' read -r kind id names contents; do
+        if [[ $kind != image || -z $contents ]]; then continue; fi
         if [ -z "${BUILD_OF[$id]-}" ]; then find_digest_of "$contents" && BUILD_OF[$id]=$DIGEST; fi
         build=${BUILD_OF[$id]}
         for name in $names; do
@@ -2151,8 +2163,10 @@ THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
 HAS_READ_CONTAINERS=''
 
 # Fails if Docker is missing or down.
-read_containers() { # [CONTAINERS] whose facts the same call renews
-    local ids format kind id a b c d e
+read_containers() { read_containers_and_images '' ''; }
+
+read_containers_and_images() { # CONTAINERS whose facts the same call renews, IMAGES
+    local ids format name images='' kind id a b c d e
     NAME_OF=() OWN=() OTHERS=() THEIR_DATA=() THEIR_PORTS=() MEMBERS=()
     try_docker ps -aq
     if [ "$?" = 2 ] && ! docker_is_down; then docker_cannot_tell; fi
@@ -2165,12 +2179,20 @@ read_containers() { # [CONTAINERS] whose facts the same call renews
 {{end}}{{end}}{{range $port, $all := .HostConfig.PortBindings}}{{range $all}}port|{{$id}}|{{$port}}|{{.HostIp}}|{{.HostPort}}
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
+    format="{{if index . \"State\"}}${format//|/$US}$FACTS_FORMAT{{else}}$IMAGE_FORMAT{{end}}"
+    # With its tag, the name of an image cannot be that of a container or a volume.
+    for name in $2; do shorten "$name" && images+=" $SHORT_NAME"; done
     # shellcheck disable=SC2086
-    ask_docker inspect -f "${format//|/$US}$FACTS_FORMAT" $ids
-    keep_facts "$@"
+    find_distinct $images && try_docker inspect -f "$format" $ids $DISTINCT
+    # For a missing image, Docker also asks the drivers of volumes and a swarm, which can fail.
+    # shellcheck disable=SC2086
+    if [ "$?" = 2 ]; then ask_docker inspect -f "$format" $ids; fi
+    # shellcheck disable=SC2086
+    keep_facts $1
+    keep_images
     { ANSWER=$(sort); } <<<"$ANSWER"
     while IFS=$US read -r kind id a b c d e; do
-        # The facts have another separator, and their last field can have several lines.
+        # Facts and images have another separator, and the last field of the facts can have several lines.
         if [ -z "$id" ]; then continue; fi
         case $kind in
         mount) THEIR_DATA+=("$id$US$a$US$b$US${c%/}") ;;
@@ -2760,7 +2782,7 @@ RECORDS_TO_FORGET=(
     'paused-for-move'
     'held'
     'jobs'
-    'last-command'
+    'last-switch'
     'member-key'
     'former-secrets'
     'images'
@@ -3732,7 +3754,7 @@ release_lock() {
     { exec 7>"$DEPLOYMENT.guard" && flock 7; } || die "$DEPLOYMENT.guard cannot be locked"
     read_lock
     if [ "$LOCK_HOLDER" = "$HOLDER" ]; then
-        if compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_COMMAND"; fi
+        if [ -e "$HERE.switches" ] && compgen -G "$ETC/processes/*/members/switch" >/dev/null; then : >"$LAST_SWITCH"; fi
         rm -f "$DEPLOYMENT"
         remove_holder_folder
     fi
@@ -3740,9 +3762,11 @@ release_lock() {
 }
 
 # The time of this file tells a planned switch from a failover.
-LAST_COMMAND=$STATE/last-command
+LAST_SWITCH=$STATE/last-switch
 
-time_of_last_command() { stat -c %Y "$LAST_COMMAND" 2>/dev/null || echo 0; }
+expect_switch() { change_lock create_file 022 "$HERE.switches"; }
+
+time_of_last_switch() { stat -c %Y "$LAST_SWITCH" 2>/dev/null || echo 0; }
 
 respect_lock() {
     case $ACTION/${HOLDER:+holder}/$DRY in
@@ -4070,6 +4094,34 @@ RESTART_LIST=$STATE/restart
 write_restarts() { if [[ $# -gt 0 || -s $RESTART_LIST || ! -e $RESTART_LIST ]]; then write_file "$RESTART_LIST" "$@"; fi; } # NAMES
 
 has_restarts() { [ -s "$RESTART_LIST" ]; }
+
+# --- the containers that a deployment has seen running ---------------------------------------------------------------
+# Owns their facts in the folder of the lock. While the first process of a container lives, Docker would report the same.
+
+remember_running_containers() {
+    local name lines=()
+    if [ -z "$HOLDER" ] || [ -z "${FACTS[*]-}" ]; then return 0; fi
+    for name in "${!FACTS[@]}"; do
+        # The verdict of Docker's own health check can change at any time.
+        if facts_of "$name" && [[ ${FACT[running]}/${FACT[restarting]} == true/false && -z ${FACT[health]}${FACT[error]} ]]; then
+            lines+=("/$name|${FACTS[$name]}")
+        fi
+    done
+    change_lock create_file 022 "$HERE.running" ${lines[@]+"${lines[@]}"}
+}
+
+# Stands for `look_at`. It fails unless each of these containers still has the same process.
+recall_running_containers() { # CONTAINERS
+    local name
+    [[ -n $HOLDER && $ACTION == health && $# -gt 0 ]] || return
+    read_file "$HERE.running"
+    ANSWER=$FILE_TEXT keep_facts "$@"
+    for name; do
+        { has_looked_at "$name" && facts_of "$name" && runs_in_container "${FACT[pid]}" "${FACT[id]}"; } || return
+    done
+    # Containers outlive a crash of Docker.
+    ! docker_is_down
+}
 
 # --- secrets ---------------------------------------------------------------------------------------------------------
 # Owns secrets.env, and the digests of its former values.
@@ -4401,30 +4453,44 @@ report_retention() {
 # --- the builds of this node -----------------------------------------------------------------------------------------
 # Owns their reading and their report.
 
+# Sets DISTINCT to the images of this folder and of the installed one, the kept ones, and these.
+find_relevant_images() { # [IDS]
+    find_folder_images
+    find_defined image "$ETC"/compose*.yaml
+    read_kept_images
+    # Those of this folder can be missing. At the end of a call, that costs no second one.
+    # shellcheck disable=SC2086
+    find_distinct "$@" $DEFINED $KEPT_IMAGES $FOLDER_IMAGES
+}
+
+# The images of the containers usually have one of those names, and then `look_at_builds` is not needed.
+read_containers_and_builds() { # CONTAINERS
+    forget_images
+    find_relevant_images
+    read_containers_and_images "$1" "$DISTINCT"
+}
+
 # Reads the tagged, the running and the kept builds with one call. It fails if Docker cannot be asked.
 look_at_builds() {
-    local name unknown='' images
-    BUILD_OF=() ID_BY_NAME=() SOURCE_OF=()
+    local name unknown='' images=''
+    forget_images
     if ! has_engine || docker_is_stopped; then return 1; fi
     for name in $PRESENT_CONTAINERS; do has_looked_at "$name" || unknown+=" $name"; done
     # shellcheck disable=SC2086
     if [ "$DOCKER_STATE" != silent ]; then look_at $unknown; fi
     can_ask_docker || return 1
-    find_folder_images
-    find_defined image "$ETC"/compose*.yaml
-    read_kept_images
-    images="$FOLDER_IMAGES $DEFINED $KEPT_IMAGES"
     for name in $PRESENT_CONTAINERS; do
         if facts_of "$name"; then images+=" ${FACT[image_id]}"; fi
     done
     # shellcheck disable=SC2086
-    find_distinct $images && read_images $DISTINCT
+    find_relevant_images $images && read_images $DISTINCT
     return 0
 }
 
 report_builds() {
     local name build
-    if [ -z "$WITH_RESULT" ] || ! live || ! look_at_builds; then return 0; fi
+    if [ -z "$WITH_RESULT" ] || ! live; then return 0; fi
+    if [ "$ACTION" != inspect ] || ! knows_running_builds; then look_at_builds || return 0; fi
     for name in $FOLDER_IMAGES; do
         if find_image "$name"; then report_row tags "$name" "${BUILD_OF[$IMAGE_ID]}"; fi
     done
@@ -4912,7 +4978,7 @@ report_health() {
     if has_engine && docker_is_stopped; then stopped=yes; fi
     names="$INSTALLED_PROCESSES $PRESENT_CONTAINERS"
     # shellcheck disable=SC2086
-    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then look_at $names; fi
+    if [ -z "$stopped" ] && [[ $ACTION == health || $ACTION == maintain ]]; then recall_running_containers $PRESENT_CONTAINERS || look_at $names; fi
     find_installed_servers
     for name in $SERVERS; do
         WHY='' SAVES=''
@@ -5266,7 +5332,7 @@ report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report nee
 # --- the members of a host process -----------------------------------------------------------------------------------
 # Owns the calls of its product's scripts, and the list of members that this node sees.
 
-# Sets MEMBER_SCRIPT. An installation of an earlier release has no scripts, so those of this folder come first.
+# Sets MEMBER_SCRIPT. An installation of an earlier release has no scripts, so this folder comes first.
 find_member_script() { # PROCESS list|add|promote|remove|switch|take-lead
     local folder
     for folder in "$HERE" "$ETC"; do
@@ -5295,7 +5361,7 @@ report_member_state() {
 }
 
 # --- the mesh --------------------------------------------------------------------------------------------------------
-# Owns the reports from which `deploy` tells whether the nodes have to exchange their keys.
+# Owns the reports that tell `deploy` whether the nodes have to exchange their keys.
 
 wants_mesh() { [ -e "$HERE/mesh/mesh.sh" ]; }
 
@@ -6572,6 +6638,8 @@ check_members() {
     local name rows role member address number
     for name in $INSTALLED_PROCESSES; do
         find_member_script "$name" list || continue
+        # The watcher asks each minute, and only a leader can have a problem.
+        [ -n "$WITH_RESULT" ] || find_member_script "$name" switch || continue
         if ! rows=$(list_members "$name"); then undecided replica "$name" && continue; fi
         while read -r role member address number; do
             [[ $number =~ ^[0-9]+$ ]] || continue
@@ -6591,17 +6659,12 @@ check_synchronous_replica() { # PROCESS ROWS
     advise_on replica "$1" 'To see why' "$(operator_command logs "$1")" looks
 }
 
-# A command that changes the cluster switches over on purpose. After any other promotion, it shows that the operator is awake.
 check_failover() { # PROCESS, TIME of its promotion
-    local now text
-    [ "$2" -gt "$(time_of_last_command)" ] || return 0
+    local now
+    [ "$2" -gt "$(time_of_last_switch)" ] || return 0
     printf -v now '%(%s)T' -1
-    text="$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC"
-    if [ "$((now - $2))" -lt "$ALERT_SECONDS" ]; then
-        problem failover "$1" "$text"
-    elif [ "$((now - $2))" -lt "$WARNING_SECONDS" ]; then
-        report_row problems failover "$1" "$text"
-    fi
+    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
+        'To see why' "$(operator_command logs "$1")" looks
 }
 
 # --- memory -------------------------------------------------------------------------------------------------------------
@@ -7527,8 +7590,11 @@ check_neighbours() {
     # A dry run has changed nothing since its first reading. A deployment needs the facts for its builds next.
     if [ -z "$DRY" ] || [ -z "$HAS_READ_CONTAINERS" ]; then
         find_stand_ins
-        # shellcheck disable=SC2086
-        read_containers ${HOLDER:+$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}} || return 1
+        if [ -n "$HOLDER" ]; then
+            read_containers_and_builds "$PRESENT_CONTAINERS ${WITH_STAND_INS// / $STAND_IN}" || return 1
+        else
+            read_containers || return 1
+        fi
     fi
     PROBLEMS=()
     find_conflicts
@@ -9125,16 +9191,17 @@ leave_mesh() {
     change_quietly installed_mesh remove || die "${told##*mesh.sh: }"
 }
 
-mesh_action() { # key|join|await=NAMES|leave
+mesh_action() { # key|join|await=NAMES|revert|leave
     local told words
     IFS='=,' read -ra words <<<"$1"
     case $1 in
     leave) leave_mesh && return ;;
-    key | join | await=*) wants_mesh || die "the topology of this folder has no \`mesh\`" ;;
+    key | join | await=* | revert) wants_mesh || die "the topology of this folder has no \`mesh\`" ;;
     *) usage ;;
     esac
     waiting_for 'the tunnel to the other nodes' '' change_quietly bash "$HERE/mesh/mesh.sh" "${words[@]}" || die "${told##*mesh.sh: }" # never empty
     if [ "$1" = key ]; then report_string mesh-key "${told##* }"; fi
+    if [[ $1/$told == revert/*reverted ]]; then report changed true; fi
 }
 
 # --- read-only mounts ------------------------------------------------------------------------------------------------
@@ -9820,6 +9887,7 @@ discard_cut_transfer() {
         die "a power loss has damaged an image that is in use, and no service was changed. To remove its containers, run on $NODE: docker rm -f \$(docker ps -aq --filter ancestor=$id)
 Then run the same command again"
     done
+    forget_images
     forget_transfer
 }
 
@@ -10133,6 +10201,7 @@ settle_healthy_version() {
     check_pinned_builds
     record_running_builds
     if [ -n "$HOLDER" ]; then change_lock create_file 022 "$HERE.installed"; fi
+    remember_running_containers
     forget_cut_transfer
     # shellcheck disable=SC2086
     find_starts $names
@@ -10245,7 +10314,7 @@ prepare() {
 }
 
 # --- changes of the members of a host process ------------------------------------------------------------------------
-# Owns the switch before a planned stop, and the steps with which a member joins or leaves.
+# Owns the switch before a planned stop, and the steps of a member that joins or leaves.
 
 # etcd refuses a change for some seconds after the last one, and a promotion until the learner has caught up.
 poll_member_script() { # PROCESS SCRIPT [MEMBER ADDRESS]: sets `told` of the caller
@@ -11622,7 +11691,7 @@ maintain() { # WORK
 }
 
 # --- install.sh --members --------------------------------------------------------------------------------------------
-# Owns the requests with which `rancher-gen deploy` changes the members of a host process.
+# Owns the requests of `rancher-gen deploy` that change the members of a host process.
 
 members_option() { # WORDS
     local action name member address
@@ -11905,7 +11974,7 @@ prepare_one_off() { # CONTAINER|JOB
 # Owns the lines that `rancher-gen deploy` sends.
 
 # Lines on standard input: `cluster JSON`, `summary WORDS` and then `history JSON`, `rerun JOB`, `succeeded JOB VERSION`, `forget-data FOLDER`,
-# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`; after the steps `installed`; if they reached all nodes, `complete`,
+# `build IMAGE BUILD [REGISTRY-DIGEST]`, `backup-terms SERVICE TERMS`, `expect-switch`; after the steps `installed`; if they reached all nodes, `complete`,
 # `keep-builds BUILDS` and `images NAMES`. The last line can be `unlock`. A first boot sends `expect FOLDER`.
 write_records() {
     local key value summary=''
@@ -11915,6 +11984,7 @@ write_records() {
         summary) summary=$value ;;
         history) write_history "$value" "$summary" ;;
         expect) record_expected "$value" ;;
+        expect-switch) expect_switch ;;
         forget-data) forget_identity "$value" ;;
         rerun) record_rerun "$value" ;;
         succeeded) adopt_success "${value%% *}" "${value#* }" ;;
@@ -11944,7 +12014,7 @@ write_records() {
 # The dry run of an inspection needs the other containers of the host too.
 # shellcheck disable=SC2086
 read_state_of_containers() {
-    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers $INSTALLED_CONTAINERS; else look_at $INSTALLED_CONTAINERS; fi
+    if [ "$ACTION" = inspect ] && [ -n "$COMPOSE" ]; then read_containers_and_builds "$INSTALLED_CONTAINERS"; else look_at $INSTALLED_CONTAINERS; fi
 }
 
 report_state() {
@@ -12002,6 +12072,7 @@ inspect_all() {
     report_reboot_need
     report_acme
     report_state
+    remember_running_containers
     report_second_ports
     report_memory_for_stand_ins
     report_empty_data
@@ -12107,6 +12178,7 @@ prepare_stand_ins() {
     choose_mode
     load_secrets
     check_neighbours || docker_cannot_tell
+    discard_cut_transfer
     provide_pinned_builds
 }
 

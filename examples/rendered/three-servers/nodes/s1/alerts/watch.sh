@@ -559,19 +559,6 @@ count_failures() {
     done
 }
 
-# A reporter that is cut off takes all others for dead, and must not send the visitors to itself alone.
-advise_on_records() { # NODE
-    local name silent=0
-    for name in "${!CONDITION[@]}"; do
-        if [ "${CONDITION[$name]}" = silent ]; then silent=$((silent + 1)); fi
-    done
-    if ((2 * silent < ${#ADDRESS_OF[@]})); then
-        echo "Remove ${RECORDS_OF[$1]}."
-    else
-        echo "$NODE may be cut off itself. Remove ${RECORDS_OF[$1]} only if the sites fail there."
-    fi
-}
-
 describe_problem() { # KEY NODE KIND NAME: sets LINE
     local meaning='' delay=''
     case $3 in
@@ -580,7 +567,8 @@ describe_problem() { # KEY NODE KIND NAME: sets LINE
     esac
     if [ -n "$meaning" ] && [ "$FAILURES" -gt 1 ]; then meaning+=' The other failures can stop more.'; fi
     case $3 in
-    node) if [ -n "${RECORDS_OF[$2]-}" ]; then meaning+=" $(advise_on_records "$2")"; fi ;;
+    # The cause can also be a cut link, or the reporter's own network.
+    node) if [ -n "${RECORDS_OF[$2]-}" ]; then meaning+=" If requests to $2 fail for you too, remove ${RECORDS_OF[$2]}."; fi ;;
     watcher) meaning="Problems of $2 go unnoticed." ;;
     backup) meaning='Newer data would be lost with its disk.' ;;
     job) case $4 in check-backup-*) meaning='The newest backup may not restore.' ;; esac ;;

@@ -4,11 +4,12 @@
 #   mesh.sh key             make the private key if there is none, and print this node's line: NAME ADDRESS ENDPOINT PUBLIC-KEY
 #   mesh.sh join            install this folder, with the lines of all members on standard input. Sessions with remaining members go on
 #   mesh.sh await NAMES     wait for a handshake with these members, or with all others
+#   mesh.sh revert          go back, if the last `join` has changed the port or the outer address of a member
 #   mesh.sh is-current      succeed if this folder is installed, the tunnel is intact, and `await` has succeeded since
 #   mesh.sh fault           print what is wrong with the tunnel on this node; exits 1 if nothing is
 #   mesh.sh silent          print the name and the endpoint of each member without a session
 #   mesh.sh start|stop      for systemd. After `stop`, packets for the other nodes are refused
-#   mesh.sh repair          for a timer: restore the tunnel, unless somebody has stopped its unit
+#   mesh.sh repair          for a timer: restore the tunnel, unless its unit was stopped
 #   mesh.sh remove          remove the tunnel, its unit and the key
 set -uo pipefail
 export LC_ALL=C
@@ -23,13 +24,15 @@ UNIT=rancher-gen-mesh@wireguard.service
 UNITS=/etc/systemd/system
 # It has a copy of this folder, the key, the lines of the `members`, and the mark `unproven` between `join` and `await`.
 STATE=/var/lib/rancher-gen/mesh
-# A copy of the disk at another address thus makes a key of its own.
+# The settings for `revert`.
+EARLIER=$STATE/earlier
+# A copy of the disk at another address thus makes a new key.
 KEY=$STATE/key.$MACHINE_ADDRESS
 # WireGuard gives a session up at this age (REJECT_AFTER_TIME). With keepalives, it makes a new one every two minutes.
 SESSION_SECONDS=180
 # WireGuard repeats a handshake every 5 s.
 HANDSHAKE_SECONDS=30
-# It loses against the route of the device. systemd-networkd removes foreign routes, except those of the kernel.
+# It loses against the route of the device. systemd-networkd removes foreign routes, except the kernel's.
 REFUSAL=(proto kernel metric 51820)
 
 die() {
@@ -37,7 +40,7 @@ die() {
     exit 1
 }
 
-# After a power loss, the file has either its earlier contents or those of the standard input.
+# After a power loss, the file has either its earlier contents or the whole standard input.
 store() { # MODE FILE
     { (umask 077 && cat >"$2.new") && chmod "$1" "$2.new" && sync "$2.new" && mv -f "$2.new" "$2" && sync "${2%/*}"; } || die "$2 cannot be written"
 }
@@ -172,14 +175,30 @@ is_current() {
 
 # --- changes ------------------------------------------------------------------------------------------------------
 
+# Prints the keys of the members that stay, and get another endpoint.
+moved_members() { # LINES
+    if [ ! -e "$STATE/mesh.sh" ]; then return; fi
+    echo "$1" | awk 'NR == FNR { endpoint[$4] = $3; next } $4 in endpoint && endpoint[$4] != $3 { print $4 }' - "$STATE/members"
+}
+
+keep_earlier_settings() {
+    local file
+    mkdir -p "$EARLIER"
+    for file in members mesh.conf mesh.service mesh.sh; do store 600 "$EARLIER/$file" <"$STATE/$file"; done
+}
+
 join() {
-    local lines line file
+    local lines line file moved key
     lines=$(cat)
     if echo "$lines" | grep -Eqvx '[A-Za-z0-9@.-]+ [0-9.]+ [0-9.]+:[0-9]+ [A-Za-z0-9+/]{43}='; then
         die "each line has to be the output of \`mesh.sh key\` on a node"
     fi
     if ! line=$(own_line) || [[ $'\n'$lines$'\n' != *$'\n'"$line"$'\n'* ]]; then die "the lines lack the output of \`mesh.sh key\` on this node"; fi
+    moved=$(moved_members "$lines")
+    if [[ -n $moved && $HERE != "$EARLIER" ]]; then keep_earlier_settings; fi
     store 600 "$STATE/unproven" </dev/null
+    # Otherwise their last handshakes would count as the proof of the new way.
+    for key in $moved; do wg set "$DEVICE" peer "$key" remove 2>/dev/null; done
     echo "$lines" | store 600 "$STATE/members" || exit
     # The script comes last, because its callers take it as the sign of a complete folder.
     for file in mesh.conf mesh.service mesh.sh; do store 600 "$STATE/$file" <"$HERE/$file"; done
@@ -203,6 +222,11 @@ await() { # NAMES
     rm -f "$STATE/unproven"
 }
 
+revert() {
+    if [ ! -e "$EARLIER/mesh.sh" ]; then return; fi
+    bash "$EARLIER/mesh.sh" join <"$EARLIER/members" && rm -r "$EARLIER" && echo reverted
+}
+
 repair() {
     refuse_clear_text
     if [[ ! $(systemctl is-active "$UNIT") =~ ^(active|failed)$ ]]; then return 0; fi
@@ -222,9 +246,10 @@ remove() {
 }
 
 case ${1-} in
-key) make_key && own_line ;;
+# Each change begins with `key`, so `revert` cannot go back behind a change that has succeeded.
+key) rm -rf "$EARLIER" && make_key && own_line ;;
 is-current) is_current ;;
 await) await "${@:2}" ;;
-join | fault | silent | start | stop | repair | remove) "$1" ;;
+join | revert | fault | silent | start | stop | repair | remove) "$1" ;;
 *) sed -n 's/^#   //p' "$HERE/mesh.sh" >&2 && exit 2 ;;
 esac
