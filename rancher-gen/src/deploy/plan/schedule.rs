@@ -78,8 +78,12 @@ impl Schedule {
         let actions = [members::ACTION, restore::ACTION];
         let changes_members = self.plan.tasks.iter().any(|task| actions.contains(&task.action));
         topology.database_clusters.iter().any(|database| {
-            let mut changes = self.effects().flat_map(StepEffect::services);
-            changes_members || changes.any(|change| change.name == database.name.as_str())
+            let stops_member = |effect: StepEffect<'_>| match effect {
+                // The job restarts the members for a changed setting.
+                StepEffect::RunsJob { job, .. } => job == database.setup,
+                _ => effect.services().iter().any(|change| change.name == database.name.as_str()),
+            };
+            changes_members || self.effects().any(stops_member)
         })
     }
 
