@@ -67,6 +67,22 @@ fn simulate_knows_each_choice() {
 }
 
 #[test]
+fn no_advice_leads_a_client_past_the_proxy() {
+    for placement in ["data", "app"] {
+        for variable in
+            ["PGHOST: db", "URL: 'postgres://db:5432/shop'", "URL: 'postgres://localhost:5432/shop'"]
+        {
+            let head = FILE.split_once("services:").unwrap().0;
+            let text = format!(
+                "{head}services: {{web: {{image: 'web:1.0.0', placement: {placement}, environment: {{{variable}}}}}}}"
+            );
+            let findings = format!("{:?}", validate(&text).findings);
+            assert!(findings.contains("traffic-to") && !findings.contains("15432"), "{text}\n{findings}");
+        }
+    }
+}
+
+#[test]
 fn k3s_cannot_have_it_as_its_datastore() {
     let kubernetes =
         "kubernetes: {version: v1.35.7+k3s1, servers: app, address: 10.0.0.100, datastore: db}\n";

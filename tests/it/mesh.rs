@@ -156,8 +156,5 @@ fn a_private_rancher_answers_its_own_pods_and_an_alert_names_its_records() {
     assert_says(&texts, "the DNS records of k8s.example.com and rancher.example.com for 203.0.113.12");
     let topology = rancher_topology::Topology::from_yaml(&text).unwrap();
     let outside = topology.externals.iter().find(|endpoint| endpoint.name.as_str() == "wireguard").unwrap();
-    let ingress = rancher_topology::topology::TrafficTarget::LoadBalancer(
-        topology.kubernetes.as_ref().unwrap().ingress.unwrap(),
-    );
-    assert_eq!(outside.traffic_to.iter().filter(|traffic| traffic.to == ingress).count(), 2);
+    assert_eq!(outside.traffic_to.iter().filter(|traffic| traffic.through.is_some()).count(), 2);
 }

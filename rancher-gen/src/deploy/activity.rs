@@ -166,6 +166,10 @@ fn of_command(command: &str) -> Option<String> {
         Some(script) => &script[script.split(' ').next()?.rfind('/').map_or(0, |slash| slash + 1)..],
         None => command,
     };
+    // The timer of a job has the job's name, but does not run it now.
+    if command.starts_with("systemctl ") && command.contains(".timer") {
+        return Some("updating its timers".to_owned());
+    }
     let (_, meaning) = COMMANDS.iter().find(|(start, _)| command.starts_with(start))?;
     let argument = command.split(' ').rfind(|word| !word.starts_with('-')).unwrap_or_default();
     Some(meaning.replace("{}", &public_name(argument)))
@@ -210,6 +214,7 @@ mod tests {
             docker pull -q shop:1.0.0 => pulling shop:1.0.0
             docker stop rancher-gen-stand-in.web => stopping the new web
             systemctl start rancher-gen-job@migrate.service => running the job migrate
+            systemctl start rancher-gen-job@backup-db.timer => updating its timers
             systemctl restart --no-block rancher-gen-run@agent.service => restarting agent
             systemctl restart etcd.service --no-block => restarting etcd.service
             waiting for `bash /run/rancher-gen-deployment.1/iptables/firewall.sh open` => loading the firewall

@@ -75,6 +75,10 @@ impl Topology {
         self.database_clusters.iter().any(|cluster| cluster.proxies.contains(&balancer))
     }
 
+    pub(crate) fn database_with_server(&self, server: ServiceId) -> Option<&DatabaseCluster> {
+        self.database_clusters.iter().find(|cluster| cluster.server == server)
+    }
+
     /// Returns the database that a service is a part of.
     #[must_use]
     pub fn database_cluster_of(&self, service: ServiceId) -> Option<&DatabaseCluster> {

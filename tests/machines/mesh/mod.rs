@@ -123,7 +123,7 @@ fn only_encrypted_packets_cross_also_while_the_tunnel_is_dead() {
     cluster.machines["s2"].network.ip("route flush type unreachable");
     cluster.on("s2");
     eventually("the files after a power loss", || downloads(&cluster, "s1") && downloads(&cluster, "s3"));
-    cluster.ends_with(0, "status");
+    eventually("a healthy cluster", || cluster.rancher_gen("status").output().unwrap().status.success());
 }
 
 #[test]

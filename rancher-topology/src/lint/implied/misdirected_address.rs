@@ -72,6 +72,9 @@ impl<'c> Listeners<'c> {
                 by_port.entry(port).or_default().push(id);
             }
         }
+        for database in &cx.topology.database_clusters {
+            by_port.entry(database.port).or_default().push(database.server);
+        }
         Self { gaps: Gaps::of(cx), by_port }
     }
 
@@ -103,7 +106,9 @@ impl<'c> Listeners<'c> {
     ) -> Option<Diagnostic> {
         let (cx, address) = (self.gaps.cx, &mention.address);
         let topology = cx.topology;
+        let database = topology.database_with_server(server);
         let is_heard = match address.port {
+            Some(port) if database.is_some_and(|database| database.port == port) => true,
             Some(port) => topology[server].listen.iter().any(|own| own.range.contains(port)),
             None => mention.file.is_none() && !topology[server].listen.is_empty(),
         };
@@ -230,6 +235,9 @@ impl<'c> Listeners<'c> {
     fn help(&self, client: ServiceId, server: ServiceId, address: &Address) -> String {
         let (cx, topology) = (self.gaps.cx, self.gaps.cx.topology);
         let name = &topology[server].name;
+        if let Some(help) = crate::lint::ports::database_help(topology, &topology[client].name, server) {
+            return help;
+        }
         let owner = &topology[topology.namespace_service(server)];
         let published = owner.publish.iter().find(|own| {
             address.port.is_none_or(|port| own.container.first() == port || own.host.first() == port)

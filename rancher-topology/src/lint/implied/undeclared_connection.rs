@@ -148,7 +148,7 @@ pub(crate) fn declare_named(gaps: &Gaps<'_>, id: ServiceId, server: FlowEndpoint
         FlowEndpoint::Database(id) => {
             gaps.servers.connections(&Host::Database(id), &Address::of(name, topology[id].port))
         }
-        FlowEndpoint::Service(id) => {
+        FlowEndpoint::Service(id) if topology.database_with_server(id).is_none() => {
             let ports = servers::host_ports(topology, id, written.is_empty()).into_iter();
             let ports = ports.filter(|(_, own)| {
                 written.is_empty() || written.iter().any(|port| own.range.contains(*port))

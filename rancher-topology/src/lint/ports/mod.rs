@@ -19,7 +19,7 @@ mod system_port_taken;
 mod unheard_traffic;
 mod unreachable_listener;
 
-pub(crate) use name_elsewhere::{address_help, is_elsewhere};
+pub(crate) use name_elsewhere::{address_help, database_help, is_elsewhere};
 
 use super::Family;
 

@@ -170,8 +170,20 @@ fn finding(cx: &Context<'_>, client: ServiceId, name: &str, server: Named) -> Op
     })
 }
 
+/// Returns the help for a database with `placement`. The address of a member would bypass its failover.
+pub(crate) fn database_help(topology: &crate::Topology, client: &str, server: ServiceId) -> Option<String> {
+    let database = topology.database_with_server(server)?;
+    let (name, port) = (&database.name, database.port);
+    Some(format!(
+        "`traffic-to` of `{client}` needs `{name}`; `{{host-of: {name}}}` then leads to the leader, on port {port}"
+    ))
+}
+
 /// Returns the help for a server on another node.
 pub(crate) fn address_help(topology: &crate::Topology, client: &str, id: ServiceId) -> String {
+    if let Some(help) = database_help(topology, client, id) {
+        return help;
+    }
     let name = &topology[id].name;
     let address = if topology.members(name).len() == 1 {
         format!("`${{{{ members {name} }}}}` for the address of its node")

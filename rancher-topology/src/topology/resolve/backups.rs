@@ -35,6 +35,10 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
             );
             return None;
         }
+        // That database lacks `placement`, which has been reported.
+        (Some(_), None) if document.databases.values().any(|database| database.backup.is_some()) => {
+            return None;
+        }
         (Some(section), None) if !lost.values => {
             errors.push(
                 Diagnostic::error(
@@ -42,7 +46,7 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
                     "no service has `backup`, so nothing is stored here",
                     section.to.span,
                 )
-                .help("write `backup: \"30 2 * * *\"` in each service with data"),
+                .help("write `backup: \"30 2 * * *\"` in each service with data, and in each database with `placement`"),
             );
             return None;
         }

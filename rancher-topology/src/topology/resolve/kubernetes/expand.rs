@@ -74,7 +74,10 @@ pub(in super::super) fn connections_to_named_ingress(document: &Document) -> Vec
     }
     let servers = document.services.iter().filter(|(name, _)| name.as_str() == spec.service("server"));
     let connections = servers.flat_map(|(_, service)| service.traffic_to.iter());
-    connections.filter(|connection| connection.to.to.as_str() == VIRTUAL[1]).cloned().collect()
+    connections
+        .filter(|connection| Some(connection.to.to.as_str()) == spec.ingress_service())
+        .cloned()
+        .collect()
 }
 
 /// Returns whether a load balancer is only an address that moves between the servers, or their DNS name.

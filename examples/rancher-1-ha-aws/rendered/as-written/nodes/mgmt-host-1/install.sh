@@ -5345,7 +5345,8 @@ find_member_script() { # PROCESS list|add|promote|remove|switch|take-lead
 run_member_script() { # PROCESS SCRIPT SECONDS [MEMBER ADDRESS]
     find_member_script "$1" "$2" || { echo "the product of $1 has no script \`$2\`" >&2 && return 1; }
     find_process_setting "$ETC" "$1" unit
-    run_beside_process "$PROCESS_SETTING" "$3" "$MEMBER_SCRIPT" "${4:-$NODE}" "${5:-$ADDRESSES}"
+    # The watcher's settings have no address, and an empty one would shift the columns of the list.
+    run_beside_process "$PROCESS_SETTING" "$3" "$MEMBER_SCRIPT" "${4:-$NODE}" "${5:-${ADDRESSES:--}}"
 }
 
 # Prints ROLE NAME ADDRESS NUMBER for each member, or nothing if another member knows them. It fails without an answer.

@@ -68,9 +68,18 @@ pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, pl
         }
         return;
     }
-    if earlier.any(|old| old.settings != cluster.settings) {
-        let reason = "if a changed setting needs a restart, its members restart in turn, and writes pause for some seconds";
-        plan.interrupt(name, None, reason.to_owned());
+    let mut changed_settings = std::collections::BTreeSet::new();
+    for old in earlier {
+        let keys = old.settings.keys().chain(cluster.settings.keys());
+        changed_settings
+            .extend(keys.filter(|key| old.settings.get(*key) != cluster.settings.get(*key)).cloned());
+    }
+    if !changed_settings.is_empty() {
+        let keys = Vec::from_iter(changed_settings).join(" or ");
+        let reason = format!(
+            "if the change of {keys} needs a restart, its members restart in turn, and writes pause for some seconds"
+        );
+        plan.interrupt(name, None, reason);
     }
     if jobs::sets_new_password(input, cluster.setup) {
         let reason = "a user gets a new password, so a client cannot open connections until it is replaced";
