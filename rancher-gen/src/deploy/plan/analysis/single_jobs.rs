@@ -73,7 +73,7 @@ fn decide_run(
     }
     let Some(success) = recorded.filter(|last| last.has_succeeded) else {
         // A success that the node remembers can belong to an earlier build.
-        due.insert(id, job.placement.to_vec());
+        due.insert(id, job.placement.clone());
         schedule.reruns.push(name);
         return;
     };
