@@ -56,6 +56,7 @@ fn reboots_a_dead_leader_and_a_total_loss_keep_all_orders() {
     shop.assert_whole();
 }
 
+#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
 fn switch_over(shop: &Shop, command: &str) {
     let leader = shop.assert_whole().remove(0);
     let start = Instant::now();
@@ -98,7 +99,6 @@ fn replace_dead_leader(shop: &mut Shop) {
         }
         shop.webhook.texts().concat().contains(&alert)
     });
-    println!("{}", shop.webhook.texts().join("\n"));
     shop.rent();
     assert_says(&shop.deploy(""), "gets its vote in db-etcd");
     shop.assert_whole();
