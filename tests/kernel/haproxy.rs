@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::{BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -190,6 +190,52 @@ fn clients_reach_only_the_leader_through_reloads_and_failures() {
     let _second_again = two.start(HAPROXY);
     switch.ip("link set lb-1 nomaster");
     eventually("the address leaves a lost node", || ask(1) == "db-1 saw 10.99.0.22\n");
+}
+
+#[test]
+fn no_client_keeps_waiting_for_a_leader_that_has_vanished() {
+    for path in [oldest(), newest()] {
+        check_clients_of_vanished_leader(&path);
+    }
+}
+
+/// The clients connect before the checks notice the loss. Like most drivers of databases, they have no timeout of their own.
+pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
+    let project = Project::new(CLUSTER).render();
+    let switch = Namespace::new("switch");
+    switch.ip("link add lan up type bridge");
+    let [proxy, leader, client] = [("lb-1", 21), ("db-1", 11), ("client-1", 31)]
+        .map(|(name, number)| Node::new(&project, &switch, name, number, path.clone()));
+    leader.net.serve_tcp("0.0.0.0:5432", "db-1");
+    leader.serve_http(8008, |_| (200, String::new()));
+    proxy.prepare();
+    proxy.net.address("lan7", "10.99.0.100/32");
+    let _haproxy = proxy.start(HAPROXY);
+    eventually("the leader answers", || {
+        client.net.ask_tcp("10.99.0.100:5432", Duration::from_secs(3)).is_some()
+    });
+    let connect = |request: &[u8]| {
+        let mut session = client.net.inside(|| TcpStream::connect("10.99.0.100:5432").unwrap());
+        session.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        session.write_all(request).unwrap();
+        session
+    };
+
+    // The filter that ends such clients must not cut a client that has only finished sending.
+    let half_closed = connect(&[b'?'; 20_000]);
+    half_closed.shutdown(Shutdown::Write).unwrap();
+    assert_eq!(BufReader::new(half_closed).lines().map(Result::unwrap).count(), 20_000);
+
+    switch.ip("link set db-1 nomaster");
+    let mut sessions = Vec::new();
+    for _ in 0..6 {
+        sessions.extend([connect(b"?"), connect(b"")]);
+        sleep(Duration::from_millis(500));
+    }
+    for mut session in sessions {
+        let end = session.read(&mut [0]).map_err(|error| error.kind());
+        assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "{path:?}: {end:?}");
+    }
 }
 
 /// `install.sh` drains targets in both versions of HAProxy.

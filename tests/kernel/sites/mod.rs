@@ -73,6 +73,7 @@ fn the_haproxy_of_debian_unstable_has_no_warning() {
     let folders = [installed("haproxy-unstable/bin"), "/usr/sbin".into(), "/usr/bin".into()];
     let path = std::env::join_paths(folders).unwrap();
     check_rules(&path);
+    crate::haproxy::check_clients_of_vanished_leader(&path);
     has(&Lab::start(REPLICAS, &path).get("https://example.com/chat"), "set-cookie");
 }
 
@@ -267,5 +268,15 @@ fn connections_are_reused_and_end_early_only_for_a_stand_in_at_the_same_port() {
         let closings = answers.matches("\nconnection: close").count();
         assert!(expected_closings.contains(&closings), "{closings}");
         eventually("idle connections end", || lab.application.open_connections.load(Ordering::Relaxed) == 0);
+    }
+}
+
+#[test]
+fn the_check_for_an_outside_balancer_ignores_a_service_under_a_path() {
+    let part = "  gone: {run: gone, placement: a, domain: example.com/gone, listen: 3999, health: /up}\n";
+    let lab = Lab::start(&format!("{REPLICAS}{part}"), &newest());
+    eventually("the service has left", || lab.log().contains(":3999/a is DOWN"));
+    for host in ["example.com", "10.0.0.2"] {
+        has(&lab.get(&format!("http://{host}/.well-known/proxy-ready")), "HTTP/1.1 200");
     }
 }
