@@ -3,7 +3,7 @@
 //! Clients still reach that node, so each proxy is asked separately.
 
 use std::collections::VecDeque;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use rancher_gen::deploy::Status;
 use rancher_topology::Topology;
@@ -63,10 +63,19 @@ pub(super) fn observe(context: &Context<'_>, isolated: NodeId) -> Result<Vec<Fin
     let cluster = context.cluster()?;
     let start = Instant::now();
     let mut rounds = VecDeque::new();
+    let mut last_failure = Duration::ZERO;
     loop {
+        let elapsed = start.elapsed();
         let visits = on_all(&entrances, |entrance| {
             visits::request(context, trial, entrance.site, &context.sites[entrance.site].url, entrance.proxy)
         });
+        if visits
+            .iter()
+            .zip(&entrances)
+            .any(|(visit, entrance)| entrance.prediction == Prediction::Works && !visit.works)
+        {
+            last_failure = elapsed;
+        }
         rounds.push_back(Round { visits, status: losses::without_jobs(topology, cluster.status()) });
         if rounds.len() == ROUNDS_IN_A_ROW {
             let mut findings = of_entrances(context, &entrances, &rounds);
@@ -81,6 +90,7 @@ pub(super) fn observe(context: &Context<'_>, isolated: NodeId) -> Result<Vec<Fin
                 TIME_TO_NOTICE
             };
             if start.elapsed() > limit {
+                findings.extend(losses::of_slow_recovery(&findings, last_failure));
                 return Ok(findings);
             }
             rounds.pop_front();

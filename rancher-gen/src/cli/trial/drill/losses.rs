@@ -35,21 +35,37 @@ pub(super) fn observe(context: &Context<'_>, away: NodeId) -> Result<Vec<Finding
     let (predicted, cluster) = (predictions(context, away), context.cluster()?);
     let start = Instant::now();
     let mut rounds = VecDeque::new();
+    let mut last_failure = Duration::ZERO;
     loop {
         let elapsed = start.elapsed();
         let visits = visits::all(context, context.trial);
+        if visits.iter().zip(&predicted).any(|(visit, should_work)| *should_work && !visit.works) {
+            last_failure = elapsed;
+        }
         rounds.push_back(Round { visits, status: without_jobs(topology, cluster.status()) });
         if rounds.len() == ROUNDS_IN_A_ROW {
             let mut findings = of_sites(&rounds, &predicted, &topology[away].name);
             findings.extend(of_services(&rounds, topology, away));
             let differs = findings.iter().any(|finding| finding.result == CheckResult::Differs);
             if elapsed > limit || (elapsed > TIME_TO_NOTICE && !differs) {
+                findings.extend(of_slow_recovery(&findings, last_failure));
                 return Ok(findings);
             }
             rounds.pop_front();
         }
         std::thread::sleep(PAUSE);
     }
+}
+
+/// The last rounds hide how long a site took to recover, for example from a worker that waited for the lost node.
+pub(super) fn of_slow_recovery(findings: &[Finding], last_failure: Duration) -> Option<Finding> {
+    let has_recovered = findings.iter().all(|finding| finding.result != CheckResult::Differs);
+    (has_recovered && last_failure > TIME_TO_RECOVER).then(|| {
+        Finding::unconfirmed(format!(
+            "a site still failed after {} s. If that also happens on an idle machine, check the application's timeouts",
+            last_failure.as_secs()
+        ))
+    })
 }
 
 pub(super) fn time_limit(topology: &Topology, away: NodeId) -> Duration {
@@ -186,4 +202,20 @@ pub(super) fn without_jobs(topology: &Topology, mut status: Status) -> Status {
     };
     status.services.retain(|instance| !is_job(&instance.name));
     status
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, Finding, of_slow_recovery};
+
+    #[test]
+    fn only_a_late_recovery_is_reported() {
+        for (finding, seconds, is_reported) in [
+            (Finding::ok("answers"), 29, false),
+            (Finding::ok("answers"), 120, true),
+            (Finding::differs("fails"), 150, false),
+        ] {
+            assert_eq!(of_slow_recovery(&[finding], Duration::from_secs(seconds)).is_some(), is_reported);
+        }
+    }
 }
