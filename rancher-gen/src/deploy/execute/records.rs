@@ -11,6 +11,7 @@ use crate::deploy::history::{Build, DeploymentResult, History, Place, Record, Ve
 use crate::deploy::plan::Schedule;
 use crate::deploy::request::{Options, Request, Source};
 use crate::deploy::step::Stage;
+use crate::deploy::step::members::switching_services;
 use crate::deploy::survey::{Machine, Survey, folders};
 use crate::environment::load_earlier;
 use crate::remote::protocol::records::{RecordEntry, WriteRecords};
@@ -81,9 +82,10 @@ impl<'a> Records<'a> {
         if !schedule.can_switch_over(topology) {
             return Vec::new();
         }
-        let nodes =
-            topology.database_clusters.iter().flat_map(|database| &topology[database.server].placement);
-        let machines = nodes.map(|node| self.survey.of(*node)).filter(|machine| machine.takes_part());
+        let nodes: BTreeSet<_> =
+            switching_services(topology).flat_map(|service| &topology[service].placement).collect();
+        let machines =
+            nodes.into_iter().map(|node| self.survey.of(*node)).filter(|machine| machine.takes_part());
         machines.map(|machine| NodeRecords::new(machine, vec![RecordEntry::ExpectSwitch])).collect()
     }
 

@@ -27,14 +27,15 @@ impl<'a> Execution<'a> {
 
     /// Runs all steps up to the last change, checks the result and records it.
     pub(super) fn run(&self, records: &mut Records<'_>) -> Result<(), Errors> {
+        if !matches!(self.context.request, Request::Uninstall) {
+            self.write(&records.expected_switches(self.schedule))?;
+        }
         match self.context.request {
             Request::Deploy | Request::Rollback(_) | Request::Restore(_) | Request::Kubernetes { .. } => {
-                self.write(&records.expected_switches(self.schedule))?;
                 self.install_version(records)
             }
             // The version stays, so the history does too.
             Request::Reboot(_) | Request::Restart { .. } => {
-                self.write(&records.expected_switches(self.schedule))?;
                 self.change_and_check(&mut |_| self.await_healthy_nodes())
             }
             // No service and no load balancer is left to check.

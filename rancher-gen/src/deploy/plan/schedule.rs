@@ -77,11 +77,12 @@ impl Schedule {
     pub(in crate::deploy) fn can_switch_over(&self, topology: &Topology) -> bool {
         let actions = [members::ACTION, restore::ACTION];
         let changes_members = self.plan.tasks.iter().any(|task| actions.contains(&task.action));
-        topology.database_clusters.iter().any(|database| {
+        members::switching_services(topology).any(|service| {
+            let database = topology.database_clusters.iter().find(|database| database.server == service);
             let stops_member = |effect: StepEffect<'_>| match effect {
                 // The job restarts the members for a changed setting.
-                StepEffect::RunsJob { job, .. } => job == database.setup,
-                _ => effect.services().iter().any(|change| change.name == database.name.as_str()),
+                StepEffect::RunsJob { job, .. } => database.is_some_and(|database| job == database.setup),
+                _ => effect.services().iter().any(|change| change.name == topology[service].name.as_str()),
             };
             changes_members || self.effects().any(stops_member)
         })

@@ -2,6 +2,8 @@
 
 use crate::answers::failure::words::listed;
 use rancher_topology::Topology;
+use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::topology::ServiceId;
 
 use super::{Errors, Step, StepContext, at_once};
 use crate::deploy::builds::Builds;
@@ -10,6 +12,13 @@ use crate::remote::Host;
 use crate::remote::protocol::members::{ChangeMembers, ExportMemberKey, ImportMemberKey, Member};
 
 pub(in crate::deploy) const ACTION: &str = "members";
+
+/// Returns the services whose leader hands over before a planned stop, whether `databases` or `services` has them.
+pub(in crate::deploy) fn switching_services(topology: &Topology) -> impl Iterator<Item = ServiceId> + '_ {
+    topology
+        .service_ids()
+        .filter(|id| member_scripts(topology, *id).is_some_and(|scripts| !scripts.switch.is_empty()))
+}
 
 #[derive(Debug, Clone)]
 pub(in crate::deploy) enum MemberStep {

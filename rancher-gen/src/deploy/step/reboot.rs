@@ -8,6 +8,7 @@ use rancher_topology::topology::NodeId;
 
 use super::drain::{Drain, Readiness};
 use super::drill::Drill;
+use super::members::switching_services;
 use super::{Change, Errors, Step, StepContext, StepEffect, peers};
 use crate::deploy::builds::Builds;
 use crate::deploy::locks::meanwhile;
@@ -123,11 +124,7 @@ impl RebootNode {
     /// The mark was in the node's memory, and the reboot of a later node can make this one the leader.
     fn expect_switch_again(&self, context: &StepContext<'_>) -> Result<(), Errors> {
         let (topology, node) = (context.topology, self.change.node);
-        if topology
-            .database_clusters
-            .iter()
-            .any(|database| topology[database.server].placement.contains(&node))
-        {
+        if switching_services(topology).any(|service| topology[service].placement.contains(&node)) {
             context.ask(context.host(node), &WriteRecords { entries: vec![RecordEntry::ExpectSwitch] })?;
         }
         Ok(())

@@ -242,3 +242,14 @@ fn an_upgrade_is_refused_if_a_client_could_write_after_the_last_dump() {
 fn refusals(plan: &Plan) -> String {
     plan.obstacles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
+
+#[test]
+fn patroni_under_services_can_switch_over_too() {
+    let patroni = "services: {db: {product: patroni, unit: patroni, placement: all, backup: '@daily', environment: {TZ: UTC}}}";
+    let old = file("123", patroni);
+    let new = edited(&old, "TZ: UTC", "TZ: CET");
+    let machines = Machines::default();
+    run(&machines, &old, &options());
+    let schedule = run(&machines, &new, &options()).0.schedule;
+    assert!(schedule.can_switch_over(&new.topology), "{}", schedule.plan);
+}
