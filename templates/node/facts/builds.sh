@@ -6,7 +6,7 @@ find_relevant_images() { # [IDS]
     find_folder_images
     find_defined image "$ETC"/compose*.yaml
     read_kept_images
-    # Those of this folder can be missing. At the end of a call, that costs no second one.
+    # This folder's images come last, because a missing image at the end needs no second call.
     # shellcheck disable=SC2086
     find_distinct "$@" $DEFINED $KEPT_IMAGES $FOLDER_IMAGES
 }

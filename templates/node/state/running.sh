@@ -2,18 +2,18 @@
 # Owns their facts in the folder of the lock. While the first process of a container lives, Docker would report the same.
 
 remember_running_containers() {
-    local name lines=()
+    local name running_facts=()
     if [ -z "$HOLDER" ] || [ -z "${FACTS[*]-}" ]; then return 0; fi
     for name in "${!FACTS[@]}"; do
         # The verdict of Docker's own health check can change at any time.
         if facts_of "$name" && [[ ${FACT[running]}/${FACT[restarting]} == true/false && -z ${FACT[health]}${FACT[error]} ]]; then
-            lines+=("/$name|${FACTS[$name]}")
+            running_facts+=("/$name|${FACTS[$name]}")
         fi
     done
-    change_lock create_file 022 "$HERE.running" ${lines[@]+"${lines[@]}"}
+    change_lock create_file 022 "$HERE.running" ${running_facts[@]+"${running_facts[@]}"}
 }
 
-# Stands for `look_at`. It fails unless each of these containers still has the same process.
+# Replaces a call of `look_at`. It fails unless each of these containers still has the same process.
 recall_running_containers() { # CONTAINERS
     local name
     [[ -n $HOLDER && $ACTION == health && $# -gt 0 ]] || return

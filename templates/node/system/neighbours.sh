@@ -27,7 +27,7 @@ read_containers_and_images() { # CONTAINERS whose facts the same call renews, IM
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
     format="{{if index . \"State\"}}${format//|/$US}$FACTS_FORMAT{{else}}$IMAGE_FORMAT{{end}}"
-    # With its tag, the name of an image cannot be that of a container or a volume.
+    # A container or a volume cannot have an image's name, which contains a tag.
     for name in $2; do shorten "$name" && images+=" $SHORT_NAME"; done
     # shellcheck disable=SC2086
     find_distinct $images && try_docker inspect -f "$format" $ids $DISTINCT

@@ -118,11 +118,11 @@ fn suffer(shop: &mut Shop, fault: Fault, victim: &str, others: &[String], releas
     shop.await_order(victim);
     if let Some(mut release) = release {
         release.wait().unwrap();
-    } else if fault != Fault::Replacement {
-        return shop.customer.longest_gap(start, victim);
+        // This finishes the release, and installs a new server.
+        shop.deploy("--take-lock");
+    } else if fault == Fault::Replacement {
+        shop.deploy("");
     }
-    // This finishes the release, and installs the new server.
-    shop.deploy("--take-lock");
     shop.await_order(victim);
     shop.customer.longest_gap(start, victim)
 }

@@ -2180,7 +2180,7 @@ read_containers_and_images() { # CONTAINERS whose facts the same call renews, IM
 {{end}}{{end}}{{range $name, $_ := .NetworkSettings.Networks}}network|{{$id}}|{{$name}}
 {{end}}'
     format="{{if index . \"State\"}}${format//|/$US}$FACTS_FORMAT{{else}}$IMAGE_FORMAT{{end}}"
-    # With its tag, the name of an image cannot be that of a container or a volume.
+    # A container or a volume cannot have an image's name, which contains a tag.
     for name in $2; do shorten "$name" && images+=" $SHORT_NAME"; done
     # shellcheck disable=SC2086
     find_distinct $images && try_docker inspect -f "$format" $ids $DISTINCT
@@ -4099,18 +4099,18 @@ has_restarts() { [ -s "$RESTART_LIST" ]; }
 # Owns their facts in the folder of the lock. While the first process of a container lives, Docker would report the same.
 
 remember_running_containers() {
-    local name lines=()
+    local name running_facts=()
     if [ -z "$HOLDER" ] || [ -z "${FACTS[*]-}" ]; then return 0; fi
     for name in "${!FACTS[@]}"; do
         # The verdict of Docker's own health check can change at any time.
         if facts_of "$name" && [[ ${FACT[running]}/${FACT[restarting]} == true/false && -z ${FACT[health]}${FACT[error]} ]]; then
-            lines+=("/$name|${FACTS[$name]}")
+            running_facts+=("/$name|${FACTS[$name]}")
         fi
     done
-    change_lock create_file 022 "$HERE.running" ${lines[@]+"${lines[@]}"}
+    change_lock create_file 022 "$HERE.running" ${running_facts[@]+"${running_facts[@]}"}
 }
 
-# Stands for `look_at`. It fails unless each of these containers still has the same process.
+# Replaces a call of `look_at`. It fails unless each of these containers still has the same process.
 recall_running_containers() { # CONTAINERS
     local name
     [[ -n $HOLDER && $ACTION == health && $# -gt 0 ]] || return
@@ -4458,7 +4458,7 @@ find_relevant_images() { # [IDS]
     find_folder_images
     find_defined image "$ETC"/compose*.yaml
     read_kept_images
-    # Those of this folder can be missing. At the end of a call, that costs no second one.
+    # This folder's images come last, because a missing image at the end needs no second call.
     # shellcheck disable=SC2086
     find_distinct "$@" $DEFINED $KEPT_IMAGES $FOLDER_IMAGES
 }
