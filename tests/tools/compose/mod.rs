@@ -478,3 +478,16 @@ services:
         assert_eq!(asked, ["RENAMED=", "SAME="]);
     }
 }
+
+#[test]
+fn a_name_that_looks_like_another_value_stays_text() {
+    let names = ["0x1f", "1_000", "1e3", "2027-01-01", "2fa", "404", "7.4", "no", "null", "true"];
+    let services = names.map(|name| format!("'{name}': {{image: 'a:1'}}")).join(", ");
+    let text = format!(
+        "name: shop\nnodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{a: 10.0.0.2}}}}}}\nservices: {{{services}}}\n"
+    );
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("compose.yaml");
+    std::fs::write(&path, &files(&rendered(&text).tree)[0].2).unwrap();
+    assert_eq!(config(Generation::Two, &[&path])[0].keys().collect::<Vec<_>>(), names);
+}

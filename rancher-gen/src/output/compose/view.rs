@@ -250,7 +250,7 @@ fn service(
     let secrets = prepare::secret_files(topology, stack, instance).into_iter();
     let secrets = secrets.map(|file| format!("{}:{}:ro", file.on_node, file.in_container));
     Ok(Service {
-        key: key(topology, instance),
+        key: key(topology, instance)?,
         container: stack.container(topology, instance),
         image: service.image.clone(),
         command: command(topology, instance)?,
@@ -350,8 +350,21 @@ fn restart(policy: Restart, limit: Option<u16>, waits: bool) -> String {
 }
 
 /// Returns the key under `services`. It is the container name, which users already know.
-fn key(topology: &Topology, instance: InstanceId) -> Raw {
-    Raw::name(&topology.container_name(instance))
+///
+/// Only a name that needs them gets quotes, because a changed text counts as a changed container.
+fn key(topology: &Topology, instance: InstanceId) -> Result<Raw, Unquotable> {
+    let name = topology.container_name(instance);
+    if is_text_in_yaml(&name) { Ok(Raw::name(&name)) } else { plain(&name) }
+}
+
+/// Returns false if YAML 1.1 or 1.2 can read a name as a number, a date, a boolean or null.
+fn is_text_in_yaml(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let is_decimal_or_date = name.starts_with(|sign: char| sign.is_ascii_digit())
+        && name.chars().all(|sign| sign.is_ascii_digit() || "._-e".contains(sign));
+    let has_other_base = ["0b", "0o", "0x"].iter().any(|prefix| name.starts_with(prefix));
+    let is_keyword = ["true", "false", "yes", "no", "on", "off", "null"].contains(&name.as_str());
+    !(is_decimal_or_date || has_other_base || is_keyword)
 }
 
 fn plain(text: &str) -> Result<Raw, Unquotable> {
