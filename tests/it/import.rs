@@ -485,3 +485,50 @@ secrets: {npm: {environment: NPM_TOKEN}, key: {file: ./id_ed25519}}";
         "{text}"
     );
 }
+
+#[test]
+fn a_build_argument_gets_its_value_from_the_env_file() {
+    let compose =
+        b"services: {web: {platform: '${PLATFORM:-}', build: {args: [RUNTIME, NEVER_SET, NPM_TOKEN]}}}";
+    let imported =
+        import_files(&[("compose.yaml", compose), (".env", b"RUNTIME=ruby-3.4\nNPM_TOKEN=k3Jx9qLm2v")], "");
+    assert_says(&imported.text, "RUNTIME: ruby-3.4");
+    assert_says(&imported.ran.err, "the build argument NEVER_SET of `web`");
+    assert!(
+        !imported.text.contains("platform") && !imported.text.contains("k3Jx9qLm2v"),
+        "{}",
+        imported.text
+    );
+}
+
+#[test]
+fn a_setting_that_can_change_its_meaning_is_named() {
+    for (keys, remark, is_named) in [
+        ("command: watch --label com.docker.compose.service=b", "`command` of `a`", true),
+        ("environment: {FILTER: com.docker.compose.project=shop}", "`environment` of `a`", true),
+        ("environment: {COMPOSE_PROJECT_NAME: shop}", "`environment` of `a`", true),
+        ("command: watch --label com.example.team=b", "`command` of `a`", false),
+        ("environment: {ORIGIN: fill-this-in, APP_KEY: fill-this-in}", "ORIGIN of `a`", true),
+        ("environment: {DB_PASSWORD: fill-this-in, PGPASSWORD: fill-this-in}", "PASSWORD of `a`", false),
+    ] {
+        let told = import(&format!("services: {{a: {{image: 'a:1', {keys}}}}}")).ran.err;
+        assert_eq!(told.contains(remark), is_named, "{keys}: {told}");
+    }
+}
+
+#[test]
+fn a_guessed_connection_never_ends_a_wait_for_health() {
+    for (server, is_guessed) in [("front", false), ("relay", false), ("store", true)] {
+        let imported = import(&format!(
+            "services:
+  admin: {{image: 'a:1', environment: {{API_URL: 'http://{server}:81'}}, healthcheck: {{test: [CMD, check]}}}}
+  front: {{image: 'b:1', depends_on: {{admin: {{condition: service_healthy}}}}}}
+  relay: {{image: 'c:1', environment: {{API_URL: 'http://front:81'}}}}
+  store: {{image: 'd:1'}}
+"
+        ));
+        let loaded = topology(&imported.text);
+        let admin = loaded.services.iter().find(|service| service.name.as_str() == "admin").unwrap();
+        assert_eq!(!admin.traffic_to.is_empty(), is_guessed, "{}", imported.text);
+    }
+}

@@ -312,6 +312,11 @@ fn is_secret(name: &str, value: &str) -> bool {
         && !foreign::is_location(value)
 }
 
+/// Returns whether a variable with the value of a secret can be unrelated to it, as with `replace-me` in sample settings.
+pub(super) fn can_match_by_chance(name: &str, value: &str) -> bool {
+    !is_secret(name, value) && !foreign::has_secret(name, value) && !is_generated(value)
+}
+
 /// Returns whether a value looks as if a generator of passwords has made it. Words with a few digits do not.
 fn is_generated(value: &str) -> bool {
     const SHORTEST_GENERATED: usize = 16;

@@ -55,7 +55,7 @@ impl Converter<'_> {
                     service,
                     value,
                     &what,
-                    "its value comes from the shell. Write it into `args`",
+                    "neither `.env` nor your shell sets it. If the build needs it, write it into `args`",
                 ),
                 Some(text) if self.draft.secrets.is_in(name, text) => {
                     self.leave_out(

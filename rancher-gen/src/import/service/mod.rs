@@ -16,7 +16,7 @@ use rancher_topology::foreign::{HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_
 pub(super) use self::build::between;
 use super::compose::{Files, Kind, Map, Project, Value, is_for_job, joined, words};
 use super::host::{Container, Survey};
-use super::secrets::Secrets;
+use super::secrets::{Secrets, can_match_by_chance};
 
 /// The keys that this module converts by their meaning.
 const CONVERTED: &str = "build command configs cpu_period cpu_quota depends_on deploy entrypoint environment healthcheck \
@@ -133,7 +133,8 @@ impl Converter<'_> {
         for (key, value) in
             service.old.entries().filter(|(_, value)| !value.is_null() && value.word() != "false")
         {
-            if CONVERTED.split(' ').any(|own| own == key) {
+            // An unset variable leaves an empty text, which Compose takes for a missing key.
+            if CONVERTED.split(' ').any(|own| own == key) || value.text() == Some("") {
                 continue;
             }
             match service_key(key).filter(|row| row.name == key).map(|row| row.support) {
@@ -160,6 +161,7 @@ impl Converter<'_> {
                 }
             }
         }
+        self.uses_of_compose_labels(service);
         self.protections(service);
         self.commands(service);
         self.environment(service);
@@ -170,6 +172,23 @@ impl Converter<'_> {
         self.mounts(service);
         self.networks(service);
         self.ports(service);
+    }
+
+    /// Schedulers and watchdogs find containers by these labels, and silently find none after the take-over.
+    fn uses_of_compose_labels(&mut self, service: &Service<'_>) {
+        for key in ["command", "entrypoint", "environment", "labels", "healthcheck"] {
+            let value = &service.old[key];
+            let mut is_used = !value["COMPOSE_PROJECT_NAME"].is_null();
+            value.each_text(&mut |text| is_used |= text.contains("com.docker.compose."));
+            if is_used {
+                let text = format!(
+                    "`{key}` of `{}` seems to find containers by a label `com.docker.compose.*`, whose value changes. \
+                     Give them a label of your own, and filter by that",
+                    service.key
+                );
+                self.files.doubt(value.place, text);
+            }
+        }
     }
 
     fn protections(&mut self, service: &mut Service<'_>) {
@@ -297,7 +316,18 @@ impl Converter<'_> {
             }
             let value = other.as_ref().unwrap_or(written);
             if !value.is_null() {
-                all.insert(key.to_owned(), self.draft.secrets.variable(key, value, service.name));
+                let converted = self.draft.secrets.variable(key, value, service.name);
+                if let Some(secret) = converted["secret"].text().filter(|secret| *secret != key)
+                    && can_match_by_chance(key, value.word())
+                {
+                    let text = format!(
+                        "{key} of `{}` has the value of the secret {secret}, so it now refers to that secret. \
+                         If they only share a placeholder, give {key} its own value",
+                        service.key
+                    );
+                    self.files.doubt(value.place, text);
+                }
+                all.insert(key.to_owned(), converted);
             }
         }
         service.new.set("environment", service.old["environment"].with(all));

@@ -3,12 +3,20 @@
 use std::collections::{BTreeSet, HashMap};
 
 use indexmap::IndexSet;
+use petgraph::algo::kosaraju_scc;
+use petgraph::graphmap::DiGraphMap;
 use rancher_topology::foreign::{self, Client, client_port};
 use rancher_topology::scalar::{Ports, Publish};
 
 use super::super::compose::Value;
 use super::Converter;
 use super::networks::joined_by;
+
+struct Guess<'s> {
+    client: &'s str,
+    server: &'s str,
+    port: Ports,
+}
 
 impl Converter<'_> {
     pub(super) fn traffic(&mut self) {
@@ -23,6 +31,7 @@ impl Converter<'_> {
                 .extend(aliases.chain(service["container_name"].text()).chain([key]).map(|host| (host, key)));
         }
         let (mut usual, mut heard) = (HashMap::new(), BTreeSet::new());
+        let mut guesses = Vec::new();
         for (key, service) in services.entries() {
             let command = &service["command"];
             let client = Client {
@@ -42,12 +51,15 @@ impl Converter<'_> {
                     *usual.entry(server).or_insert_with(|| usual_port(&self.draft.services[&names[server]]))
                 });
                 if let (Some(port), true) = (port, is_near && server != key) {
-                    self.draft.services[&names[key]]
-                        .push("traffic-to", Value::new(format!("{}:{port}", names[server])));
+                    guesses.push(Guess { client: key, server, port });
                     heard.insert((server, port));
                 }
             }
             self.draft.layout.comment(&["services", &names[key], "traffic-to"], "a guess");
+        }
+        for Guess { client, server, port } in harmless_guesses(services, guesses) {
+            self.draft.services[&names[client]]
+                .push("traffic-to", Value::new(format!("{}:{port}", names[server])));
         }
         for (server, port) in heard {
             let new = &mut self.draft.services[&names[server]];
@@ -64,6 +76,32 @@ impl Converter<'_> {
             }
         }
     }
+}
+
+/// `after` does not wait for the health of a service's own client. So this drops the guesses that close a circle with such a wait.
+fn harmless_guesses<'s>(services: &'s Value, mut guesses: Vec<Guess<'s>>) -> Vec<Guess<'s>> {
+    let mut waits = Vec::new();
+    for (waiting, service) in services.entries() {
+        for (awaited, wait) in service["depends_on"].entries() {
+            if wait["condition"].word() == "service_healthy" {
+                waits.push((waiting, awaited));
+            }
+        }
+    }
+    let connections = guesses.iter().map(|guess| (guess.client, guess.server));
+    let graph = DiGraphMap::<&str, ()>::from_edges(connections.chain(waits.iter().copied()));
+    let mut circle_of = HashMap::new();
+    for (number, members) in kosaraju_scc(&graph).into_iter().enumerate() {
+        circle_of.extend(members.into_iter().map(|member| (member, number)));
+    }
+    let share_circle = |one: &str, other: &str| circle_of[one] == circle_of[other];
+    let endangered: BTreeSet<&str> = waits
+        .into_iter()
+        .filter(|(waiting, awaited)| share_circle(waiting, awaited))
+        .map(|(_, awaited)| awaited)
+        .collect();
+    guesses.retain(|guess| !(endangered.contains(guess.client) && share_circle(guess.client, guess.server)));
+    guesses
 }
 
 fn published(service: &Value) -> IndexSet<Ports> {
