@@ -63,6 +63,14 @@ fn a_finding_names_the_real_cause() {
             "product-health",
             "not in sync",
         ),
+        ("environment: {SMTP_HOST: host.docker.internal}", "", "misdirected-address", "cannot resolve"),
+        ("command: [a, 'http://host.docker.internal:81']", "", "misdirected-address", "cannot resolve"),
+        (
+            "environment: {SMTP_HOST: host.docker.internal}, extra-hosts: 'host.docker.internal:host-gateway'",
+            "",
+            "misdirected-address",
+            "",
+        ),
         ("environment: {PUBLIC_URL: 'http://localhost:81'}", "publish: ['81:81']", "misdirected-address", ""),
     ] {
         let text = format!(
@@ -109,4 +117,19 @@ fn galera_has_its_check_and_its_start_and_no_probe_of_transfers() {
     let all = probes.attempts(&topology, &flows, topology.node_ids().next().unwrap());
     let ports: Vec<u16> = all.iter().filter(|own| !own.clients.is_empty()).map(|own| own.port).collect();
     assert_eq!(ports, [4567, 4567]);
+}
+
+#[test]
+fn a_help_keeps_the_intention() {
+    let site = format!("{SITE}services: {{a: {{image: 'a:1', domain: a.example.com, listen: 80}}}}\n");
+    for (old, new, expected) in [
+        ("listen: 80", "listen: 80, allow: office", "`clients: ENDPOINT`"),
+        ("listen: 80", "listen: 80, allow: [10.0.9.0/24]", "`clients: ENDPOINT`"),
+        ("count: 3", "count: 3, ssh-user: admin", "`--user NAME`"),
+        ("services:", "load-balancers: {sites: {trusted-proxies: fastly}}\nservices:", "write its ranges"),
+    ] {
+        let findings = validate(&site.replace(old, new)).findings;
+        let helps: String = findings.into_iter().filter_map(|finding| finding.help).collect();
+        assert!(helps.contains(expected), "{new}: {helps}");
+    }
 }

@@ -231,6 +231,12 @@ const SUBNET: Rows = &[
 
 const POOL: Rows = &[
     KMS_KEY,
+    (
+        "user username login ssh_user remote_user ansible_user",
+        Help(
+            "pass `--user NAME` to `deploy`, or write the login in each host: `{address: 203.0.113.17, ssh: NAME@203.0.113.17}`",
+        ),
+    ),
     ("replicas size desired_capacity number quantity", Key("count")),
     (
         "ami image source_image operating_system distribution platform",

@@ -151,6 +151,12 @@ impl Mistake {
                         keys.iter().map(|key| example(of, key)).collect::<Vec<_>>().join(", ")
                     ))
             }
+            // In nginx and other proxies, `allow` names the clients.
+            Mistaken::Word { refused, .. } if cut.is_value_of("allow", node, tree) && refused.contains("a mapping") => {
+                Diagnostic::error("wrong-value", refused.clone(), span).help(
+                    "to limit who can visit a site, write `clients: ENDPOINT`. To accept a finding, write `allow: {LINT: REASON}`",
+                )
+            }
             Mistaken::Word { refused, expected } => {
                 let error =
                     Diagnostic::error("wrong-value", refused.clone(), span).help(format!("write {expected}"));

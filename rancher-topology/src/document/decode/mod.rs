@@ -137,6 +137,11 @@ impl Cut {
         entries.iter().find(|(_, value)| *value == node).map(|(key, _)| *key)
     }
 
+    fn is_value_of(&self, key: &str, node: NodeId, tree: &Tree) -> bool {
+        let written = self.key_of(node, tree).map(|written| &tree.nodes[written].kind);
+        matches!(written, Some(Kind::Scalar { text, .. }) if text == key)
+    }
+
     /// Returns the top-level section that loses a name if `node` is cut out. That happens if the node is the section,
     /// one of its entries, or a subnet of the network. Deeper cuts do not remove names.
     fn section_that_loses_a_name(&self, mut node: NodeId, tree: &Tree) -> Option<String> {

@@ -41,6 +41,8 @@ services:
     found: Found::Whole(check),
 };
 
+const DESKTOP_HOST: &str = "host.docker.internal";
+
 /// The topology with the services that listen on each port, in their container or on their nodes.
 struct Listeners<'c> {
     gaps: Gaps<'c>,
@@ -93,8 +95,26 @@ impl<'c> Listeners<'c> {
             (None, Some(Host::Node(node))) if has_own_network => self.node_name(client, node, mention),
             (None, Some(Host::Address(ip))) => self.former_node(client, ip, mention),
             (None, None) if has_own_network && address.is_loopback() => self.localhost(client, mention),
+            (None, None) if address.host == DESKTOP_HOST => self.desktop_host(client, mention),
             _ => None,
         }
+    }
+
+    fn desktop_host(&self, client: ServiceId, mention: &Mention<'_>) -> Option<Diagnostic> {
+        let topology = self.gaps.cx.topology;
+        let owner = &topology[topology.namespace_service(client)];
+        if !owner.is_container() || owner.options.extra_hosts.iter().any(|(name, _)| name == DESKTOP_HOST) {
+            return None;
+        }
+        Some(
+            LINT.finding(format!("`{}` cannot resolve `{DESKTOP_HOST}`", topology[client].name), mention.span)
+                .why("only Docker Desktop has this name")
+                .help(format!(
+                    "write the name of the service that you mean. For a program on the node, `extra-hosts` of `{}` \
+                     needs `{DESKTOP_HOST}:host-gateway`",
+                    owner.name
+                )),
+        )
     }
 
     /// Reports the name of a service on the client's own nodes, if the client cannot resolve it.
