@@ -1,101 +1,104 @@
-//! Writes a topology for the application of a Dockerfile.
+//! Reads the ports and the volumes that a Dockerfile declares. Those of its base image are unknown.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use rancher_gen::exit::Exit;
+/// The usual ports of web servers, with the most likely one first.
+const WEB_PORTS: [u16; 6] = [80, 8080, 3000, 8000, 5000, 4000];
+/// ssh, mail, DNS, TLS, databases and debuggers. The proxy could not get a page there.
+const OTHER_PORTS: [u16; 14] = [22, 25, 53, 443, 465, 587, 993, 2222, 3306, 5005, 5432, 6379, 8443, 9229];
 
-use crate::cli::{Failure, input};
-
-const TEMPLATE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/init/application.yaml"));
-
-/// Leaves room for the names that are derived from it.
-const LONGEST_NAME: usize = 24;
-
-pub(super) fn topology(folder: &Path, port: Option<u16>) -> Result<String, Failure> {
-    let path = folder.join("Dockerfile");
-    let text = input::source(&path)?.text;
-    let Some(port) = port.or_else(|| exposed_port(&text)) else {
-        return Err(Failure::said(
-            Exit::Usage,
-            format!("{} has no `EXPOSE` with a TCP port in its last stage", path.display()),
-        )
-        .and("name the port on which the application listens, for example: --port 8000"));
-    };
-    let folder = Path::new(".").join(folder).canonicalize().unwrap_or_default();
-    let name = name_of(&folder.file_name().unwrap_or_default().to_string_lossy());
-    Ok(TEMPLATE.replace("PORT", &port.to_string()).replace("APPLICATION", &name))
+/// A stage, with what it inherits from an earlier one.
+#[derive(Clone, Default)]
+pub(super) struct Stage {
+    pub(super) tcp_ports: Vec<u16>,
+    /// A path with an unknown variable stays as it is written.
+    pub(super) volumes: Vec<String>,
 }
 
-/// Returns the first TCP port of the last stage, or of the earlier stage that it starts from.
-fn exposed_port(dockerfile: &str) -> Option<u16> {
-    let mut ports_of_stages: BTreeMap<String, Option<u16>> = BTreeMap::new();
-    let mut variables: BTreeMap<&str, &str> = BTreeMap::new();
-    let (mut stage, mut port) = (String::new(), None);
-    let joined = dockerfile.replace("\\\n", " ");
-    for line in joined.lines() {
-        let words: Vec<&str> = line.split_whitespace().filter(|word| !word.starts_with("--")).collect();
-        let Some((instruction, arguments)) = words.split_first() else { continue };
-        match (instruction.to_ascii_uppercase().as_str(), arguments) {
-            ("FROM", [base, rest @ ..]) => {
-                ports_of_stages.insert(stage, port);
-                port = ports_of_stages.get(&base.to_ascii_lowercase()).copied().flatten();
-                stage = rest.last().unwrap_or(&"").to_ascii_lowercase();
+impl Stage {
+    pub(super) fn last_of(dockerfile: &str) -> Self {
+        let mut earlier_stages: BTreeMap<String, Self> = BTreeMap::new();
+        let mut variables: BTreeMap<&str, String> = BTreeMap::new();
+        let (mut name, mut stage) = (String::new(), Self::default());
+        let joined = dockerfile.replace("\\\n", " ");
+        for line in joined.lines() {
+            let words: Vec<&str> = line.split_whitespace().filter(|word| !word.starts_with("--")).collect();
+            let Some((instruction, arguments)) = words.split_first() else { continue };
+            match (instruction.to_ascii_uppercase().as_str(), arguments) {
+                ("FROM", [base, rest @ ..]) => {
+                    earlier_stages.insert(name, stage);
+                    stage = earlier_stages.get(&base.to_ascii_lowercase()).cloned().unwrap_or_default();
+                    name = rest.last().unwrap_or(&"").to_ascii_lowercase();
+                }
+                ("ENV", [variable, value]) if !variable.contains('=') => {
+                    variables.insert(variable, expanded(value, &variables));
+                }
+                ("ENV" | "ARG", _) => {
+                    for (variable, value) in arguments.iter().filter_map(|word| word.split_once('=')) {
+                        variables.insert(variable, expanded(value, &variables));
+                    }
+                }
+                ("EXPOSE", _) => {
+                    let ports = arguments.iter().map(|word| expanded(word, &variables));
+                    let ports = ports.filter_map(|port| port.trim_end_matches("/tcp").parse::<u16>().ok());
+                    stage.tcp_ports.extend(ports.filter(|port| *port != 0));
+                }
+                ("VOLUME", _) => {
+                    let json = arguments.join(" ");
+                    let paths: Vec<&str> = serde_json::from_str(&json).unwrap_or_else(|_| arguments.to_vec());
+                    stage.volumes.extend(paths.iter().map(|path| expanded(path, &variables)));
+                }
+                _ => {}
             }
-            ("ENV", [name, value]) if !name.contains('=') => {
-                variables.insert(name, value);
-            }
-            ("ENV" | "ARG", _) => variables.extend(arguments.iter().filter_map(|word| word.split_once('='))),
-            ("EXPOSE", _) if port.is_none() => {
-                port = arguments.iter().find_map(|word| tcp_port(word, &variables));
-            }
-            _ => {}
         }
+        stage
     }
-    port
+
+    /// Returns the port that most likely speaks plain HTTP.
+    pub(super) fn web_port(&self) -> Option<u16> {
+        let usual = WEB_PORTS.iter().find(|port| self.tcp_ports.contains(port));
+        let unusual = self.tcp_ports.iter().find(|port| !OTHER_PORTS.contains(port));
+        usual.or(unusual).or(self.tcp_ports.first()).copied()
+    }
 }
 
-fn tcp_port(word: &str, variables: &BTreeMap<&str, &str>) -> Option<u16> {
-    let mut text = word.trim_end_matches("/tcp");
-    if let Some(name) = text.strip_prefix('$') {
-        text = variables.get(name.trim_matches(['{', '}']))?;
-    }
-    text.trim_matches('"').parse().ok().filter(|port| *port != 0)
-}
-
-/// Returns a name that is also a label in DNS, and that YAML reads as text.
-fn name_of(folder: &str) -> String {
-    let lower = folder.to_ascii_lowercase();
-    let words: Vec<&str> =
-        lower.split(|sign: char| !sign.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let name = words.join("-");
-    let is_usable = name.len() <= LONGEST_NAME
-        && name.starts_with(|sign: char| sign.is_ascii_lowercase())
-        && !matches!(name.as_str(), "true" | "false" | "null");
-    if is_usable { name } else { "site".to_owned() }
+/// Replaces a known variable at the start of a word, as in `$PORT/tcp` or `${HOME}/data`.
+fn expanded(word: &str, variables: &BTreeMap<&str, String>) -> String {
+    let word = word.trim_matches(['"', '\'']);
+    let (start, rest) = word.split_at(word.find('/').unwrap_or(word.len()));
+    let value = start.strip_prefix('$').and_then(|name| variables.get(name.trim_matches(['{', '}'])));
+    format!("{}{rest}", value.map_or(start, String::as_str))
 }
 
 #[cfg(test)]
 mod tests {
+    use super::Stage;
+
     #[test]
-    fn the_port_is_that_of_the_last_stage() {
+    fn the_port_is_the_web_port_of_the_last_stage() {
         for (dockerfile, port) in [
             ("FROM a\nexpose 53/udp \\\n 8000/tcp 9000\n", Some(8000)),
             ("FROM a AS build\nEXPOSE 5173\nFROM b\n# EXPOSE 80\n", None),
             ("FROM --platform=x a as Base\nEXPOSE 3000\nFROM b AS c\nFROM base\n", Some(3000)),
             ("FROM a\nENV A=1 PORT=\"4000\"\nEXPOSE ${PORT}\n", Some(4000)),
-            ("FROM a\nENV PORT 4001\nEXPOSE $PORT\n", Some(4001)),
+            ("FROM a\nENV PORT 4001\nEXPOSE $PORT/tcp\n", Some(4001)),
             ("FROM a\nEXPOSE $PORT 0\n", None),
+            ("FROM a\nEXPOSE 2222 443\nEXPOSE 2368\n", Some(2368)),
+            ("FROM a\nEXPOSE 9090 8080\n", Some(8080)),
+            ("FROM a\nEXPOSE 8443\n", Some(8443)),
         ] {
-            assert_eq!(super::exposed_port(dockerfile), port, "{dockerfile}");
+            assert_eq!(Stage::last_of(dockerfile).web_port(), port, "{dockerfile}");
         }
     }
 
     #[test]
-    fn each_folder_gives_a_valid_file() {
-        for folder in ["My Shop_2", "2048", "日本", "null", "web", "app", "no", &"a".repeat(200)] {
-            let text = super::TEMPLATE.replace("PORT", "80").replace("APPLICATION", &super::name_of(folder));
-            assert_eq!(rancher_topology::validate(&text).findings, [], "{folder}");
+    fn the_volumes_are_those_of_the_last_stage() {
+        for (dockerfile, volumes) in [
+            ("FROM a\nVOLUME /a /b\nvolume [ \"/c d\", \"/e\" ]\n", "/a,/b,/c d,/e"),
+            ("FROM a AS base\nVOLUME /a\nFROM b\nVOLUME /b\nFROM base\n", "/a"),
+            ("FROM a\nENV TOP=/srv\nENV DATA ${TOP}/data\nVOLUME $DATA $OTHER/x\n", "/srv/data,$OTHER/x"),
+        ] {
+            assert_eq!(Stage::last_of(dockerfile).volumes.join(","), volumes, "{dockerfile}");
         }
     }
 }

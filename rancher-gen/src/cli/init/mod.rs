@@ -1,5 +1,6 @@
 //! `rancher-gen init`.
 
+mod application;
 mod dockerfile;
 
 use std::fs::OpenOptions;
@@ -27,12 +28,11 @@ pub(super) struct Args {
     /// Ask this host over ssh for its addresses and its system. Nothing changes there. Repeat it for several hosts
     #[arg(long, value_name = "HOST")]
     from: Vec<String>,
-    /// Describe the application of the Dockerfile beside FILE, on two servers. It runs in a trial as it is
+    /// Describe the application of the Dockerfile beside FILE: on two servers, or on one if it has data
     #[arg(long, conflicts_with = "from")]
     dockerfile: bool,
-    /// The port on which that application listens [default: its EXPOSE]
-    #[arg(long, requires = "dockerfile", value_parser = clap::value_parser!(u16).range(1..))]
-    port: Option<u16>,
+    #[command(flatten)]
+    application: application::Options,
     #[command(flatten)]
     login: super::import::Login,
 }
@@ -45,7 +45,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
             .and(format!("if it is another host, write: --from {name}")));
     }
     let text = if args.dockerfile {
-        dockerfile::topology(args.path.parent().unwrap_or(Path::new("")), args.port)?
+        application::topology(args.path.parent().unwrap_or(Path::new("")), &args.application)?
     } else if args.from.is_empty() {
         STARTER.to_owned()
     } else {
