@@ -35,6 +35,7 @@ services:
 {% if database %}
     traffic-to: db
     requires: db
+    after: db
     environment:
       DATABASE_URL: {{ "mysql" if database == "mysql" else "postgres" }}://app:{{ "${{ secret DB_PASSWORD url }}" }}@db/app
 {% endif %}

@@ -487,18 +487,21 @@ secrets: {npm: {environment: NPM_TOKEN}, key: {file: ./id_ed25519}}";
 }
 
 #[test]
-fn a_build_argument_gets_its_value_from_the_env_file() {
-    let compose =
-        b"services: {web: {platform: '${PLATFORM:-}', build: {args: [RUNTIME, NEVER_SET, NPM_TOKEN]}}}";
-    let imported =
-        import_files(&[("compose.yaml", compose), (".env", b"RUNTIME=ruby-3.4\nNPM_TOKEN=k3Jx9qLm2v")], "");
-    assert_says(&imported.text, "RUNTIME: ruby-3.4");
-    assert_says(&imported.ran.err, "the build argument NEVER_SET of `web`");
-    assert!(
-        !imported.text.contains("platform") && !imported.text.contains("k3Jx9qLm2v"),
-        "{}",
-        imported.text
+fn a_build_argument_gets_its_value_from_the_env_file_unless_it_is_secret() {
+    let left_out =
+        ["NEVER_SET", "PATH", "NPM_TOKEN", "MAPS_KEY", "COMPOSER_AUTH", "BUNDLE_GEMS__COM", "ERRORS_DSN"];
+    let compose = format!(
+        "services: {{web: {{platform: '${{PLATFORM:-}}', build: {{args: [RUNTIME, {}]}}}}}}",
+        left_out.join(", ")
     );
+    let values = b"RUNTIME=ruby-3.4\nNPM_TOKEN=hidden1\nMAPS_KEY=hidden2\nCOMPOSER_AUTH=hidden3\n\
+        BUNDLE_GEMS__COM=ann:hidden4\nERRORS_DSN=https://hidden5hidden5hidden5@example.com/1\n";
+    let imported = import_files(&[("compose.yaml", compose.as_bytes()), (".env", values)], "");
+    assert_says(&imported.text, "RUNTIME: ruby-3.4");
+    for name in left_out {
+        assert_says(&imported.ran.err, &format!("the build argument {name} of `web`"));
+    }
+    assert!(!imported.text.contains("platform") && !imported.text.contains("hidden"), "{}", imported.text);
 }
 
 #[test]
@@ -530,5 +533,11 @@ fn a_guessed_connection_never_ends_a_wait_for_health() {
         let loaded = topology(&imported.text);
         let admin = loaded.services.iter().find(|service| service.name.as_str() == "admin").unwrap();
         assert_eq!(!admin.traffic_to.is_empty(), is_guessed, "{}", imported.text);
+        assert_eq!(
+            imported.ran.err.contains("`admin` seems to connect"),
+            !is_guessed,
+            "{}",
+            imported.ran.err
+        );
     }
 }

@@ -170,6 +170,12 @@ impl Secrets {
         foreign::has_secret(key, text) || self.occurrences(text).next().is_some()
     }
 
+    /// Package managers take their logins from build arguments, under names that suggest no secret.
+    pub(super) fn is_in_build_argument(&self, name: &str, text: &str) -> bool {
+        let is_login = name.ends_with("_AUTH") || name.starts_with("BUNDLE_") && name.contains("__");
+        is_login || self.is_in(name, text) || !found(&[text.to_owned()]).is_empty()
+    }
+
     /// Returns whether any text of a value has a known secret.
     pub(super) fn is_within(&self, value: &Value) -> bool {
         let mut found = false;

@@ -15,6 +15,9 @@ const TEMPLATE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templa
 /// Leaves room for the names that are derived from it.
 const LONGEST_NAME: usize = 24;
 
+/// A volume there holds no data that a release has to keep.
+const TEMPORARY_FOLDERS: [&str; 4] = ["/tmp", "/run", "/var/tmp", "/var/run"];
+
 #[derive(Debug, Default, clap::Args)]
 #[group(skip)]
 pub(super) struct Options {
@@ -50,7 +53,9 @@ fn text_of(
     stage: &Stage,
     options: &Options,
 ) -> Result<String, Box<dyn std::error::Error>> {
-    let paths: BTreeSet<&str> = stage.volumes.iter().map(|path| path.trim_end_matches('/')).collect();
+    let mut paths: BTreeSet<&str> = stage.volumes.iter().map(|path| path.trim_end_matches('/')).collect();
+    paths.retain(|path| !TEMPORARY_FOLDERS.iter().any(|folder| Path::new(path).starts_with(folder)));
+    let has_data = !paths.is_empty() || options.database.is_some();
     let (mut volumes, mut unclear_volumes) = (Vec::new(), Vec::new());
     for path in paths {
         if !path.starts_with('/') || path.contains(['$', ':']) {
@@ -66,11 +71,18 @@ fn text_of(
     environment.set_syntax(SyntaxConfig::builder().trim_blocks(true).build()?);
     let view = minijinja::context! {
         name, port, other_ports, volumes, unclear_volumes,
-        has_data => !stage.volumes.is_empty() || options.database.is_some(),
+        has_data,
         database => options.database.as_deref(),
-        worker => options.worker.as_deref().map(quote::yaml).transpose()?,
+        worker => options.worker.as_deref().map(command_of).transpose()?,
     };
     Ok(environment.render_str(TEMPLATE, view)?)
+}
+
+/// A `command` has no shell, unless it starts one.
+fn command_of(line: &str) -> Result<String, quote::Unquotable> {
+    let needs_shell = line.contains(['$', '&', '|', ';', '<', '>', '`']);
+    let quoted = quote::yaml(line)?;
+    Ok(if needs_shell { format!("[sh, -c, {quoted}]") } else { quoted })
 }
 
 /// Returns a name that is also a label in DNS, and that YAML reads as text.
@@ -102,6 +114,7 @@ mod tests {
         for (dockerfile, database, worker, nodes, expected) in [
             ("EXPOSE 22 80", None, Some("work --queues 'a: #b'"), 2, "also exposes 22"),
             ("VOLUME /b /a/ /a", None, None, 1, r#"["data:/a", "data-2:/b"]"#),
+            ("VOLUME /tmp", None, Some("prepare && work $QUEUE"), 2, "[sh, -c, "),
             ("VOLUME $HOME/x", None, None, 1, "$HOME/x"),
             ("", Some("mysql"), None, 1, "mysql://app:"),
             ("VOLUME /a", Some("postgresql"), Some("work"), 1, "postgres://app:"),

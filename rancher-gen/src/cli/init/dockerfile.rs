@@ -13,40 +13,48 @@ pub(super) struct Stage {
     pub(super) tcp_ports: Vec<u16>,
     /// A path with an unknown variable stays as it is written.
     pub(super) volumes: Vec<String>,
+    variables: BTreeMap<String, String>,
 }
 
 impl Stage {
     pub(super) fn last_of(dockerfile: &str) -> Self {
         let mut earlier_stages: BTreeMap<String, Self> = BTreeMap::new();
-        let mut variables: BTreeMap<&str, String> = BTreeMap::new();
+        // It has the arguments before the first `FROM`.
+        let mut preamble = None;
         let (mut name, mut stage) = (String::new(), Self::default());
-        let joined = dockerfile.replace("\\\n", " ");
+        let lines: Vec<&str> = dockerfile
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty() && !line.starts_with('#'))
+            .collect();
+        let joined = lines.join("\n").replace("\\\n", " ");
         for line in joined.lines() {
             let words: Vec<&str> = line.split_whitespace().filter(|word| !word.starts_with("--")).collect();
             let Some((instruction, arguments)) = words.split_first() else { continue };
             match (instruction.to_ascii_uppercase().as_str(), arguments) {
                 ("FROM", [base, rest @ ..]) => {
+                    let preamble = preamble.get_or_insert_with(|| stage.clone());
                     earlier_stages.insert(name, stage);
-                    stage = earlier_stages.get(&base.to_ascii_lowercase()).cloned().unwrap_or_default();
+                    stage = earlier_stages.get(&base.to_ascii_lowercase()).unwrap_or(preamble).clone();
                     name = rest.last().unwrap_or(&"").to_ascii_lowercase();
                 }
                 ("ENV", [variable, value]) if !variable.contains('=') => {
-                    variables.insert(variable, expanded(value, &variables));
+                    stage.variables.insert((*variable).to_owned(), expanded(value, &stage.variables));
                 }
                 ("ENV" | "ARG", _) => {
                     for (variable, value) in arguments.iter().filter_map(|word| word.split_once('=')) {
-                        variables.insert(variable, expanded(value, &variables));
+                        stage.variables.insert(variable.to_owned(), expanded(value, &stage.variables));
                     }
                 }
                 ("EXPOSE", _) => {
-                    let ports = arguments.iter().map(|word| expanded(word, &variables));
+                    let ports = arguments.iter().map(|word| expanded(word, &stage.variables));
                     let ports = ports.filter_map(|port| port.trim_end_matches("/tcp").parse::<u16>().ok());
                     stage.tcp_ports.extend(ports.filter(|port| *port != 0));
                 }
                 ("VOLUME", _) => {
                     let json = arguments.join(" ");
                     let paths: Vec<&str> = serde_json::from_str(&json).unwrap_or_else(|_| arguments.to_vec());
-                    stage.volumes.extend(paths.iter().map(|path| expanded(path, &variables)));
+                    stage.volumes.extend(paths.iter().map(|path| expanded(path, &stage.variables)));
                 }
                 _ => {}
             }
@@ -63,7 +71,7 @@ impl Stage {
 }
 
 /// Replaces a known variable at the start of a word, as in `$PORT/tcp` or `${HOME}/data`.
-fn expanded(word: &str, variables: &BTreeMap<&str, String>) -> String {
+fn expanded(word: &str, variables: &BTreeMap<String, String>) -> String {
     let word = word.trim_matches(['"', '\'']);
     let (start, rest) = word.split_at(word.find('/').unwrap_or(word.len()));
     let value = start.strip_prefix('$').and_then(|name| variables.get(name.trim_matches(['{', '}'])));
@@ -96,6 +104,8 @@ mod tests {
         for (dockerfile, volumes) in [
             ("FROM a\nVOLUME /a /b\nvolume [ \"/c d\", \"/e\" ]\n", "/a,/b,/c d,/e"),
             ("FROM a AS base\nVOLUME /a\nFROM b\nVOLUME /b\nFROM base\n", "/a"),
+            ("FROM a AS base\nENV D=/a\nFROM b\nENV D=/b\nFROM base\nVOLUME $D\n", "/a"),
+            ("ARG D=/a\nFROM a\nARG D\nVOLUME $D \\\n # a note\n /b\n", "/a,/b"),
             ("FROM a\nENV TOP=/srv\nENV DATA ${TOP}/data\nVOLUME $DATA $OTHER/x\n", "/srv/data,$OTHER/x"),
         ] {
             assert_eq!(Stage::last_of(dockerfile).volumes.join(","), volumes, "{dockerfile}");

@@ -34,7 +34,7 @@ pub(super) fn definitions(files: &Files) -> BTreeMap<String, String> {
             break;
         }
         if !line.starts_with("   ") {
-            name = line.trim().trim_end_matches(':');
+            name = line.trim().trim_end_matches(':').trim_matches('"');
         }
         definitions.entry(name.to_owned()).or_default().push_str(line);
     }

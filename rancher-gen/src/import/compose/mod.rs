@@ -300,14 +300,9 @@ impl Loader<'_> {
         });
     }
 
-    /// Gives the variables and the build arguments without a value that of the shell or of `.env`.
+    /// Gives the variables without a value that of the shell or of `.env`.
     fn pass_through(&mut self, service: &mut Value) {
-        self.fill_in(service.get_mut("environment"));
-        self.fill_in(service.get_mut("build").and_then(|build| build.get_mut("args")));
-    }
-
-    fn fill_in(&mut self, variables: Option<&mut Value>) {
-        for (name, value) in variables.and_then(Value::map_mut).into_iter().flatten() {
+        for (name, value) in service.get_mut("environment").and_then(Value::map_mut).into_iter().flatten() {
             if let Some(text) = value.is_null().then(|| self.variables.get(name, value.place)).flatten() {
                 value.kind =
                     if self.files.expand(text.len(), value.place) { Kind::Text(text) } else { Kind::Null };

@@ -48,16 +48,19 @@ impl Converter<'_> {
             }
         }
         let mut args = Map::new();
+        let variables = &self.site.project.variables;
         for (name, value) in old["args"].entries() {
             let what = format!("the build argument {name}");
-            match value.text() {
+            // The shell overrides `.env`. Its values are not copied, because tokens are usually passed that way.
+            let from_file = variables.written.get(name).filter(|_| !variables.shell.contains_key(name));
+            match value.text().or(from_file.map(Value::word)) {
                 None => self.leave_out(
                     service,
                     value,
                     &what,
-                    "neither `.env` nor your shell sets it. If the build needs it, write it into `args`",
+                    "its value comes from the shell. Write it into `args`",
                 ),
-                Some(text) if self.draft.secrets.is_in(name, text) => {
+                Some(text) if self.draft.secrets.is_in_build_argument(name, text) => {
                     self.leave_out(
                         service,
                         value,
@@ -65,7 +68,7 @@ impl Converter<'_> {
                         "it seems to have a secret. List it under `secrets` of `build`, and mount it in the Dockerfile",
                     );
                 }
-                Some(_) => drop(args.insert(name.to_owned(), value.clone())),
+                Some(text) => drop(args.insert(name.to_owned(), value.with(text))),
             }
         }
         if self.draft.secrets.is_in("context", &context) {

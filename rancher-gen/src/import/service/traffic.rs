@@ -57,7 +57,13 @@ impl Converter<'_> {
             }
             self.draft.layout.comment(&["services", &names[key], "traffic-to"], "a guess");
         }
-        for Guess { client, server, port } in harmless_guesses(services, guesses) {
+        for Guess { client, server, .. } in take_guesses_against_waits(services, &mut guesses) {
+            let text = format!(
+                "`{client}` seems to connect to `{server}`, but gets no such `traffic-to`: it could end a wait for `service_healthy`"
+            );
+            self.files.doubt(services[client].place, text);
+        }
+        for Guess { client, server, port } in guesses {
             self.draft.services[&names[client]]
                 .push("traffic-to", Value::new(format!("{}:{port}", names[server])));
         }
@@ -78,8 +84,8 @@ impl Converter<'_> {
     }
 }
 
-/// `after` does not wait for the health of a service's own client. So this drops the guesses that close a circle with such a wait.
-fn harmless_guesses<'s>(services: &'s Value, mut guesses: Vec<Guess<'s>>) -> Vec<Guess<'s>> {
+/// `after` does not wait for the health of a service's own client. So this takes the guesses that close a circle with such a wait.
+fn take_guesses_against_waits<'s>(services: &'s Value, guesses: &mut Vec<Guess<'s>>) -> Vec<Guess<'s>> {
     let mut waits = Vec::new();
     for (waiting, service) in services.entries() {
         for (awaited, wait) in service["depends_on"].entries() {
@@ -95,13 +101,15 @@ fn harmless_guesses<'s>(services: &'s Value, mut guesses: Vec<Guess<'s>>) -> Vec
         circle_of.extend(members.into_iter().map(|member| (member, number)));
     }
     let share_circle = |one: &str, other: &str| circle_of[one] == circle_of[other];
-    let endangered: BTreeSet<&str> = waits
-        .into_iter()
-        .filter(|(waiting, awaited)| share_circle(waiting, awaited))
-        .map(|(_, awaited)| awaited)
-        .collect();
-    guesses.retain(|guess| !(endangered.contains(guess.client) && share_circle(guess.client, guess.server)));
-    guesses
+    waits.retain(|(waiting, awaited)| share_circle(waiting, awaited));
+    let circles_with_wait: BTreeSet<usize> = waits.iter().map(|(waiting, _)| circle_of[waiting]).collect();
+    // `depends_on` has no circle, so the connections that follow it can stay.
+    let closes_circle = |guess: &mut Guess<'_>| {
+        share_circle(guess.client, guess.server)
+            && circles_with_wait.contains(&circle_of[guess.client])
+            && services[guess.client]["depends_on"].entries().all(|(name, _)| name != guess.server)
+    };
+    guesses.extract_if(.., closes_circle).collect()
 }
 
 fn published(service: &Value) -> IndexSet<Ports> {

@@ -360,11 +360,14 @@ fn key(topology: &Topology, instance: InstanceId) -> Result<Raw, Unquotable> {
 /// Returns false if YAML 1.1 or 1.2 can read a name as a number, a date, a boolean or null.
 fn is_text_in_yaml(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
-    let is_decimal_or_date = name.starts_with(|sign: char| sign.is_ascii_digit())
-        && name.chars().all(|sign| sign.is_ascii_digit() || "._-e".contains(sign));
-    let has_other_base = ["0b", "0o", "0x"].iter().any(|prefix| name.starts_with(prefix));
+    let digits = name.replace('_', "");
+    let is_decimal = name.starts_with(|sign: char| sign.is_ascii_digit()) && digits.parse::<f64>().is_ok();
+    let has_other_base = [("0b", 2), ("0o", 8), ("0x", 16)].iter().any(|(prefix, base)| {
+        digits.strip_prefix(prefix).is_some_and(|rest| rest.chars().all(|sign| sign.is_digit(*base)))
+    });
+    let is_date = name.split('-').count() == 3 && name.split('-').all(|part| part.parse::<u16>().is_ok());
     let is_keyword = ["true", "false", "yes", "no", "on", "off", "null"].contains(&name.as_str());
-    !(is_decimal_or_date || has_other_base || is_keyword)
+    !(is_decimal || is_date || has_other_base || is_keyword)
 }
 
 fn plain(text: &str) -> Result<Raw, Unquotable> {
