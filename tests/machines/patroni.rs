@@ -204,7 +204,9 @@ fn open_for(client: &Namespace) -> BTreeSet<String> {
 
 fn installation(lab: &Lab) {
     let printed = lab.deploy();
-    assert_eq!(printed.matches("note:").count(), 2, "only those on the first backup: {printed}");
+    // Only a slow machine gets the note about Ctrl-C.
+    let notes = printed.lines().filter(|line| line.starts_with("note:") && !line.contains("Ctrl-C"));
+    assert_eq!(notes.count(), 2, "only those on the first backup: {printed}");
     assert_says(&lab.cluster.ends_with(0, "status"), "healthy; certificate until 20");
     let authority = fs::read_to_string(lab.cluster.desk().join("pki/ca.crt")).unwrap();
     lab.cluster.run("client", &format!("echo '{authority}' >/root/ca.crt"));
