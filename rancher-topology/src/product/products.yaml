@@ -125,13 +125,20 @@ etcd:
       url=${ETCD_INITIAL_ADVERTISE_PEER_URLS%%:*}://$ADDRESS:${ETCD_INITIAL_ADVERTISE_PEER_URLS##*:}
       # The columns are: id, status, name, peer URL, client URL, is learner.
       members() { rows=$(etcdctl member list) && printf '%s\n' "$rows" | awk -F', ' -v url="$url" -v name="$MEMBER" "$1"; }
+      # A member can take a peer for inactive long after its reboot, and then refuses each change (etcd-io/etcd#14523).
+      ask_each_voter() {
+        for endpoint in "$ETCDCTL_ENDPOINTS" $(members '$6 != "true" && $4 != url { print $5 }'); do
+          if ETCDCTL_ENDPOINTS=$endpoint etcdctl "$@"; then return; fi
+        done
+        return 1
+      }
     # etcd 3.4 also lists its members without a majority, so a read comes first.
     list: |
       etcdctl get health >/dev/null
       members '{ split($4, part, /[:\/]+/); print ($6 == "true" ? "learner" : "voter"), ($3 == "" ? "-" : $3), part[2], ($5 != "") }'
     add: |
       id=$(members '$4 == url { print $1 }')
-      [ -n "$id" ] || etcdctl member add "$MEMBER" --learner --peer-urls "$url" >/dev/null
+      [ -n "$id" ] || ask_each_voter member add "$MEMBER" --learner --peer-urls "$url" >/dev/null
       members '{ all = all "," ($4 == url ? name : $3 == "" ? $1 : $3) "=" $4 } END { print "ETCD_INITIAL_CLUSTER=" substr(all, 2) }'
       echo ETCD_INITIAL_CLUSTER_STATE=existing
     promote: |
@@ -139,7 +146,7 @@ etcd:
       [ -z "$id" ] || etcdctl member promote "$id"
     remove: |
       id=$(members '$4 == url { print $1 }')
-      [ -z "$id" ] || etcdctl member remove "$id"
+      [ -z "$id" ] || ask_each_voter member remove "$id"
     add-by-hand: "`etcdctl member add MEMBER --peer-urls https://ADDRESS:2380`, and start it with ETCD_INITIAL_CLUSTER_STATE=existing"
     remove-by-hand: "`etcdctl member remove ID`, with the id that `etcdctl member list` has for ADDRESS"
   sources:
