@@ -199,7 +199,7 @@ fn no_client_keeps_waiting_for_a_leader_that_has_vanished() {
     }
 }
 
-/// The clients connect before the checks notice the loss. Like most drivers of databases, they have no timeout of their own.
+/// The clients connect before the checks notice the loss. Many database drivers would wait without a timeout.
 pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
     let project = Project::new(CLUSTER).render();
     let switch = Namespace::new("switch");

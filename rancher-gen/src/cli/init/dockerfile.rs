@@ -1,4 +1,4 @@
-//! Reads the ports and the volumes that a Dockerfile declares. Those of its base image are unknown.
+//! Reads the ports and the volumes that a Dockerfile declares. It does not read the base image.
 
 use std::collections::BTreeMap;
 
