@@ -222,7 +222,7 @@ pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
     };
 
     // The filter that ends such clients must not cut a client that has only finished sending.
-    let half_closed = connect(&[b'?'; 20_000]);
+    let half_closed = connect(&b"?".repeat(20_000));
     half_closed.shutdown(Shutdown::Write).unwrap();
     assert_eq!(BufReader::new(half_closed).lines().map(Result::unwrap).count(), 20_000);
 
@@ -234,7 +234,7 @@ pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
     }
     for mut session in sessions {
         let end = session.read(&mut [0]).map_err(|error| error.kind());
-        assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "{path:?}: {end:?}");
+        assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "{}: {end:?}", path.display());
     }
 }
 
