@@ -1,6 +1,9 @@
 //! The Terraform files and the nodes' script for databases and caches.
 
 use std::fs;
+use std::process::Command;
+
+use rancher_topology::rollout::planning::member_scripts;
 
 use crate::recordings::assert_recorded_state;
 use crate::support::examples::{file, rendered, terraform_tree, without_docs};
@@ -55,5 +58,25 @@ fn the_policies_for_many_users_stay_within_the_limit_of_iam() {
         assert!(policies.len() < 10_240, "{count}: {}", policies.len());
         assert_eq!(policies.contains("/shop/KEY_7\""), is_exact);
         assert_eq!(rendered.notes.concat().contains("every node may create missing secrets"), !is_exact);
+    }
+}
+
+#[test]
+fn another_voter_of_etcd_adds_the_member_that_one_refuses() {
+    let etcdctl = r#"etcdctl() {
+        if [ "$2" != list ]; then [ "$ETCDCTL_ENDPOINTS" = "https://$WILLING:2379" ]; return; fi
+        for name in s1 s2 s3; do echo "1, started, $name, https://$name:2380, https://$name:2379, false"; done
+    }
+    ETCD_ADVERTISE_CLIENT_URLS=https://s1:2379 ETCD_INITIAL_ADVERTISE_PEER_URLS=https://s1:2380 MEMBER=s4 ADDRESS=s4"#;
+    let text = "name: shop
+nodes: {all: {os: debian-13, engine: docker-29, hosts: {s1: 10.0.0.1, s2: 10.0.0.2, s3: 10.0.0.3}}}
+databases: {db: {engine: postgres-17, placement: all}}";
+    let topology = rancher_topology::load(text).unwrap();
+    let mut all_scripts = topology.service_ids().filter_map(|id| member_scripts(&topology, id));
+    let scripts = all_scripts.find(|scripts| !scripts.add.is_empty()).unwrap();
+    let script = [etcdctl, &scripts.setup, &scripts.add].join("\n");
+    for (willing, is_added) in [("s1", true), ("s3", true), ("nobody", false)] {
+        let output = Command::new("sh").args(["-ec", &script]).env("WILLING", willing).output().unwrap();
+        assert_eq!(output.status.success(), is_added, "{willing}: {output:?}");
     }
 }

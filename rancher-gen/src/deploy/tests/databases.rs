@@ -1,10 +1,8 @@
 //! The members of a database with `placement`, and its major version.
 
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use rancher_topology::rollout::planning::member_scripts;
 use serde_json::Value;
 
 use super::{Options, Version, options, run, text, version_of};
@@ -254,21 +252,4 @@ fn patroni_under_services_can_switch_over_too() {
     run(&machines, &old, &options());
     let schedule = run(&machines, &new, &options()).0.schedule;
     assert!(schedule.can_switch_over(&new.topology), "{}", schedule.plan);
-}
-
-#[test]
-fn another_voter_of_etcd_adds_the_member_that_one_refuses() {
-    let etcdctl = r#"etcdctl() {
-        if [ "$2" != list ]; then [ "$ETCDCTL_ENDPOINTS" = "https://$WILLING:2379" ]; return; fi
-        for name in s1 s2 s3; do echo "1, started, $name, https://$name:2380, https://$name:2379, false"; done
-    }
-    ETCD_ADVERTISE_CLIENT_URLS=https://s1:2379 ETCD_INITIAL_ADVERTISE_PEER_URLS=https://s1:2380 MEMBER=s4 ADDRESS=s4"#;
-    let topology = &file("123", DATABASE).topology;
-    let mut all_scripts = topology.service_ids().filter_map(|id| member_scripts(topology, id));
-    let scripts = all_scripts.find(|scripts| !scripts.add.is_empty()).unwrap();
-    let script = [etcdctl, &scripts.setup, &scripts.add].join("\n");
-    for (willing, is_added) in [("s1", true), ("s3", true), ("nobody", false)] {
-        let output = Command::new("sh").args(["-ec", &script]).env("WILLING", willing).output().unwrap();
-        assert_eq!(output.status.success(), is_added, "{willing}: {output:?}");
-    }
 }
