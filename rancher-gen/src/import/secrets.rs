@@ -170,10 +170,9 @@ impl Secrets {
         foreign::has_secret(key, text) || self.occurrences(text).next().is_some()
     }
 
-    /// Package managers take their logins from build arguments, under names that suggest no secret.
+    /// An image keeps its build arguments, so a doubtful one counts as a secret.
     pub(super) fn is_in_build_argument(&self, name: &str, text: &str) -> bool {
-        let is_login = name.ends_with("_AUTH") || name.starts_with("BUNDLE_") && name.contains("__");
-        is_login || self.is_in(name, text) || !found(&[text.to_owned()]).is_empty()
+        is_package_login(name, text) || self.is_in(name, text) || !found(&[text.to_owned()]).is_empty()
     }
 
     /// Returns whether any text of a value has a known secret.
@@ -301,6 +300,7 @@ fn is_secret(name: &str, value: &str) -> bool {
     // A claim of OpenID Connect is the name of a field, and no token.
     let is_token = value.starts_with("claim-") || value.contains(|sign: char| sign.is_ascii_digit());
     let is_named = foreign::suggests_secret(name)
+        || is_package_login(name, value)
         || capitals.ends_with("_CLAIM") && is_token
         || ENDS.iter().any(|end| capitals.ends_with(end)) && value.parse::<u16>().is_err();
     // The address of a webhook ends with its token.
@@ -316,6 +316,12 @@ fn is_secret(name: &str, value: &str) -> bool {
         && !capitals.contains("PUBLIC")
         && !SWITCHES.iter().any(|word| word.eq_ignore_ascii_case(value.trim()))
         && !foreign::is_location(value)
+}
+
+/// Package managers take their logins under names that suggest no secret. `SMTP_AUTH: login` only names a method.
+fn is_package_login(name: &str, value: &str) -> bool {
+    let is_method = value.len() <= 8 && !value.contains(':');
+    name.ends_with("_AUTH") && !is_method || name.starts_with("BUNDLE_") && name.contains("__")
 }
 
 /// Returns whether a variable with the value of a secret can be unrelated to it, as with `replace-me` in sample settings.

@@ -78,7 +78,7 @@ impl Schedule {
         let actions = [members::ACTION, restore::ACTION];
         let changes_members = self.plan.tasks.iter().any(|task| actions.contains(&task.action));
         members::switching_services(topology).any(|service| {
-            let database = topology.database_clusters.iter().find(|database| database.server == service);
+            let database = topology.database_cluster_of(service);
             let stops_member = |effect: StepEffect<'_>| match effect {
                 // The job restarts the members for a changed setting.
                 StepEffect::RunsJob { job, .. } => database.is_some_and(|database| job == database.setup),

@@ -46,12 +46,13 @@ impl Members {
             databases::describe_setup(input, cluster, plan);
             members.first_steps.extend(databases::share_key(input, cluster));
         }
-        let scripted = || topology.service_ids().filter_map(|id| Some((id, member_scripts(topology, id)?)));
         // A switch needs the voters.
-        for (id, _) in scripted().filter(|(_, scripts)| !scripts.switch.is_empty()) {
+        for id in switching_services(topology) {
             members.first_steps.extend(replicas::departures(input, id, plan));
         }
-        for (id, _) in scripted().filter(|(_, scripts)| !scripts.add.is_empty()) {
+        let has_voters =
+            |id: &ServiceId| member_scripts(topology, *id).is_some_and(|scripts| !scripts.add.is_empty());
+        for id in topology.service_ids().filter(has_voters) {
             if let Err(reason) = members.change_voters(input, id) {
                 plan.refuse(Obstacle::new(Refusal::Members, reason));
             }
