@@ -67,3 +67,11 @@ pub fn is_random(value: &str) -> bool {
 
 pub use crate::topology::external::is_private;
 pub use crate::topology::nodes::is_ssh_destination;
+
+/// Returns whether the name or the text of a file suggests that it has a secret.
+#[must_use]
+pub fn file_has_secret(name: &str, text: &str) -> bool {
+    crate::topology::is_secret_file(name)
+        || text.contains("PRIVATE KEY-----")
+        || secret::in_file(text).is_some()
+}

@@ -174,7 +174,12 @@ struct Resolved {
 }
 
 fn resolved(text: &str, environment: Option<&str>) -> Resolved {
-    let read = document::read_with_products(text, environment, foreign::client_port);
+    resolved_without(text, environment, &[])
+}
+
+/// Resolves a file as if it lacked the keys and values at the `omitted` locations.
+fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic::Span]) -> Resolved {
+    let read = document::read_with_products(text, environment, foreign::client_port, omitted);
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();
     let mut document = read.document;

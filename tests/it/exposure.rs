@@ -101,11 +101,11 @@ fn a_port_that_is_declared_for_everyone_does_not_excuse_another_one() {
 }
 
 #[test]
-fn a_proxy_in_front_of_the_sites_is_advised_the_scheme_and_never_clients() {
+fn a_proxy_in_front_of_the_sites_is_advised_behind_and_never_clients() {
     let text = sites(&for_office(RENTED, "sites"), "image: 'club:1.0.0', domain: example.com", "")
         + "load-balancers: {sites: {trusted-proxies: 198.51.100.0/24}}\n";
     let help = findings(&text, "site-is-public").remove(0).help.unwrap();
-    assert!(help.contains("{sites: {scheme: internal}}") && !help.contains("clients:"), "{help}");
+    assert!(help.contains("{sites: {behind: office}}") && !help.contains("clients:"), "{help}");
     assert_eq!(
         messages(&text.replace("trusted-proxies", "scheme: internal, trusted-proxies"), "site-is-public"),
         ""

@@ -104,7 +104,10 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
             with_services("game: {image: 'game:1.0.0', publish: '2456:2456/udp'}"),
             "traffic-to: \"game:2456/udp\"",
         ),
-        (with_services("web: {image: 'web:1.0.0', volumes: './public:/html:ro'}"), "`COPY public /html`"),
+        (
+            with_services("web: {image: 'web:1.0.0', volumes: './public:/html:ro'}"),
+            "`files: [{path: /html, source: public}]`",
+        ),
         (with_services("job: {image: 'job:1.0.0', schedule: every night}"), "`daily`"),
         (
             with_services("web: {image: 'web:1.0.0', domain: 'a.example.com, b.example.com', listen: 80}"),

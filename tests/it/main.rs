@@ -50,6 +50,8 @@ mod fates;
 mod files;
 mod firewall;
 mod first_files;
+mod folders;
+mod fronts;
 mod golden;
 mod guard;
 mod haproxy;

@@ -56,6 +56,7 @@ mod operation;
 mod pair;
 mod patroni;
 mod processes;
+mod project;
 mod promises;
 mod recovery;
 mod released;

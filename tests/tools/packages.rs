@@ -44,3 +44,16 @@ fn the_archive_the_wheel_the_crates_and_a_git_url_each_give_the_program() {
     );
     assert_installs(r#"cargo install --quiet --debug --locked --root . --git "file://$TOP" rancher-gen"#);
 }
+
+#[cfg(feature = "conda-tests")]
+#[test]
+fn the_program_compiles_for_macos() {
+    run(Command::new(installed("rust-for-macos/bin/cargo"))
+        .args(["check", "--locked", "--package", "rancher-gen", "--target", "aarch64-apple-darwin"])
+        .envs([
+            ("RUSTC", installed("rust-for-macos/bin/rustc")),
+            ("CARGO_TARGET_DIR", top().join("target/macos")),
+        ])
+        .env_remove("RUSTC_WORKSPACE_WRAPPER")
+        .current_dir(top()));
+}

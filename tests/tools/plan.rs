@@ -60,3 +60,23 @@ fn an_old_version_from_git_has_its_own_source_files() {
         assert_says(&compare("plan", old).err, "there is no such file, here or in Git");
     }
 }
+
+#[test]
+fn an_old_version_from_git_has_its_own_folders() {
+    let top = tempfile::tempdir().unwrap();
+    let project = top.path().join("sites");
+    fs::create_dir_all(project.join("conf")).unwrap();
+    fs::write(project.join("conf/main.conf"), "old").unwrap();
+    fs::write(
+        project.join("shop.yaml"),
+        SHOP.replace("proxy: {", "proxy: {files: {/conf: {source: conf}}, "),
+    )
+    .unwrap();
+    for arguments in ["init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm first"] {
+        run(program("git").args(arguments.split(' ')).current_dir(&top));
+    }
+    let plan = || rancher_gen(&project, &["plan", "HEAD:./shop.yaml", "shop.yaml"]).out;
+    assert_eq!(plan(), "nothing to do\n");
+    fs::write(project.join("conf/main.conf"), "new").unwrap();
+    assert!(plan().contains("replaces proxy"), "{}", plan());
+}

@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use rancher_gen::exit::Exit;
 use rancher_gen::remote::Connection;
+use rancher_topology::Topology;
 
 use super::Failure;
 use super::connection::ConnectionArgs;
@@ -16,6 +17,7 @@ use super::remote::{Host, SystemsManager, quoted};
 #[command(after_help = "Examples:
   rancher-gen exec cluster.yaml db -- psql -U shop
   rancher-gen exec cluster.yaml db -- pg_dump -U shop > shop.sql
+  rancher-gen exec cluster.yaml web console
   rancher-gen exec cluster.yaml web --node app-2 -- sh
 
 For a host process, the command runs on its node as root. The exit code is that
@@ -29,11 +31,13 @@ pub(super) struct Args {
     input: Input,
     /// The service
     service: String,
+    /// One of the service's `commands`. The words after `--` are added to it
+    name: Option<String>,
     /// The node [default: the first node of the service]
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     /// The program and its arguments. No shell reads them
-    #[arg(last = true, required = true, value_name = "COMMAND")]
+    #[arg(last = true, required_unless_present = "name", value_name = "COMMAND")]
     command: Vec<String>,
     #[command(flatten)]
     connection: ConnectionArgs,
@@ -57,7 +61,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if instances.len() > 1 {
         super::tell(&format!("note: this runs on {}; --node chooses another node\n", instance.host.name));
     }
-    let words = shell_words(&args.command);
+    let words = shell_words(&topology, &args.service, args.name.as_deref(), &args.command)?;
     let command = |has_terminal| {
         if instance.unit.is_some() {
             return words.clone();
@@ -88,8 +92,34 @@ fn running_check(container: &str, service: &str) -> String {
     )
 }
 
-pub(super) fn shell_words(command: &[String]) -> String {
-    command.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+/// Returns the service's command with this name, if one is named, followed by `arguments`. Each word is quoted for a shell.
+pub(super) fn shell_words(
+    topology: &Topology,
+    service: &str,
+    name: Option<&str>,
+    arguments: &[String],
+) -> Result<String, Failure> {
+    let named = match name {
+        Some(name) => named_command(topology, service, name)?,
+        None => &[],
+    };
+    Ok(named.iter().chain(arguments).map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
+}
+
+fn named_command<'t>(topology: &'t Topology, service: &str, name: &str) -> Result<&'t [String], Failure> {
+    let commands = &topology[rancher_gen::find::service(topology, service)?].commands;
+    if let Some((_, words)) = commands.iter().find(|(known, _)| known.as_str() == name) {
+        return Ok(words);
+    }
+    let names: Vec<&str> = commands.iter().map(|(known, _)| known.as_str()).collect();
+    let known = if names.is_empty() {
+        "it has no `commands`".to_owned()
+    } else {
+        format!("its `commands` are: {}", names.join(", "))
+    };
+    Err(Failure::said(Exit::Usage, format!("{service} has no command called `{name}`"))
+        .and(known)
+        .and(format!("to run a program, write `--` before it: -- {}", quoted(name))))
 }
 
 /// Runs `checks` and then a command on a node, with the streams of this program. Returns the exit code.

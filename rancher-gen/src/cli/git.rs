@@ -61,7 +61,30 @@ impl Revision {
         }
         let path = format!("{}{}", if is_relative { "./" } else { "" }, parts.join("/"));
         // Git has read the topology file, so it fails here only for a path outside the repository.
-        self.read(&path, Topology::MOST_OF_A_FILE).ok()?
+        self.read(&path, Topology::MOST_OF_A_FILE).ok()?.or_else(|| self.folder(&path))
+    }
+
+    /// Returns the archive of a folder, as the project would give it at this commit.
+    fn folder(&self, path: &str) -> Option<Vec<u8>> {
+        let git = |arguments: &[&str]| {
+            let output = Command::new("git").args(arguments).output().ok()?;
+            output.status.success().then_some(output.stdout)
+        };
+        let name = format!("{}:{path}", self.commit);
+        let lines = String::from_utf8(git(&[
+            "rev-parse",
+            "--absolute-git-dir",
+            "--verify",
+            "--end-of-options",
+            &name,
+        ])?)
+        .ok()?;
+        let (repository, tree) = lines.trim_end().rsplit_once('\n')?;
+        // Without `--git-dir`, Git would look for the current folder within that tree.
+        let archive = git(&["--git-dir", repository, "archive", "--format=tar", tree])?;
+        let copy = tempfile::tempdir().ok()?;
+        tar::Archive::new(archive.as_slice()).unpack(&copy).ok()?;
+        rancher_gen::tree::pack(copy.path()).ok().map(String::into_bytes)
     }
 
     /// Reads up to one byte past `most`. The name goes to standard input, so Git cannot take it for an option.

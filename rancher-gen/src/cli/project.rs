@@ -86,6 +86,13 @@ impl Sources for Project {
         }
         let path = self.folder.join(path);
         self.paths.borrow_mut().insert(path.clone());
+        if path.is_dir() {
+            if self.folder.starts_with(path.canonicalize()?) {
+                let reason = "it contains the topology file, and so can contain your secrets";
+                return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
+            }
+            return rancher_gen::tree::pack(&path).map(String::into_bytes);
+        }
         // Opening a named pipe would block until it has a writer.
         if !std::fs::metadata(&path)?.is_file() {
             return Err(io::Error::other("it is not a file"));

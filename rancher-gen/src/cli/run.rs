@@ -15,6 +15,7 @@ use super::remote::quoted;
 #[command(after_help = "Examples:
   rancher-gen run cluster.yaml backup
   rancher-gen run cluster.yaml backup --node db-2
+  rancher-gen run cluster.yaml web console
   rancher-gen run cluster.yaml web -- bin/rails console
   rancher-gen run cluster.yaml migrate -- bin/rails db:migrate:status
 
@@ -36,6 +37,8 @@ pub(super) struct Args {
     input: Input,
     /// A service with `job: true` or a `schedule`; with a command, any service in a container
     service: String,
+    /// One of the service's `commands`. The words after `--` are added to it
+    name: Option<String>,
     /// Run it only on this node [default: all nodes of the job; with a command, the first node of the service]
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
@@ -48,7 +51,7 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
-    if !args.command.is_empty() {
+    if args.name.is_some() || !args.command.is_empty() {
         // `Exit` has only the codes of this program.
         std::process::exit(run_one_off(args, &topology)?);
     }
@@ -81,6 +84,7 @@ fn run_one_off(args: &Args, topology: &Topology) -> Result<i32, Failure> {
             failure.and(format!("to run a command on its node: rancher-gen exec FILE {service} -- COMMAND"))
         );
     }
+    let words = shell_words(topology, service, args.name.as_deref(), &args.command)?;
     let instance = &instances[0];
     let name = if instance.is_job { service } else { &instance.name };
 
@@ -89,7 +93,6 @@ fn run_one_off(args: &Args, topology: &Topology) -> Result<i32, Failure> {
         return Err(Failure::said(Exit::Usage, "simulated nodes run no command"));
     };
     let script = quoted(&cluster.prepare_one_off(&instance.host, name)?);
-    let words = shell_words(&args.command);
     let command =
         |has_terminal| format!("bash {script} {} {words}", if has_terminal { "terminal" } else { "pipe" });
     // The script works only once, so it is no use in a session that the user opens afterwards.

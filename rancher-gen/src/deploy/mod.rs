@@ -41,6 +41,7 @@ mod step;
 mod survey;
 #[cfg(test)]
 mod tests;
+mod visits;
 
 use std::sync::Arc;
 
@@ -64,9 +65,10 @@ pub use request::{Maintenance, Operation, Options, Reboot, Source};
 pub use rollback::Earlier;
 pub use secrets::Secrets;
 pub use simulation::SimulatedNodes;
-pub use status::{Absence, InstanceStatus, JobResult, SiteStatus, Status, UnreportedInstance};
+pub use status::{Absence, InstanceStatus, JobResult, Status, UnreportedInstance};
 #[doc(hidden)]
 pub use step::drill::{Difference, Drill};
+pub use visits::SiteStatus;
 #[doc(hidden)]
 pub use {
     history::{build_name, split_image},

@@ -110,6 +110,8 @@ impl Earlier {
             };
             record.topology = text;
         }
+        // The nodes keep no large folder, and it is usually the same in both versions.
+        let record = record.with_texts(|digest| failed.record.text(digest));
         Self::restore(&record, &failed.topology, &survey.machines, history, None, &failed.templates)
     }
 
@@ -150,7 +152,7 @@ impl Earlier {
         sources: Option<&dyn Sources>,
         templates: &Arc<Templates>,
     ) -> Result<Self, Error> {
-        let records: Vec<&Record> = machines.iter().flat_map(Machine::records).collect();
+        let records: Vec<&Record> = machines.iter().flat_map(Machine::records).chain([record]).collect();
         let read = |path: &str| sources.ok_or(io::ErrorKind::NotFound)?.read(path);
         let environment = present.environment.as_deref();
         let least_keep = longest_keep(present, machines);

@@ -33,7 +33,7 @@ pub(crate) fn version(topology: &Topology, job: &Service) -> String {
     parts.extend(options.env_files.iter().map(|path| format!("env-file {path}")));
     parts.extend(options.secrets.iter().map(|file| format!("secret {} {}", file.secret, file.path)));
     for file in &job.files {
-        parts.insert(format!("file {}\0{}", file.path, file.text.as_deref().unwrap_or_default()));
+        parts.insert(format!("file {}\0{}", file.path, file.contents().unwrap_or_default()));
     }
     for (name, value) in &job.environment {
         let value = match value {

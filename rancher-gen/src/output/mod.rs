@@ -393,7 +393,7 @@ fn render_all(
         let is_whole = built_in().iter().all(|output| selection.has(output.name()));
         map::render(&cx, is_whole, &mut whole)?;
     }
-    withhold(topology, &mut whole.tree, |file| file.is_outside);
+    withhold(topology, &mut whole.tree, |file| file.is_outside || file.archive.is_some());
     withhold_secret_names(topology, &mut whole.tree);
     Ok(Rendered { tree: whole.tree, notes: whole.notes.into_iter().collect() })
 }

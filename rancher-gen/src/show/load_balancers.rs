@@ -22,6 +22,7 @@ pub(super) fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Sho
     if let Some(haproxy) = &balancer.haproxy {
         own.add("placement", places(topology, &haproxy.nodes));
         own.maybe("address", haproxy.virtual_address().as_ref().map(text));
+        own.list("behind", haproxy.fronts.iter().map(text));
         own.list("trusted-proxies", haproxy.trusted_proxies.iter().map(text));
     }
     if balancer.listeners.iter().any(|listener| listener.logs_all) {
@@ -118,6 +119,13 @@ fn rule_settings(fields: &mut Fields, settings: &RuleSettings, group: &TargetGro
     if settings.is_in_maintenance {
         let page = settings.maintenance_page.as_ref();
         fields.add("maintenance", page.map_or(Shown::Truth(true), |page| text(&page.source)));
+    }
+    fields.list("maintenance-clients", settings.maintenance_clients.iter().map(|client| text(&client.name)));
+    if settings.stripped_prefix.is_some() {
+        fields.add("strip-path", Shown::Truth(true));
+    }
+    if group.is_http2 {
+        fields.add("http2", Shown::Truth(true));
     }
     fields.maybe("error-page", group.error_page.as_ref().map(|page| text(&page.source)));
     let headers = settings.response_headers.iter();

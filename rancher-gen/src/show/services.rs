@@ -89,6 +89,11 @@ pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
     let variables = service.environment.iter();
     own.named("environment", variables.map(|(name, value)| (name.to_string(), environment(topology, value))));
     own.list("volumes", service.volumes.iter().map(text));
+    let commands = service.commands.iter();
+    own.named(
+        "commands",
+        commands.map(|(name, words)| (name.to_string(), Shown::List(words.iter().map(text).collect()))),
+    );
     own.list("disposable", service.disposable.iter().map(text));
     own.list("assets", service.assets.iter().map(text));
     own.maybe("volume-owner", service.options.volume_owner.as_ref().map(|owner| known(owner, text)));
@@ -209,6 +214,7 @@ fn health(health: &Health, headers: Option<ProbeHeaders>) -> Shown {
             own.add("x-forwarded-proto", text("https"));
         }
     }
+    own.list("status", health.statuses.iter().map(number));
     if health.tls {
         own.truth("tls", true);
     }

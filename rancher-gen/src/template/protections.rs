@@ -32,6 +32,21 @@ const PROTECTIONS: &[Protection] = &[
         text: "http-request return status 503",
         loss: "a site in maintenance stays open",
     },
+    Protection {
+        templates: HAPROXY,
+        text: "set-header X-Forwarded-For",
+        loss: "a visitor can forge an address through the proxy in `behind`",
+    },
+    Protection {
+        templates: HAPROXY,
+        text: "http-request replace-path",
+        loss: "a site with `strip-path` gets the wrong paths",
+    },
+    Protection {
+        templates: &["compose/prepare.sh.j2", "compose/folders.sh.j2"],
+        text: "\nunpack ",
+        loss: "a folder of `files` is empty in its container",
+    },
     Protection { templates: BALANCER, text: "source_ip", loss: "a site with `clients` is open to all" },
     Protection { templates: BALANCER, text: "response = {", loss: "a closed site stays open" },
     Protection { templates: COMPOSE, text: " user:", loss: "a container runs as another user" },

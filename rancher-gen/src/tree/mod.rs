@@ -3,6 +3,7 @@
 //! [`write()`] is all or nothing, and leaves files alone that a user created or edited. [`check`] and [`diff`] are
 //! read-only.
 
+mod archive;
 mod compare;
 mod disk;
 mod manifest;
@@ -19,6 +20,8 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
+pub(crate) use archive::id_of_archive;
+pub use archive::pack;
 pub use compare::{Difference, DifferenceKind, check, diff, unified_diff};
 pub use manifest::Entry;
 #[doc(hidden)]

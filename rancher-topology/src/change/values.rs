@@ -254,6 +254,10 @@ fn rule_details(listener: &Listener, rule: &ListenerRule) -> Vec<String> {
     details.extend(settings.maintenance_page.iter().map(|page| format!("page {}", page.source)));
     details.extend(group.error_page.iter().map(|page| format!("error page {}", page.source)));
     details.extend(settings.response_headers.iter().map(|(name, value)| format!("{name}: {value}")));
+    details.extend(settings.stripped_prefix.iter().map(|prefix| format!("without {prefix}")));
+    if group.is_http2 {
+        details.push("over HTTP/2".to_owned());
+    }
     if group.compresses {
         details.push("compressed".to_owned());
     }

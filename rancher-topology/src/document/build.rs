@@ -112,7 +112,7 @@ constructor! {
     /// Creates a load balancer in front of a pool, without listeners.
     LoadBalancer(targets: Name) {targets: one(targets)}
     kind placement address listeners subnets groups scheme health_check idle_timeout drain_timeout title allow
-    renamed_from health_check_host trusted_proxies access_log
+    renamed_from health_check_host trusted_proxies behind access_log
 }
 
 constructor! {
@@ -145,7 +145,7 @@ constructor! {
 constructor! {
     /// Creates a request without TLS, for a port in the container.
     HttpProbe(port: u16, path: Text) {port: port, path: path}
-    host tls
+    host tls status
 }
 
 constructor! {

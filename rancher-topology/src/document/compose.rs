@@ -66,6 +66,8 @@ pub enum Shape {
     Ulimits,
     /// Devices, each with its two paths and its permissions.
     Devices,
+    /// `all`, a number of GPUs, or `device=` with their ids.
+    Gpus,
 }
 
 impl ComposeKey {
@@ -148,6 +150,7 @@ pub const SERVICE_KEYS: &[ComposeKey] = &[
     option("stop_signal", Shape::Text, "/Config/StopSignal"),
     option("stop_grace_period", Shape::Seconds, "/Config/StopTimeout"),
     key("platform", Same).needs(19, 3),
+    ComposeKey { shape: Shape::Gpus, ..key("gpus", Same) }.needs(19, 3),
     option("runtime", Shape::Text, "/HostConfig/Runtime").needs(19, 3),
     key(
         "networks",
@@ -180,7 +183,6 @@ pub const SERVICE_KEYS: &[ComposeKey] = &[
     key("cgroup", Unsupported(NO_EQUIVALENT)),
     key("cgroup_parent", Unsupported(NO_EQUIVALENT)),
     key("cpuset", Unsupported(NO_EQUIVALENT)),
-    key("gpus", Unsupported(NO_EQUIVALENT)),
     key("mac_address", Unsupported(NO_EQUIVALENT)),
     key("mem_swappiness", Unsupported(NO_EQUIVALENT)),
     key("oom_kill_disable", Unsupported(NO_EQUIVALENT)),

@@ -53,6 +53,10 @@ pub struct LoadBalancer {
     /// `X-Forwarded-For` and similar headers.
     #[serde(default)]
     pub trusted_proxies: OneOrMany<Spanned<crate::scalar::AddressRange>>,
+    /// For the kind `haproxy`: the CDN, provider's balancer or tunnel in front of it, as names of endpoints or services:
+    /// `behind: cloudflare`. The ports close for everyone else, and `clients`, the log and the application see the visitor.
+    #[serde(default)]
+    pub behind: OneOrMany<Spanned<Name>>,
     /// For the kind `haproxy`: the HTTP requests that it logs. Default: `failed`.
     #[serde(default)]
     pub access_log: Option<Spanned<super::AccessLog>>,
@@ -233,6 +237,15 @@ pub struct ListenerRule {
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
     pub maintenance: Option<Spanned<super::Maintenance>>,
+    /// The entries of `endpoints` that still get the site during `maintenance`: `maintenance-clients: office`. Not on AWS.
+    #[serde(default)]
+    pub maintenance_clients: OneOrMany<Spanned<String>>,
+    /// If `true`, the targets get the requests without the prefix in `path`: `/api/users` becomes `/users`. Not on AWS.
+    #[serde(default)]
+    pub strip_path: Option<Spanned<bool>>,
+    /// If `true`, the proxy speaks HTTP/2 to the targets, as gRPC needs. Not on AWS.
+    #[serde(default)]
+    pub http2: Option<Spanned<bool>>,
     /// The HTML file that the proxy sends when it gets no response, relative to the topology file: `pages/down.html`.
     /// Not on AWS.
     #[serde(default)]

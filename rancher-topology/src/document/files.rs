@@ -16,7 +16,8 @@ pub struct ConfigFile {
     /// The contents of the file. Set either `text` or `source`.
     #[serde(default)]
     pub text: Option<Spanned<String>>,
-    /// A file to read the contents from, relative to the folder of the topology file: `nginx/default.conf`.
+    /// A file to read the contents from, relative to the folder of the topology file: `nginx/default.conf`. For a container,
+    /// it can also be a folder, whose files arrive unchanged.
     #[serde(default)]
     pub source: Option<Spanned<String>>,
     /// The permissions. Default: `0644`, or `0600` if the text contains a secret.

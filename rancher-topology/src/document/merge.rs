@@ -86,7 +86,7 @@ impl Tree {
         self.entries(id)?.iter().find(|(key, _)| self.scalar(*key) == Some(wanted)).map(|(_, value)| *value)
     }
 
-    pub(super) fn entries(&self, id: NodeId) -> Option<&[Entry]> {
+    pub(crate) fn entries(&self, id: NodeId) -> Option<&[Entry]> {
         if let Kind::Mapping(entries) = &self.nodes[id].kind { Some(entries) } else { None }
     }
 

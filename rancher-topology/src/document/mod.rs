@@ -87,7 +87,7 @@ pub use services::{
     Environment, FromModel, Health, HttpProbe, Naming, OnChange, Probe, Quorum, Restart, Scope, Service,
     Starter, Stated, TrafficTo, Tunnel, Update,
 };
-pub use sites::{AccessLog, Maintenance, SitePassword};
+pub use sites::{AccessLog, Maintenance, SitePassword, SiteProtocol};
 pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
 pub use versions::{PackagedVersion, ProductFault, ProductVersions};
@@ -276,14 +276,21 @@ pub fn read(text: &str) -> Read {
 /// Like [`read`], with the keys of one environment. A file with `environments` cannot be read without one.
 #[must_use]
 pub fn read_in(text: &str, environment: Option<&str>) -> Read {
-    read_with_products(text, environment, |_| None)
+    read_with_products(text, environment, |_| None, &[])
 }
 
 /// Returns the port for clients of the product in an image.
 type ClientPort = fn(&str) -> Option<crate::scalar::Ports>;
 
 /// Like [`read_in`]. With the ports of known images, the fix for `depends_on` can name more connections.
-pub(crate) fn read_with_products(text: &str, environment: Option<&str>, client_port: ClientPort) -> Read {
+///
+/// It reads the file as if it lacked the keys and values at the `omitted` locations.
+pub(crate) fn read_with_products(
+    text: &str,
+    environment: Option<&str>,
+    client_port: ClientPort,
+    omitted: &[crate::diagnostic::Span],
+) -> Read {
     let refused = |diagnostic| Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() };
     let mut tree = match source::parse(text) {
         Ok(tree) => tree,
@@ -294,6 +301,7 @@ pub(crate) fn read_with_products(text: &str, environment: Option<&str>, client_p
         Ok(chosen) => chosen,
         Err(diagnostic) => return refused(*diagnostic),
     };
+    tree.omit(omitted);
     let unfolded = forms::unfold(&mut tree, client_port);
     errors.extend(unfolded.errors);
     let decode::Decoded { value, mut diagnostics, mut lost } = decode::decode(&tree);

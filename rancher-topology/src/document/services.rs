@@ -59,6 +59,9 @@ pub struct Service {
     /// The command and its arguments, as a list or a string: `command: [redis-server, --appendonly, "yes"]`.
     #[serde(default)]
     pub command: OneOrMany<String>,
+    /// Commands for `rancher-gen run` and `exec`, by name: `commands: {console: bin/rails console}`.
+    #[serde(default)]
+    pub commands: IndexMap<Spanned<Name>, Vec<String>>,
     /// The location of the value of `command`.
     #[serde(skip)]
     pub command_span: Option<crate::diagnostic::Span>,
@@ -143,6 +146,15 @@ pub struct Service {
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
     pub maintenance: Option<Spanned<super::Maintenance>>,
+    /// The entries of `endpoints` that still get the site during `maintenance`: `maintenance-clients: office`. Not on AWS.
+    #[serde(default)]
+    pub maintenance_clients: OneOrMany<Spanned<String>>,
+    /// If `true`, the service gets its requests without the path of its `domain`: `/api/users` becomes `/users`. Not on AWS.
+    #[serde(default)]
+    pub strip_path: Option<Spanned<bool>>,
+    /// The protocol in which the proxy speaks to the service. Default: `http`, or `https` if its probe has `tls`.
+    #[serde(default)]
+    pub protocol: Option<Spanned<super::SiteProtocol>>,
     /// The HTML file that the proxy sends when it gets no response, relative to the topology file: `pages/down.html`.
     /// Not on AWS.
     #[serde(default)]
@@ -311,6 +323,10 @@ pub struct Service {
     /// A container runtime that is installed on the nodes: `runtime: nvidia`.
     #[serde(default)]
     pub runtime: Option<Spanned<String>>,
+    /// The NVIDIA GPUs of each container: `gpus: all`, their number, or `device=0,2`. The node needs the driver and the
+    /// NVIDIA Container Toolkit.
+    #[serde(default)]
+    pub gpus: Option<Spanned<String>>,
     /// Name servers for names outside the containers' networks: `dns: [10.0.0.2]`. Default: those of the node.
     #[serde(default)]
     pub dns: OneOrMany<Spanned<String>>,
@@ -620,6 +636,9 @@ pub struct HttpProbe {
     /// If `true`, the request uses HTTPS. The node sends it with OpenSSL, and presents the service's `certificate`.
     #[serde(default)]
     pub tls: bool,
+    /// The statuses that pass besides 200 to 299, as for a redirect to a login: `status: [302, 401]`.
+    #[serde(default)]
+    pub status: Vec<u16>,
 }
 
 /// The value of an environment variable: literal text, or a value derived from the topology.

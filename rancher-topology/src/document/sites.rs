@@ -30,6 +30,31 @@ pub enum AccessLog {
     All,
 }
 
+/// The protocol of a site's server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum SiteProtocol {
+    /// HTTP/1.1 without TLS.
+    Http,
+    /// HTTP/1.1 with TLS. The server's certificate is not verified.
+    Https,
+    /// HTTP/2 without TLS (h2c), as for gRPC. Not on AWS.
+    Grpc,
+    /// HTTP/2 with TLS. Not on AWS.
+    Grpcs,
+}
+
+impl SiteProtocol {
+    pub(crate) const fn has_tls(self) -> bool {
+        matches!(self, Self::Https | Self::Grpcs)
+    }
+
+    pub(crate) const fn is_http2(self) -> bool {
+        matches!(self, Self::Grpc | Self::Grpcs)
+    }
+}
+
 /// The value of `maintenance`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

@@ -82,6 +82,25 @@ impl Kind {
 }
 
 impl Tree {
+    /// Takes the keys and values at some locations out of their collections.
+    pub(super) fn omit(&mut self, places: &[Span]) {
+        let is_at = |node: &Node, place: Span| match node.kind {
+            Kind::Scalar { .. } => node.span.contains(place),
+            _ => node.span == place,
+        };
+        let is_omitted: Vec<bool> =
+            self.nodes.iter().map(|node| places.iter().any(|place| is_at(node, *place))).collect();
+        for node in &mut self.nodes {
+            match &mut node.kind {
+                Kind::Scalar { .. } => {}
+                Kind::Sequence(items) => items.retain(|item| !is_omitted[*item]),
+                Kind::Mapping(entries) => {
+                    entries.retain(|(key, value)| !is_omitted[*key] && !is_omitted[*value]);
+                }
+            }
+        }
+    }
+
     /// Adds a node that the text does not have in this form.
     pub(crate) fn add(&mut self, span: Span, kind: Kind) -> NodeId {
         self.nodes.push(Node { span, kind, flow: false, size: 1 });

@@ -108,7 +108,9 @@ impl FlowGraph {
                     });
                 }
             }
-            for client in listener.clients() {
+            // Behind a front, the clients of a rule are its visitors, and open no connection of their own.
+            let direct_clients = if balancer.fronts().is_empty() { listener.clients() } else { Vec::new() };
+            for client in direct_clients {
                 self.add(Flow {
                     client: FlowEndpoint::External(client.id),
                     server: FlowEndpoint::LoadBalancer(id),

@@ -60,7 +60,8 @@ pub(crate) fn question(topology: &Topology, service: Option<ServiceId>, port: u1
                 path.as_str().replace('\\', "\\\\"),
                 *headers.host
             ),
-            answer: r"^HTTP/1\.[01] [23]".to_owned(),
+            answer: if health.statuses.is_empty() { r"^HTTP/1\.[01] [23]" } else { r"^HTTP/1\.[01] [234]" }
+                .to_owned(),
             is_certain: true,
         });
     }

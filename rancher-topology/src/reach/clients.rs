@@ -40,6 +40,8 @@ impl Reach<'_> {
         let allowed = Endpoints::networks(clients.iter().flat_map(|client| &client.addresses).copied());
         let proxies = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);
         let trusted = Endpoints::networks(proxies.copied());
+        let is_tunnel = matches!(path.question.client, ReachEndpoint::End(ConnectionEndpoint::Instance(id))
+            if balancer.fronts().contains(&self.topology[self.topology[*id].service].name));
         let (sources, is_certain) = self.possible_sources(path.question.client);
         path.cuts.extend([allowed.clone(), trusted.clone()]);
         if is_certain && sources.is_subset(&allowed) && !sources.meets(&trusted) {
@@ -47,7 +49,7 @@ impl Reach<'_> {
         }
         let names: Vec<String> = clients.iter().map(|client| format!("`{}`", client.name)).collect();
         let limit = format!("`{}` forwards these requests only for {}", balancer.name, names.join(" and "));
-        let doubt = if sources.meets(&trusted) {
+        let doubt = if is_tunnel || sources.meets(&trusted) {
             format!("{limit}, and a trusted proxy names the client")
         } else if sources.meets(&allowed) {
             format!("{limit}, and the client can have another address")

@@ -306,8 +306,10 @@ impl Reach<'_> {
         }
         let traffic = self.gates.host_traffic(&samples, MOST_PAIRS)?;
         let mut alike: BTreeMap<(u8, _), Vec<Endpoints>> = BTreeMap::new();
+        let of_externals: Vec<Endpoints> = topology.externals.iter().map(Endpoints::from).collect();
         for (position, (kind, part)) in parts.into_iter().enumerate() {
-            let externals = ReachEndpoint::Addresses(part.clone()).externals(topology);
+            let externals: Vec<bool> =
+                of_externals.iter().map(|addresses| part.is_subset(addresses)).collect();
             alike.entry((kind, (traffic.class(position), externals))).or_default().push(part);
         }
         let endpoint = |((kind, _), parts): ((u8, _), Vec<Endpoints>)| {

@@ -210,7 +210,7 @@ fn stricter_positions(rules: &[GateRule], running_rules: &[GateRule]) -> BTreeSe
 
 /// True if `settings` refuse a request that `running` lets through.
 pub(super) fn is_stricter(settings: &RuleSettings, running: &RuleSettings) -> bool {
-    if running.is_in_maintenance {
+    if running.is_in_maintenance && running.maintenance_clients.is_empty() {
         return false;
     }
     let addresses = |settings: &RuleSettings| Endpoints::networks(settings.client_ranges());
@@ -218,5 +218,7 @@ pub(super) fn is_stricter(settings: &RuleSettings, running: &RuleSettings) -> bo
         && (running.clients.is_empty() || !addresses(running).is_subset(&addresses(settings)));
     let loses_users = !settings.users.is_empty()
         && (running.users.is_empty() || running.users.iter().any(|user| !settings.users.contains(user)));
-    settings.is_in_maintenance || loses_addresses || loses_users
+    let exempt = |settings: &RuleSettings| Endpoints::networks(settings.maintenance_ranges());
+    let is_closed_already = running.is_in_maintenance && exempt(running).is_subset(&exempt(settings));
+    settings.is_in_maintenance && !is_closed_already || loses_addresses || loses_users
 }

@@ -22,5 +22,5 @@ pub fn uses_index(service: &Service) -> bool {
 /// Like [`uses_index`], for a recorded topology, whose `source` files are not read.
 #[must_use]
 pub fn may_use_index(service: &Service) -> bool {
-    uses_index(service) || service.files.iter().any(|file| file.text.is_none())
+    uses_index(service) || service.files.iter().any(|file| file.contents().is_none())
 }

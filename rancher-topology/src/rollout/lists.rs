@@ -53,7 +53,7 @@ pub(super) fn member_lists(timeline: &Timeline<'_>, moves: &Moves) -> (Vec<Inter
     for (was, client) in kept(&moves.services) {
         let (before, after) = (old[was].member_lists(), new[client].member_lists());
         // A record of a topology lacks the text of its `source` files.
-        let is_unread = old[was].files.iter().any(|file| file.source.is_some() && file.text.is_none());
+        let is_unread = old[was].files.iter().any(|file| file.source.is_some() && file.contents().is_none());
         let guessed = after.keys().filter(|name| is_unread && !before.contains_key(*name));
         for &name in before.keys().chain(guessed) {
             let servers = new.services_named(name);

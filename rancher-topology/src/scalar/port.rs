@@ -98,6 +98,9 @@ impl Refusal for InvalidPort {
     fn instead(&self) -> Option<String> {
         match self {
             Self::Reversed(first, last) => Some(format!("the lower port first: `{last}-{first}`")),
+            Self::Protocol(word) if ["https", "grpc", "grpcs"].contains(&word.as_str()) => {
+                Some(format!("only the number. A service with a `domain` takes `protocol: {word}` beside it"))
+            }
             // Only the container port was written. The node's port is usually the same.
             Self::Form(ports, super::publish::FORM) => {
                 ports.parse::<Ports>().ok().map(|ports| format!("`{0}:{0}`", ports.range))

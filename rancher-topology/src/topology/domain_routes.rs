@@ -61,9 +61,18 @@ impl DomainRoute {
     }
 }
 
+impl Listener {
+    /// Returns true if one of its rules takes the requests for this host and path, and no earlier rule does.
+    #[must_use]
+    pub fn is_decided_by(&self, rule: &ListenerRule, host: &str, path: &str) -> bool {
+        self.rules.iter().find(|first| first.takes(host, path)).is_some_and(|first| std::ptr::eq(first, rule))
+    }
+}
+
 impl ListenerRule {
     /// Returns true if the rule takes the requests for this host and path.
-    pub(crate) fn takes(&self, host: &str, path: &str) -> bool {
+    #[must_use]
+    pub fn takes(&self, host: &str, path: &str) -> bool {
         accepts(&self.hosts, host) && accepts(&self.paths, path)
     }
 

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::references::Checker;
-use super::{Known, Page, ServiceKind, Topology};
+use super::{Known, Page, ServiceKind, StartedBy, Topology};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::scalar::{FileMode, FileOwner, Name};
@@ -19,6 +19,8 @@ pub struct ConfigFile {
     /// The contents. `None` until [`Topology::read_sources`] has read them from `source`. A file of a load balancer has
     /// neither: the outputs render it.
     pub text: Option<Arc<str>>,
+    /// If `source` is a folder, the archive that [`Sources::read`] has returned for it. `text` is `None` then.
+    pub archive: Option<Arc<str>>,
     /// The file with the contents, relative to the folder of the topology file.
     pub source: Option<String>,
     /// `true` if `source` is outside the project. The contents are rendered, but no message or diff may show them.
@@ -34,12 +36,24 @@ pub struct ConfigFile {
     pub(crate) secrets: BTreeSet<Name>,
 }
 
+impl ConfigFile {
+    /// The first line of the archive of a folder. A digest follows, and then a compressed tar file in Base64.
+    pub const ARCHIVE_HEADING: &str =
+        "# A folder from rancher-gen. To list it: tail -n +3 FILE | base64 -d | tar -tvz\n";
+
+    /// Returns the text of a file, or the archive of a folder. `None` if its `source` has not been read.
+    #[must_use]
+    pub fn contents(&self) -> Option<&str> {
+        self.text.as_deref().or(self.archive.as_deref())
+    }
+}
+
 /// The caller's access to the files that `source` names. Paths are relative to the folder of the topology file.
 pub trait Sources {
     /// Returns whether a path leads out of the project.
     fn is_outside(&self, path: &str) -> bool;
 
-    /// Returns the contents of a file.
+    /// Returns the contents of a file. For a folder, it returns the archive from `rancher_gen::tree::pack`.
     ///
     /// # Errors
     /// If the file cannot or must not be read.
@@ -77,6 +91,9 @@ impl Topology {
             let Some(source) = &file.source else { continue };
             let contents = known.entry(source.clone()).or_insert_with(|| contents(read(source)));
             match contents {
+                Ok(text) if text.starts_with(ConfigFile::ARCHIVE_HEADING) => {
+                    file.archive = Some(Arc::clone(text));
+                }
                 Ok(text) => file.text = Some(Arc::clone(text)),
                 Err(unread) => errors.push(unread.at(source, file)),
             }
@@ -84,6 +101,31 @@ impl Topology {
         self.services.iter_mut().for_each(super::Service::find_secrets);
         errors.extend(Checker::new(self, true).sources());
         errors.extend(self.pages_too_large());
+        errors.extend(self.misplaced_folders());
+        errors
+    }
+
+    /// Only the units that start containers unpack a folder.
+    fn misplaced_folders(&self) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        for service in &self.services {
+            for folder in service.files.iter().filter(|file| file.archive.is_some()) {
+                let (message, help) = if !service.is_container() || service.started_by != StartedBy::Person {
+                    (
+                        "this is a folder, which only a container without `started-by` can mount",
+                        "name single files",
+                    )
+                } else if !folder.mode.is_assumed() || !folder.owner.is_assumed() {
+                    (
+                        "a folder takes no `mode` and no `owner`",
+                        "remove these keys: every user in the container can read its files",
+                    )
+                } else {
+                    continue;
+                };
+                errors.push(Diagnostic::error("file-contents", message, folder.span).help(help));
+            }
+        }
         errors
     }
 
@@ -162,7 +204,7 @@ pub(super) fn is_windows_script(text: &str) -> bool {
 
 fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
     let mut bytes = read.map_err(Unread::Refused)?;
-    if bytes.len() > Topology::MOST_OF_A_FILE {
+    if bytes.len() > Topology::MOST_OF_A_FILE && !bytes.starts_with(ConfigFile::ARCHIVE_HEADING.as_bytes()) {
         return Err(Unread::TooLarge);
     }
     // Linux runs a script only if it starts with `#!`. Other files keep a byte order mark.
@@ -182,7 +224,7 @@ impl Unread {
         let on_the_node = if file.path.starts_with(Page::FOLDER) {
             "write a short HTML page in its place"
         } else {
-            "put the file on the node yourself, and mount it with `volumes`"
+            "name its folder as the `source`, or put the file on the node yourself, and mount it with `volumes`"
         };
         let error = |message| Diagnostic::error("file-contents", message, file.span);
         match self {
@@ -191,6 +233,10 @@ impl Unread {
                     .why("the path is relative to the folder of the topology file")
                     .help("create the file, or correct the path")
             }
+            Self::Refused(reason) if reason.kind() == io::ErrorKind::InvalidData => error(format!(
+                "the folder `{source}` cannot be sent to the nodes: {reason}"
+            ))
+            .help("correct that, name a smaller folder, or copy these files into the image with `build`"),
             Self::Refused(reason) => error(format!("the file `{source}` cannot be read: {reason}"))
                 .help("set `source` to a readable file in the project"),
             Self::TooLarge => error(format!("the file `{source}` is larger than 1 MiB"))

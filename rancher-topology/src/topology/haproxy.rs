@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::{LoadBalancer, LoadBalancerId, Node, NodeId, ServiceId, Topology};
+use crate::scalar::Name;
 
 /// The prefixes of the largest subnets that providers are expected to put on one layer 2.
 const SHORTEST_PUBLIC_PREFIX: u32 = 24;
@@ -26,6 +27,8 @@ pub struct Haproxy {
     pub is_direct: bool,
     /// The clients whose forwarded headers are believed.
     pub trusted_proxies: Vec<ipnet::IpNet>,
+    /// The endpoints and services in `behind`. `trusted_proxies` has their addresses.
+    pub fronts: Vec<Name>,
 }
 
 impl Haproxy {
@@ -78,6 +81,12 @@ impl LoadBalancer {
         self.haproxy.as_ref()?.virtual_address()
     }
 
+    /// Returns the names of the endpoints and services through which all visitors come.
+    #[must_use]
+    pub fn fronts(&self) -> &[Name] {
+        self.haproxy.as_ref().map_or(&[], |haproxy| &haproxy.fronts)
+    }
+
     /// Returns the nodes that listen on their own addresses. Such a load balancer has the rules of their pools.
     #[must_use]
     pub fn listening_nodes(&self) -> &[NodeId] {
@@ -108,6 +117,12 @@ impl Topology {
             self.network.is_derived() && common_prefix < shortest
         };
         haproxy.nodes.iter().map(|node| &self[*node]).filter(is_apart).collect()
+    }
+
+    /// Returns true if a node runs a load balancer that has `behind`.
+    #[must_use]
+    pub fn has_front(&self, node: NodeId) -> bool {
+        self.haproxies().any(|(_, haproxy)| !haproxy.fronts.is_empty() && haproxy.nodes.contains(&node))
     }
 
     /// Returns the load balancers that have a virtual address.

@@ -136,8 +136,13 @@ pub(crate) fn is_configuration(path: &str) -> bool {
     has_ending(path, &ENDINGS)
 }
 
+/// Returns whether `path` has the extension of a key, a certificate or a file with passwords.
+pub(crate) fn is_secret_file(path: &str) -> bool {
+    has_ending(path, &SECRETS)
+}
+
 fn is_file(path: &str) -> bool {
-    is_configuration(path) || has_ending(path, &SECRETS)
+    is_configuration(path) || is_secret_file(path)
 }
 
 fn has_ending(path: &str, endings: &[&str]) -> bool {

@@ -2,6 +2,8 @@
 //!
 //! They are its clients, passwords, pages and headers. Pages and passwords are ordinary files of the process `haproxy`.
 
+use std::net::IpAddr;
+
 use ipnet::IpNet;
 
 use super::bridges::digest;
@@ -21,6 +23,10 @@ pub struct RuleSettings {
     pub is_in_maintenance: bool,
     /// The user's own page for that status.
     pub maintenance_page: Option<Page>,
+    /// The endpoints whose requests are forwarded during maintenance too.
+    pub maintenance_clients: Vec<RuleClient>,
+    /// The start of the path that the targets do not get: `/api`.
+    pub stripped_prefix: Option<String>,
     /// The names and values of headers for every response. An empty value removes the header.
     pub response_headers: Vec<(String, String)>,
     /// True if successful requests are logged too.
@@ -86,11 +92,28 @@ impl RuleSettings {
     /// Returns the address ranges of all clients.
     #[must_use]
     pub fn client_ranges(&self) -> Vec<IpNet> {
-        let mut ranges: Vec<IpNet> =
-            self.clients.iter().flat_map(|client| &client.addresses).copied().collect();
-        ranges.sort_unstable();
-        ranges.dedup();
-        ranges
+        ranges_of(&self.clients)
+    }
+
+    /// Returns the address ranges that get no maintenance page.
+    #[must_use]
+    pub fn maintenance_ranges(&self) -> Vec<IpNet> {
+        if self.is_in_maintenance { ranges_of(&self.maintenance_clients) } else { Vec::new() }
+    }
+
+    /// Returns the status with which the load balancer refuses a visitor without a password, or `None` if it forwards the request.
+    #[must_use]
+    pub fn refusal_for(&self, visitor: IpAddr) -> Option<u16> {
+        let has_visitor = |ranges: Vec<IpNet>| ranges.iter().any(|range| range.contains(&visitor));
+        if !self.clients.is_empty() && !has_visitor(self.client_ranges()) {
+            Some(403)
+        } else if !self.users.is_empty() {
+            Some(401)
+        } else if self.is_in_maintenance && !has_visitor(self.maintenance_ranges()) {
+            Some(503)
+        } else {
+            None
+        }
     }
 
     /// Returns true if the rule has `clients` or asks for a password.
@@ -123,17 +146,36 @@ impl RuleSettings {
     pub fn restrictions(&self) -> Vec<String> {
         let mut phrases = Vec::new();
         if !self.clients.is_empty() {
-            let names: Vec<&str> = self.clients.iter().map(|client| client.name.as_str()).collect();
-            phrases.push(format!("only for {}", names.join(" and ")));
+            phrases.push(format!("only for {}", names_of(&self.clients)));
         }
         if !self.users.is_empty() {
             phrases.push("behind a password".to_owned());
         }
         if self.is_in_maintenance {
-            phrases.push("in maintenance".to_owned());
+            phrases.push(self.maintenance_phrase());
         }
         phrases
     }
+
+    /// Returns `in maintenance`, with the clients that it leaves out.
+    #[must_use]
+    pub fn maintenance_phrase(&self) -> String {
+        if self.maintenance_clients.is_empty() {
+            return "in maintenance".to_owned();
+        }
+        format!("in maintenance except for {}", names_of(&self.maintenance_clients))
+    }
+}
+
+fn ranges_of(clients: &[RuleClient]) -> Vec<IpNet> {
+    let mut ranges: Vec<IpNet> = clients.iter().flat_map(|client| &client.addresses).copied().collect();
+    ranges.sort_unstable();
+    ranges.dedup();
+    ranges
+}
+
+fn names_of(clients: &[RuleClient]) -> String {
+    clients.iter().map(|client| client.name.as_str()).collect::<Vec<_>>().join(" and ")
 }
 
 impl Listener {
@@ -166,6 +208,15 @@ fn distinct_clients<'l>(rules: impl Iterator<Item = &'l ListenerRule>) -> Vec<&'
 }
 
 impl Topology {
+    /// Returns the services to which a target group forwards.
+    #[must_use]
+    pub fn services_behind(&self, group: &TargetGroup) -> Vec<&Service> {
+        self.services
+            .iter()
+            .filter(|service| self.served_port(service, group, group.forward.port).is_some())
+            .collect()
+    }
+
     /// Returns the rules that forward to a service, each with its listener.
     #[must_use]
     pub fn rules_to(&self, service: &Service) -> Vec<(&Listener, &ListenerRule)> {

@@ -96,6 +96,8 @@ pub struct Service {
     pub disposable: Vec<String>,
     /// The folders of the image that also get the files of the neighbouring versions, without a slash at the end.
     pub assets: Vec<String>,
+    /// The commands for an operator, each with its name and its arguments.
+    pub commands: Vec<(Name, Vec<String>)>,
     /// Configuration files that belong to the topology.
     pub files: Vec<ConfigFile>,
     /// The secrets within the service's variables and commands.
@@ -309,6 +311,8 @@ pub struct Health {
     pub probe: Probe,
     /// `true` if a [`Probe::Http`] uses TLS.
     pub tls: bool,
+    /// The statuses with which a [`Probe::Http`] passes, besides 200 to 299.
+    pub statuses: Vec<u16>,
     /// The stated `Host` header of a [`Probe::Http`].
     pub host: Option<DnsName>,
     /// The time between two checks.

@@ -6,6 +6,7 @@ mod environments;
 mod example;
 mod mend;
 mod port_lists;
+mod remainder;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,6 +93,7 @@ fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>,
         run(active(), &document, None, &mut findings);
         // Nearly every first file lacks this rule, so it should not wait for another round.
         crate::lint::rules::check_administrators(&document, &mut findings);
+        findings.found.extend(remainder::findings(text, environment, &refused, active()));
         mark_unchecked(&mut findings, active(), false);
         None
     };
@@ -187,8 +189,10 @@ fn report(
     let unused = allowances.iter().zip(used).filter(|(_, used)| !used).map(|(allow, _)| allow);
     // An entry can be meant for a file that was not read.
     let files = topology.iter().flat_map(|topology| &topology.services).flat_map(|service| &service.files);
-    let unread: Vec<Span> =
-        files.filter(|file| file.source.is_some() && file.text.is_none()).map(|file| file.span).collect();
+    let unread: Vec<Span> = files
+        .filter(|file| file.source.is_some() && file.contents().is_none())
+        .map(|file| file.span)
+        .collect();
     report.findings.extend(unused.filter_map(|allow| {
         check_unused_allow(allow, topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)))
     }));

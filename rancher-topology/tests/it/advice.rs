@@ -133,3 +133,25 @@ fn a_help_keeps_the_intention() {
         assert!(helps.contains(expected), "{new}: {helps}");
     }
 }
+
+#[test]
+fn an_error_hides_only_the_findings_that_it_could_cause() {
+    for (wrong, expected) in [
+        ("mem-limit: lots", &["literal-placeholder", "publish-closed", "unpinned-image"][..]),
+        ("volumes: ./data:/data", &["literal-placeholder", "publish-closed", "unpinned-image"]),
+        // This entry was meant to open the port.
+        ("traffic-to: 'wbe:80'", &["literal-placeholder"]),
+        ("placement: nowhere", &["literal-placeholder"]),
+    ] {
+        let text = format!(
+            "{SITE}services:
+  web: {{image: web, publish: ['80:80'], environment: {{URL: '${{URL}}'}}}}
+  worker: {{image: 'worker:1.0.0', {wrong}}}"
+        );
+        let report = validate(&text);
+        let (_, of_web) = report.findings.split_last().unwrap();
+        let mut found: Vec<&str> = of_web.iter().map(|finding| finding.id).collect();
+        found.sort_unstable();
+        assert!(report.topology.is_none() && found == expected, "{wrong}: {:#?}", report.findings);
+    }
+}

@@ -17,6 +17,10 @@ use crate::cases::cases;
 const BY_HAND: &[(&str, &[&str])] = &[
     ("only the user knows the private addresses", &["public-node-traffic", "clear-text-traffic"]),
     ("the user decides which servers are public", &["derived-port-exposed"]),
+    (
+        "only the user knows what the server needs, and who is meant",
+        &["client-is-proxy", "domain-protocol", "publish-many"],
+    ),
     ("the data has to be copied to its new place", &["aws-data-outside-disk"]),
     ("the user decides what each environment has", &["environment", "shared-host", "shared-bucket"]),
     (

@@ -1,11 +1,13 @@
 # --- install.sh --visit ----------------------------------------------------------------------------------------------
-# Owns the requests that `rancher-gen status` sends through this node's proxy.
+# Owns the requests that `rancher-gen status` and `deploy` send through this node's proxy.
 
-# Prints the status, `none` if there is no answer, or `unchecked`. Other checks judge the certificate.
+# Prints the status, `none` if there is no answer, `unchecked`, or `elsewhere` for the address of another proxy. Other checks judge the certificate.
 request_site() { # ADDRESS PORT http|https HOST PATH
-    local request status=''
+    local request addresses status=''
     printf -v request 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: rancher-gen\r\nAccept: */*\r\nConnection: close\r\n\r\n' "$5" "$4"
-    if [ "$3" = http ]; then
+    if [ "$1" != 127.0.0.1 ] && addresses=$(hostname -I) && [[ " $addresses " != *" $1 "* ]]; then
+        status=elsewhere
+    elif [ "$3" = http ]; then
         # shellcheck disable=SC2016 # the inner shell expands them
         read -r _ status _ < <(timeout 10 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$1" "$2" "$request")
     elif command -v openssl >/dev/null; then

@@ -72,7 +72,8 @@ remove_secret_files() {
     local folder mounts
     if ! live || [ -n "$HELD" ] || [ ! -d "$STATE/secrets" ]; then return; fi
     mounts=$(defined_in mount "$ETC"/compose*.yaml)
-    for folder in "$STATE"/secrets/*; do
+    for folder in "$STATE"/secrets/*/folders "$STATE"/secrets/*; do
+        [ -e "$folder" ] || continue
         [[ $mounts == *"$folder/"* ]] || grep -qsF "$folder/" "$ETC"/prepare.*.sh || change rm -rf "$folder"
     done
     change rmdir --ignore-fail-on-non-empty "$STATE/secrets"

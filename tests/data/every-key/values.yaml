@@ -16,6 +16,7 @@ values:
     labels: [{team: shop}]
     logging: [{driver: json-file, options: {max-size: 20m}}]
     maintenance: [true]
+    maintenance-clients: [office]
     mode: ["0440"]
     owner: ["999:999"]
     purpose: [Another purpose]
@@ -92,6 +93,7 @@ values:
     placement: [app-1, app]
     address: [10.0.1.101]
     listeners: [[{listen: 8443/http, forward: 3000/http}], [{listen: 8443/tcp, forward: 8082/tcp}]]
+    behind: [office]
     trusted-proxies: [192.0.2.0/24]
     idle-timeout: [5m]
     drain-timeout: [5m]
@@ -167,6 +169,8 @@ values:
     stop-grace-period: [45s]
     platform: [linux/amd64]
     runtime: [nvidia]
+    gpus: [all]
+    commands: [{console: [bin/console]}]
     dns: [10.0.0.2]
     dns-search: [shop.internal]
     dns-opt: ["ndots:1"]
@@ -184,7 +188,7 @@ values:
     restart: [on-failure, unless-stopped, "no"]
     restart-limit: [3]
   Health: {probe: [{tcp: 7001}], interval: [7s], timeout: [7s], unhealthy: [7], healthy: [7], start-period: [7m]}
-  HttpProbe: {port: [7001], path: [/another], host: [another.example.com]}
+  HttpProbe: {port: [7001], path: [/another], status: [302], host: [another.example.com]}
   Backup: {schedule: [hourly], exclude: ["*.tmp"]}
   ConfigFile: {path: [/etc/another.conf], text: [level=debug], source: [app.conf]}
   Certificate: {folder: [/etc/another/tls], names: [another.example.com]}
@@ -242,6 +246,7 @@ exceptions:
   # These can be without an effect on files and answers, and without a finding.
   silent:
     Document.renamed-from Network.renamed-from Subnet.renamed-from Pool.renamed-from SecurityGroup.renamed-from Database.renamed-from LoadBalancer.renamed-from: they match an item with its earlier version, in `plan`, `diff` and `deploy`
+    Service.commands: only `run` and `exec` read them
     Host.index: only a reference to the index and tunnels use it; `products/members.rs` tests both
     Host.ssh Service.update-delay LoadBalancer.drain-timeout: they tell `deploy` how to log in and how long to wait
     servers:/services/report/after: it tells `deploy` what to update before this job
@@ -263,7 +268,7 @@ exceptions:
   # Changed alone, these give only findings.
   findings:
     Document.assert Network.stated-subnets: they are claims, which `validate` checks
-    ? Host.mesh-address Network.id Subnet.id SecurityGroup.id Bridge.create-options Access.ecr Access.logs Access.session-manager TrafficToMapping.through Tunnel.key Database.password Listener.health-check-host Listener.redirect Service.product-role Service.cluster Service.features Service.observed-on Service.restart-limit ConfigFile.source Tunnel.carries Tunnel.entry Kubernetes.datastore Rancher1.load-balancer
+    ? Host.mesh-address Network.id Subnet.id SecurityGroup.id Bridge.create-options Access.ecr Access.logs Access.session-manager TrafficToMapping.through Tunnel.key Database.password Listener.health-check-host Listener.redirect Service.maintenance-clients ListenerRule.maintenance-clients Service.strip-path Service.product-role Service.cluster Service.features Service.observed-on Service.restart-limit ConfigFile.source Tunnel.carries Tunnel.entry Kubernetes.datastore Rancher1.load-balancer
     : they need a second key, which the finding names
   # A text that looks like a variable is right here.
   variable:

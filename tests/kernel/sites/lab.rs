@@ -16,7 +16,7 @@ use crate::support::wait::eventually;
 
 const NODES: &str = "name: shop
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
-endpoints: {office: {addresses: [10.0.0.9, '2001:db8::9']}}
+endpoints: {office: {addresses: [10.0.0.9, '2001:db8::9']}, cdn: {addresses: 10.0.0.10}}
 ";
 
 const MOUNTS: &str = "mkdir -p run; mount -n --bind run /run
@@ -41,7 +41,7 @@ pub(super) struct Lab {
     pub(super) application: Arc<Application>,
     pub(super) switch: Namespace,
     pub(super) client: Namespace,
-    nodes: [Namespace; 2],
+    pub(super) nodes: [Namespace; 2],
 }
 
 impl Lab {
@@ -63,14 +63,14 @@ impl Lab {
         }
         let application = Arc::new(Application::default());
         for (net, name) in [(&a, "a"), (&b, "b")] {
-            for port in 3000..3006 {
+            for port in 3000..3008 {
                 serve(net, name, port, &application);
             }
         }
         // The installer would insert the password.
         let script = format!(
             "{MOUNTS}; mkdir /etc/haproxy/certs
-            openssl req -x509 -newkey ed25519 -nodes -subj '/CN=*.example.com' -keyout key -out chain 2>/dev/null
+            openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj '/CN=*.example.com' -keyout key -out chain 2>/dev/null
             cat chain key >/etc/haproxy/certs/own.pem
             [ ! -d /etc/haproxy/passwords ] || sed -i 's/[$]{{{{ secret .* url }}}}/a%20b%3A%C3%A4/' /etc/haproxy/passwords/*
             exec haproxy -dW -db -f /etc/haproxy/haproxy.cfg >log 2>&1"

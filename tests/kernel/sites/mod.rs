@@ -1,6 +1,8 @@
 //! The real HAProxy applies the rules of sites, and is patient with a busy application. curl judges.
 
+mod fronts;
 mod lab;
+mod protocols;
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -34,6 +36,8 @@ services:
   wiki: {run: wiki, domain: wiki.lan, https: false, listen: 3004, redirect-from: docs.lan}
   blog: {run: blog, domain: blog.example.com, listen: 3005, maintenance: true}
   news: {run: news, domain: news.example.com, listen: 3998, maintenance: soon.html}
+  tool: {run: tool, domain: example.com/v1.0/tool, listen: 3006, strip-path: true}
+  login: {run: login, domain: login.example.com, listen: 3007, health: {probe: {http: {port: 3007, path: /status/403, status: [302, 403]}}}}
   gone: {run: gone, domain: gone.example.com, listen: 3999, health: /up, error-page: down.html}
 "#;
 
@@ -85,6 +89,16 @@ fn check_rules(path: &OsString) {
         (&format!("http://www.example.com/a {secure}"), "location: https://example.com/a"),
         ("https://example.com/api", ":3001 got GET /api "),
         ("https://example.com/api/v1?a", ":3001 got GET /api/v1?a "),
+        ("https://www.example.com/", "strict-transport-security: max-age=31536000"),
+        ("https://example.com/v1.0/tool/a/b?c", ":3006 got GET /a/b?c "),
+        ("https://example.com/v1.0/tool?c", ":3006 got GET /?c "),
+        ("https://example.com/v1.0/tool/ --http1.1", "x-forwarded-prefix: /v1.0/tool\n"),
+        ("https://example.com/ -HX-Real-IP:192.0.2.1", "x-real-ip: 10.0.0.8\n"),
+        ("https://example.com/ -HX-Forwarded-Host:other", "x-forwarded-host: example.com\n"),
+        (
+            &format!("https://example.com/ -HCookie:{}", format!("name={};␣", "c".repeat(190)).repeat(150)),
+            ":3000 got",
+        ),
         ("https://example.com/apiary", ":3000 got"),
         ("https://admin.example.com/", "HTTP/2 403"),
         ("https://example.com/api/admin/users", "HTTP/2 403"),
@@ -113,6 +127,7 @@ fn check_rules(path: &OsString) {
         ("https://staging.example.com/.well-known/proxy-ready", "HTTP/2 200"),
         ("https://news.example.com/.well-known/proxy-ready", "HTTP/2 200"),
         ("http://example.com/.well-known/proxy-ready -HHost:Example.com.:80", "HTTP/1.1 200"),
+        ("https://login.example.com/.well-known/proxy-ready", "HTTP/2 200"),
         ("https://gone.example.com/.well-known/proxy-ready", "HTTP/2 503"),
         ("http://gone.example.com/.well-known/proxy-ready", "HTTP/1.1 503"),
         ("http://10.0.0.2/.well-known/proxy-ready", "HTTP/1.1 503"),

@@ -129,3 +129,37 @@ fn a_running_trial_gets_the_mesh_and_keeps_its_machines() {
     laptop.ends_with(0, "deploy --trial --yes");
     laptop.drill(0);
 }
+
+#[test]
+fn a_server_gets_a_private_address_and_a_cdn() {
+    let laptop = Laptop::with_installed_packages();
+    laptop.build_application("example/club", "1.0.0");
+    laptop.write(
+        "topology.yaml",
+        "name: club
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {app-1: 203.0.113.17}}}
+endpoints:
+  admins: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}
+  cdn: {addresses: 192.0.2.0/24}
+services:
+  web: {image: 'example/club:1.0.0', domain: club.example.com, listen: 3000, health: /up, clients: admins}
+",
+    );
+    let directions = laptop.ends_with(0, "trial up");
+    assert_says(&directions, "These requests come from 198.51.100.254");
+    assert_says(&laptop.follow(&directions, "docker", ""), "403 Forbidden");
+    let machine = laptop.follow(&directions, "ssh", "cat /etc/machine-id");
+
+    laptop.edit("topology.yaml", "203.0.113.17", "{address: 10.0.0.2, public: 203.0.113.17}");
+    assert_says(&laptop.ends_with(0, "deploy --trial --yes"), "app-1 gets the address 10.0.0.2");
+    assert_eq!(laptop.follow(&directions, "ssh", "cat /etc/machine-id"), machine);
+
+    // The new name needs a certificate, although the ports are closed for strangers now.
+    laptop.edit("topology.yaml", "services:", "load-balancers: {sites: {behind: cdn}}\nservices:");
+    laptop.edit("topology.yaml", "club.example.com", "team.example.com");
+    laptop.ends_with(0, "deploy --trial --yes");
+    assert_says(
+        &laptop.drill(0),
+        "guard | https://team.example.com/ | ok | https://team.example.com/ answers 403",
+    );
+}

@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use crate::support::compose::{Generation, Service, Services, config, config_with, yaml};
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, onto, rendered, topology};
+use crate::support::tools::{program, run};
 
 /// A topology with the program and the schema that its compose files are for.
 struct Case {
@@ -468,7 +469,7 @@ services:
             assert_eq!(web.environment["OTHER"].as_deref(), Some(""));
         }
         if let Generation::Two = generation {
-            let mut command = crate::support::tools::program("docker-compose-2");
+            let mut command = program("docker-compose-2");
             let output = command.env("SAME", "").arg("-f").arg(&path).arg("config").output().unwrap();
             let stderr = String::from_utf8(output.stderr).unwrap();
             assert!(!output.status.success() && stderr.contains("/etc/rancher-gen/secrets.env"), "{stderr}");
@@ -490,4 +491,25 @@ fn a_name_that_looks_like_another_value_stays_text() {
     let path = folder.path().join("compose.yaml");
     std::fs::write(&path, &files(&rendered(&text).tree)[0].2).unwrap();
     assert_eq!(config(Generation::Two, &[&path])[0].keys().collect::<Vec<_>>(), names);
+}
+
+#[test]
+fn compose_reads_each_request_for_gpus() {
+    for (gpus, key, expected) in
+        [("all", "count", "-1"), ("2", "count", "2"), ("device=0,2", "device_ids", r#"["0","2"]"#)]
+    {
+        let text = format!(
+            "name: shop\nnodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{a: 10.0.0.2}}}}}}\nservices: {{faces: {{image: 'a:1', gpus: '{gpus}'}}}}\n"
+        );
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("compose.yaml");
+        std::fs::write(&path, &files(&rendered(&text).tree)[0].2).unwrap();
+        let printed =
+            run(program("docker-compose-2").arg("-f").arg(path).args(["config", "--format", "json"]));
+        let read: Value = serde_json::from_str(&printed).unwrap();
+        assert_eq!(
+            read["services"]["faces"]["deploy"]["resources"]["reservations"]["devices"][0][key].to_string(),
+            expected
+        );
+    }
 }

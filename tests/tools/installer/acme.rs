@@ -64,7 +64,8 @@ fn renewals_and_retries_have_their_times() {
 fn each_record_has_to_lead_to_a_proxy() {
     let setup = r#"PUBLIC='own translated'
         records() { echo "$1"; }
-        challenge() { case $2 in own | front) printf 'head\ntest.T' ;; new) printf 'head\ntest.none' ;; parked) echo 404 ;; esac; }"#;
+        challenge() { case $2 in own | front) printf 'head\ntest.T' ;; new) printf 'head\ntest.none' ;; parked) echo 404 ;;
+            cdn) printf 'head\nLocation: https://cdn/.well-known/acme-challenge/test\r\n' ;; esac; }"#;
     check(
         setup,
         &[
@@ -74,6 +75,8 @@ fn each_record_has_to_lead_to_a_proxy() {
             ("dns_problem 'own new' T", "it leads to new, a proxy without this account key"),
             ("dns_problem 'own dead' T", "it leads to dead, which does not answer on port 80"),
             ("dns_problem 'front dead' T", ""),
+            ("dns_problem cdn T", "it leads to cdn, where another server answers"),
+            ("BEHIND=yes dns_problem cdn T", ""),
             ("PUBLIC= dns_problem dead T", ""),
         ],
     );

@@ -36,7 +36,10 @@ pub(super) fn responses(routes: &[DomainRoute]) -> Vec<String> {
             sentences.insert(format!("{address} asks for a password"));
         }
         if route.settings.is_in_maintenance {
-            sentences.insert(format!("{address} is in maintenance, so the load balancer answers 503"));
+            sentences.insert(format!(
+                "{address} is {}, so the load balancer answers 503",
+                route.settings.maintenance_phrase()
+            ));
         }
     }
     sentences.into_iter().collect()

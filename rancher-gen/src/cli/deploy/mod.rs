@@ -109,8 +109,9 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
     }
     let version = Version::new(topology, source.text.clone(), &common.templates()?)?;
     let mut edited = file.filter(|_| source.text != read.source.text);
+    let mut random_secrets = Vec::new();
     if let Some(trial) = trial {
-        trial.prepare_deployment(version.topology(), options, &mut secrets)?;
+        random_secrets = trial.prepare_deployment(version.topology(), options, &mut secrets)?;
         if let Some(path) = edited.take() {
             super::tell(&format!(
                 "note: only the trial gets the new image, and {} stays as it is\n",
@@ -156,10 +157,9 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
     })?;
     let exit = run.finish(&report)?;
     if let Some(trial) = trial
-        && report.is_success()
         && !common.dry_run
     {
-        trial.remove_former_nodes(version.topology())?;
+        trial.finish_deployment(version.topology(), &report, &random_secrets)?;
     }
     Ok(exit)
 }

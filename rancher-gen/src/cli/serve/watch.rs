@@ -19,8 +19,12 @@ pub(super) struct Watch {
     is_changing: bool,
 }
 
+/// A folder has the newest time and the total size of its entries.
 fn stamp(path: &Path) -> Stamp {
-    path.metadata().ok().map(|own| (own.modified().ok(), own.len()))
+    let entries =
+        walkdir::WalkDir::new(path).into_iter().flatten().filter_map(|entry| entry.path().metadata().ok());
+    let stamps = entries.map(|metadata| (metadata.modified().ok(), metadata.len()));
+    stamps.reduce(|(newest, total), (time, size)| (newest.max(time), total + size))
 }
 
 impl Watch {

@@ -6,8 +6,9 @@ use std::path::Path;
 
 use rancher_topology::Topology;
 
-use super::clients::Clients;
+use super::clients::{Clients, STRANGER};
 use super::containers::PROXY_PORT;
+use super::sites::Site;
 use super::{INTERNET_SCRIPT, Trial, docker, sites};
 use crate::cli::Failure;
 use crate::cli::remote::quoted;
@@ -64,6 +65,7 @@ pub(super) fn directions(trial: &Trial, topology: &Topology) -> Result<String, F
             urls.join(" ")
         );
     }
+    text += &view_of_strangers(trial, &sites);
     let (file, ssh) = (&trial.file, path("ssh"));
     let address = topology.nodes.first().map(|node| node.address.to_string()).unwrap_or_default();
     let _ = write!(
@@ -71,6 +73,19 @@ pub(super) fn directions(trial: &Trial, topology: &Topology) -> Result<String, F
         "\nNext:\n  rancher-gen status {file}\n  ssh -F {ssh} {address}\n  rancher-gen trial drill {file}\n  rancher-gen trial down {file}\n"
     );
     Ok(text)
+}
+
+/// The browser is among the `clients` of a site, which then looks public.
+fn view_of_strangers(trial: &Trial, sites: &[Site<'_>]) -> String {
+    let Some(site) = sites.iter().find(|site| site.client != STRANGER && site.passer_by == STRANGER) else {
+        return String::new();
+    };
+    format!(
+        "\nThese requests come from {}, which is among the `clients`. To ask as a stranger:\n  docker exec {} curl -sk --interface {STRANGER} {}\n",
+        site.client,
+        trial.internet(),
+        quoted(&site.url)
+    )
 }
 
 /// Only the user can read a temporary file, and the rename keeps that.

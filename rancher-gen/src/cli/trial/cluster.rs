@@ -119,13 +119,13 @@ impl Trial {
             .and(format!("remove it with its data first: rancher-gen trial down {}", self.file))
     }
 
-    /// Makes the nodes ready for a deployment, and adds the secrets that the user has not named.
+    /// Makes the nodes ready for a deployment, and adds the secrets that the user has not named. Returns the names of the random ones.
     pub(in crate::cli) fn prepare_deployment(
         &self,
         topology: &Topology,
         options: &Options,
         values: &mut Secrets,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<String>, Failure> {
         if matches!(options.source, Source::Environment(_)) {
             return Err(Failure::said(
                 Exit::Usage,
@@ -144,8 +144,10 @@ impl Trial {
             .and(format!("run `docker pull {}`, and deploy without --pull", service.image)));
         }
         let random_secrets = secrets::complete(self, topology, values, options.dry_run)?;
+        secrets::check_master_key(topology, &options.folder, &random_secrets)?;
         self.tell_differences(topology, &random_secrets)?;
-        self.prepare(topology)
+        self.prepare(topology)?;
+        Ok(random_secrets)
     }
 
     /// Prints the differences from production that this trial has not printed before.
@@ -173,9 +175,10 @@ impl Trial {
         for name in
             topology.node_ids().flat_map(|node| images::needed_on(topology, node)).collect::<BTreeSet<_>>()
         {
-            ids.insert(name, images::fetch(name)?);
+            ids.insert(name, images::fetch(topology, name)?);
         }
         self.write(&settings::files(topology))?;
+        self.follow_new_addresses(topology)?;
         self.fetch_packages(topology, &image)?;
 
         let containers = self.containers()?;
@@ -193,7 +196,7 @@ impl Trial {
             tell(&format!("starting {}\n", listed(&new)));
         }
         let prepared = on_all(&nodes, |node| {
-            let Some(container) = self.ready_node(&topology[*node], container_of(*node), &image)? else {
+            let Some(container) = self.ready_node(topology, *node, container_of(*node), &image)? else {
                 return Ok(());
             };
             images::needed_on(topology, *node)
@@ -206,12 +209,15 @@ impl Trial {
     /// Returns the name of a node's container once it has the present settings, or `None` if the node is off.
     fn ready_node(
         &self,
-        node: &Node,
+        topology: &Topology,
+        node: NodeId,
         existing: Option<&Container>,
         image: &str,
     ) -> Result<Option<String>, Failure> {
         let Some(container) = existing else {
-            let container = self.create_node(&node.name, node.machine_address, image)?;
+            let Node { name, machine_address, .. } = &topology[node];
+            let container =
+                self.create_node(name, *machine_address, image, limits::raises_ulimits(topology, node))?;
             container.switch_on()?;
             return Ok(Some(container.name));
         };

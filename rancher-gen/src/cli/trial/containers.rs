@@ -44,6 +44,8 @@ pub(super) struct Container {
     pub(super) is_paused: bool,
     /// The address that identifies a node. The internet has none.
     pub(super) address: Option<Ipv4Addr>,
+    /// The address at its creation, under which it looks for its settings.
+    pub(super) first_address: Option<Ipv4Addr>,
     /// The node's name at its creation, or the base of the internet's image.
     pub(super) title: String,
     pub(super) image: String,
@@ -69,11 +71,15 @@ impl Trial {
         for line in printed.lines() {
             if let [name, state, address, title, image] = line.split('\t').collect::<Vec<_>>()[..] {
                 let [name, title, image] = [name, title, image].map(str::to_owned);
+                // A label cannot change, so the name has the address that a node has got later.
+                let first_address: Option<Ipv4Addr> = address.parse().ok();
+                let address = first_address.and_then(|_| name.rsplit('-').next()?.parse().ok());
                 containers.push(Container {
                     name,
                     is_running: state == "running",
                     is_paused: state == "paused",
-                    address: address.parse().ok(),
+                    address,
+                    first_address,
                     title,
                     image,
                 });
@@ -124,18 +130,23 @@ impl Trial {
         node: &str,
         address: Ipv4Addr,
         image: &str,
+        raises_limits: bool,
     ) -> Result<Container, Failure> {
         // The name of a node can pass to a new machine while the old one still runs.
         let name = format!("{}-{node}-{address}", self.name);
         let mut command = self.create(&name, node);
         command.args(NODE_OPTIONS).arg(format!("--network=container:{}", self.internet()));
         command.arg(format!("--label={LABEL}.address={address}")).arg(format!("--env=ADDRESS={address}"));
+        if raises_limits {
+            command.arg("--cap-add=SYS_RESOURCE");
+        }
         docker::finish(command.args([image, NODE_SCRIPT, "boot"]), &[])?;
         Ok(Container {
             name,
             is_running: false,
             is_paused: false,
             address: Some(address),
+            first_address: Some(address),
             title: node.to_owned(),
             image: image.to_owned(),
         })

@@ -23,7 +23,8 @@ struct Info {
 
 pub(super) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new("docker");
-    command.args(arguments).stdin(Stdio::null());
+    // The nodes need the engine's own architecture, because iptables does not work under emulation.
+    command.args(arguments).env_remove("DOCKER_DEFAULT_PLATFORM").stdin(Stdio::null());
     command
 }
 
@@ -79,6 +80,10 @@ pub(super) fn check_is_local() -> Result<(), Failure> {
         }
     }
     Ok(())
+}
+
+pub(super) fn has_apparmor() -> bool {
+    run(&["info", "--format", "{{.SecurityOptions}}"]).is_ok_and(|options| options.contains("name=apparmor"))
 }
 
 /// Fails unless Docker can run this many nodes.

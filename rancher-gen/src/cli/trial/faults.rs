@@ -40,6 +40,6 @@ impl Trial {
 }
 
 /// Returns the name that `templates/trial/node` gives to a node's port of the bridge.
-fn port_of(address: Ipv4Addr) -> String {
+pub(super) fn port_of(address: Ipv4Addr) -> String {
     format!("node{:08x}", address.to_bits())
 }

@@ -78,17 +78,28 @@ pub(super) fn needed_on(topology: &Topology, node: NodeId) -> BTreeSet<&str> {
     images.filter(|image| !image.is_empty() && !is_built(image)).collect()
 }
 
-/// Returns the id of an image in the user's Docker, which first pulls a missing one.
-pub(super) fn fetch(image: &str) -> Result<String, Failure> {
-    if let Some(id) = id_of(image) {
+/// Returns the id of an image in the user's Docker, which first pulls one that is missing or has another platform.
+pub(super) fn fetch(topology: &Topology, image: &str) -> Result<String, Failure> {
+    let mut users = topology.services.iter().filter(|service| service.image == image);
+    let platform = users.find_map(|service| service.options.platform.as_deref());
+    if let Some(id) = id_of(image)
+        && platform.is_none_or(|platform| has_platform(image, platform))
+    {
         return Ok(id);
     }
     tell(&format!("pulling {image}\n"));
-    docker::run_visibly(&mut docker::command(&["pull", image]))?;
+    let option = platform.map(|platform| format!("--platform={platform}"));
+    docker::run_visibly(docker::command(&["pull"]).args(option).arg(image))?;
     id_of(image).ok_or_else(|| {
         Failure::said(Exit::No, format!("your Docker lacks the image {image}, and cannot pull it"))
-            .and("correct its name, log in to its registry, or build it under this name")
+            .and("correct its name, log in to its registry, or build it under this name. An image for another processor needs `platform`")
     })
+}
+
+fn has_platform(image: &str, platform: &str) -> bool {
+    let architecture =
+        docker::run(&["image", "inspect", "--format", "{{.Architecture}}", image]).unwrap_or_default();
+    platform.split('/').any(|part| part == architecture.trim())
 }
 
 fn id_of(image: &str) -> Option<String> {

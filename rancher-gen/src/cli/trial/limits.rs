@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
-use rancher_topology::topology::TrafficTarget;
+use rancher_topology::topology::{LoadBalancer, NodeId, TrafficTarget};
 
 use super::{images, servers, settings};
 use crate::cli::Failure;
@@ -35,6 +35,13 @@ pub(in crate::cli) fn check(topology: &Topology) -> Result<(), Failure> {
             service.name
         ));
     }
+    for front in topology.load_balancers.iter().flat_map(LoadBalancer::fronts) {
+        if topology.services.iter().any(|service| service.name == *front) {
+            reasons.push(format!(
+                "the tunnel {front} needs the internet. Remove it and `behind` in an environment"
+            ));
+        }
+    }
     let images: BTreeSet<&str> =
         topology.node_ids().flat_map(|node| images::needed_on(topology, node)).collect();
     for image in images.iter().filter(|image| image.contains('@')) {
@@ -47,6 +54,15 @@ pub(in crate::cli) fn check(topology: &Topology) -> Result<(), Failure> {
     }
     let failure = Failure::said(Exit::No, format!("{} cannot run in a trial", topology.name));
     Err(reasons.into_iter().fold(failure, Failure::and))
+}
+
+/// True if a service needs a higher limit than systemd gives to Docker. Only then does its node get the right to raise one.
+pub(super) fn raises_ulimits(topology: &Topology, node: NodeId) -> bool {
+    const USUAL: [(&str, i64); 2] = [("memlock", 8 << 20), ("nofile", 524_288)];
+    let services = topology.instances_on(node).iter().map(|instance| &topology[topology[*instance].service]);
+    services.flat_map(|service| &service.options.ulimits).any(|(name, limit)| {
+        USUAL.iter().any(|(limited, most)| name == limited && !(0..=*most).contains(&limit.hard))
+    })
 }
 
 /// Returns the sentences about the differences from production. `system` describes the nodes' image.
@@ -65,6 +81,9 @@ pub(super) fn differences(topology: &Topology, system: &str, random_secrets: &[S
             "These servers are not part of the trial, and cannot be reached: {}.",
             listed(unreachable)
         ));
+    }
+    for front in topology.load_balancers.iter().flat_map(LoadBalancer::fronts) {
+        sentences.push(format!("{front} is not part of the trial. Your requests come from one of its addresses, and can name a visitor in X-Forwarded-For."));
     }
     if !random_secrets.is_empty() {
         sentences.push(format!(

@@ -3,6 +3,7 @@
 //! The real planner and installer deploy it. A trial replaces only the machines and the world around them, and nothing
 //! in it can reach a real server.
 
+mod addresses;
 mod client_settings;
 mod clients;
 mod cluster;
@@ -12,6 +13,7 @@ pub(super) mod drill;
 mod faults;
 mod images;
 pub(super) mod limits;
+mod outcome;
 mod secrets;
 mod servers;
 mod settings;
@@ -134,7 +136,13 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
     trial.spare().remove()?;
     trial.start(base.as_deref())?;
 
-    let exit = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, |_| {})?;
+    trial.owe_directions(false)?;
+    let result = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, |_| {});
+    if !matches!(result, Ok(Exit::Done)) {
+        // The failure matters more than this note.
+        let _ = trial.owe_directions(true);
+    }
+    let exit = result?;
     if exit == Exit::Done {
         print(&client_settings::directions(&trial, &topology)?)?;
     } else {

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::path::Path;
 
 use rancher_gen::deploy::Secrets;
+use rancher_gen::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::Backups;
 
@@ -65,6 +67,23 @@ pub(super) fn complete(
         trial.write(&BTreeMap::from([(GIVEN.to_owned(), crate::cli::json(&given))]))?;
     }
     Ok(random)
+}
+
+/// Fails if Rails would get a random key for its encrypted credentials.
+pub(super) fn check_master_key(topology: &Topology, folder: &Path, random: &[String]) -> Result<(), Failure> {
+    const FILES: [&str; 2] = ["config/credentials.yml.enc", "config/credentials/production.yml.enc"];
+    let mut builds = topology.services.iter().flat_map(|service| &service.build);
+    if random.iter().any(|name| name == "RAILS_MASTER_KEY")
+        && builds.any(|build| FILES.iter().any(|file| folder.join(&build.context).join(file).exists()))
+    {
+        return Err(Failure::said(
+            Exit::No,
+            "a trial cannot invent RAILS_MASTER_KEY, which has to decrypt your credentials",
+        )
+        .and("write RAILS_MASTER_KEY=KEY into a file, with the key from config/master.key or config/credentials/production.key")
+        .and("then run this again with --secrets and that file. The trial keeps the value"));
+    }
+    Ok(())
 }
 
 fn forms(topology: &Topology) -> BTreeMap<String, Form> {

@@ -21,6 +21,10 @@ pub(super) struct Site<'t> {
     pub(super) node: Option<NodeId>,
     /// An address that may ask for it.
     pub(super) client: Ipv4Addr,
+    /// An address that may connect to the listener, but need not be among the site's `clients`.
+    pub(super) passer_by: Ipv4Addr,
+    /// Behind a front, whose address is `client`: the visitor that it has to name.
+    pub(super) visitor: Option<Ipv4Addr>,
 }
 
 pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site<'t>> {
@@ -40,11 +44,23 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
             let default_rule = listener.default_group().map(|_| None);
             for rule in listener.rules.iter().map(Some).chain(default_rule) {
                 let ranges = rule.map(|rule| rule.settings.client_ranges()).unwrap_or_default();
-                let client =
-                    ranges.into_iter().find_map(|range| clients.free_address(range)).unwrap_or(any_client);
+                let admitted = ranges.into_iter().find_map(|range| clients.free_address(range));
+                let (client, visitor) = if proxy.fronts.is_empty() {
+                    (admitted.unwrap_or(any_client), None)
+                } else {
+                    (any_client, admitted)
+                };
                 let path =
                     rule.and_then(|rule| rule.paths.first()).map_or("/", |path| path.trim_end_matches('*'));
+                // A gRPC server has no pages.
+                let is_grpc = rule.is_some_and(|rule| listener.group_of(rule).is_http2);
+                let path = if is_grpc { Haproxy::READY_PATH } else { path };
                 for host in hosts(listener, rule, &addresses(topology, proxy)) {
+                    if rule.is_some_and(|rule| {
+                        !is_grpc && !listener.is_decided_by(rule, &host, &example_of(path))
+                    }) {
+                        continue;
+                    }
                     let url = format!("{scheme}://{host}{suffix}{}", example_of(path));
                     let node =
                         topology.node_ids().find(|node| outer_address(topology, *node).to_string() == host);
@@ -56,6 +72,8 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
                         group: rule.map_or(0, |rule| rule.group),
                         rule,
                         client,
+                        passer_by: any_client,
+                        visitor,
                     });
                 }
             }

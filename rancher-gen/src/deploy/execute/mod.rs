@@ -9,6 +9,7 @@ pub(super) mod open_firewalls;
 mod outcome;
 mod pause;
 mod records;
+mod site_check;
 mod steps;
 
 use std::sync::Mutex;
@@ -146,11 +147,17 @@ impl Session<'_> {
 
     fn plan(&self, survey: &Survey) -> Schedule {
         let Self { version: Version { topology, record, .. }, request, options, .. } = *self;
-        let mut schedule = plan::make(PlanInput { topology, record, request, options, survey });
+        let input = PlanInput { topology, record, request, options, survey };
+        let mut schedule = plan::make(input);
         // Only AWS knows whether another target is healthy, and the planner asks nobody.
         let stopping = stopping_hosts(&schedule, survey);
         let unchecked = self.balancers.unchecked_reasons(&stopping, schedule.plan.changes_nodes());
         schedule.plan.unchecked.extend(unchecked);
+        // The trial's own authority answers, so the user accepts no terms.
+        if self.kind == NodesKind::Trial {
+            let about_orders = plan::note_about_orders(input);
+            schedule.plan.notes.retain(|note| Some(note) != about_orders.as_ref());
+        }
         schedule
     }
 

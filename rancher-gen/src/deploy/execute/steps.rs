@@ -3,6 +3,7 @@
 use super::final_check;
 use super::pause::Pauses;
 use super::records::{NodeRecords, Records};
+use super::site_check::SiteCheck;
 use crate::deploy::history::{Build, History};
 use crate::deploy::plan::Schedule;
 use crate::deploy::request::Request;
@@ -59,6 +60,10 @@ impl<'a> Execution<'a> {
         if !self.schedule.plan.changes_nodes() {
             // An interrupted run can have left a target out, and a node without its record.
             self.await_all_targets()?;
+            // Otherwise a second attempt would record a version whose site has failed as healthy.
+            if self.context.survey.history.is_unfinished {
+                SiteCheck::before_steps(self.context, self.schedule).after_steps()?;
+            }
             return self.write(&records.finished(self.schedule, builds?));
         }
         // A rollback that cannot have its builds leaves even the history as it is.
@@ -120,10 +125,12 @@ impl<'a> Execution<'a> {
         let started = self.write(&records.started(self.schedule, builds.as_deref().ok()));
         let builds = builds?;
         started?;
+        let sites = SiteCheck::before_steps(self.context, self.schedule);
         self.change_and_check(&mut |step| {
             self.record_jobs(records, step)?;
             self.record_filled_folders(records, step)
         })?;
+        sites.after_steps()?;
         Ok(builds)
     }
 

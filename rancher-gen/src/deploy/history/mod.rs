@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::environment::load_earlier;
 
 pub(super) use terms::{Handover, Terms};
-pub(super) use version::{Build, DIRTY, Record, short};
+pub(super) use version::{Build, DIRTY, Record, is_too_large_to_keep, short};
 pub use version::{Version, build_name, split_image};
 
 /// The number of healthy versions that stay, with their images: the present one and five earlier ones.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
 use rancher_topology::scalar::Days;
-use rancher_topology::topology::{NodeId, Sources};
+use rancher_topology::topology::{ConfigFile, NodeId, Sources};
 use rancher_topology::validate::validate_in;
 use rancher_topology::{Severity, Topology};
 use serde::{Deserialize, Serialize};
@@ -115,9 +115,9 @@ impl Version {
             output::render(&topology, templates, &Selection { only: needed.collect(), node: None })?.tree;
         let mut record = Record::of(text);
         for file in topology.services.iter().flat_map(|service| &service.files) {
-            if let (Some(path), Some(text)) = (&file.source, &file.text) {
+            if let (Some(path), Some(text)) = (&file.source, file.contents()) {
                 let digest = record.digests.entry(path.clone()).or_insert_with(|| digest(text.as_bytes()));
-                record.texts.entry(digest.clone()).or_insert_with(|| text.to_string());
+                record.texts.entry(digest.clone()).or_insert_with(|| text.to_owned());
             }
         }
         Ok(Self { topology, tree, record, templates: Arc::clone(templates) })
@@ -167,16 +167,23 @@ impl Version {
         Self::new(topology, text, templates).map(Some)
     }
 
-    /// Returns the digests of the `source` files that a node uses.
+    /// Returns the digests of the `source` files that a node keeps for a rollback.
+    ///
+    /// Every command reads and writes the history, so a large folder stays out of it.
     pub(in crate::deploy) fn digests_on(&self, node: NodeId) -> BTreeSet<&str> {
         let topology = &self.topology;
         let instances = topology.instances_on(node).iter();
         let files = instances.flat_map(|instance| &topology[topology[*instance].service].files);
         files
+            .filter(|file| !is_too_large_to_keep(file))
             .filter_map(|file| self.record.digests.get(file.source.as_ref()?))
             .map(String::as_str)
             .collect_btree()
     }
+}
+
+pub(in crate::deploy) fn is_too_large_to_keep(file: &ConfigFile) -> bool {
+    file.archive.as_ref().is_some_and(|archive| archive.len() > Topology::MOST_OF_A_FILE)
 }
 
 impl Record {

@@ -13,6 +13,7 @@ use rancher_topology::Topology;
 use super::history::Record;
 use super::request::{Options, Request};
 use super::survey::Survey;
+pub(super) use analysis::certificates::note as note_about_orders;
 pub(super) use schedule::Schedule;
 
 /// All that a plan depends on.

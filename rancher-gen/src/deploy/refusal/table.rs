@@ -302,6 +302,16 @@ refusals! {
         cause: "A change of [members](postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
         acceptance: Acceptance::Nothing
     },
+    FailingSite {
+        id: "failing-site",
+        cause: "After the last step, a site [does not answer as its rules imply](domains.md#the-check-after-a-deployment).",
+        acceptance: Acceptance::Planner("the version counts as healthy although its site fails")
+    },
+    MovedPort {
+        id: "moved-port",
+        cause: "A site would take the [host port](domains.md#the-load-balancer-sites) of a running site, whose requests could reach it meanwhile.",
+        acceptance: Acceptance::Nothing
+    },
 }
 
 impl Refusal {

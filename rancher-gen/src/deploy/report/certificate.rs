@@ -27,6 +27,9 @@ pub struct Certificate {
     pub problem: Option<String>,
     /// The addresses for the A and AAAA records of the domain.
     pub addresses: Vec<IpAddr>,
+    /// True if the domain has to lead to the proxy in `behind`, and not to `addresses`.
+    #[serde(skip)]
+    has_front: bool,
 }
 
 impl Certificate {
@@ -37,6 +40,7 @@ impl Certificate {
         reported: &[DomainState],
     ) -> Vec<Self> {
         let unless_empty = |text: &String| if text.is_empty() { None } else { Some(text.clone()) };
+        let has_front = topology.has_front(node);
         let mut certificates = Vec::new();
         for (domain, addresses) in topology.ordered_on(node) {
             let (state, expires, problem) = match reported.iter().find(|report| report.domain == domain) {
@@ -46,7 +50,7 @@ impl Certificate {
                 }
             };
             let node = topology[node].name.to_string();
-            certificates.push(Self { domain, node, state, expires, problem, addresses });
+            certificates.push(Self { domain, node, state, expires, problem, addresses, has_front });
         }
         certificates
     }
@@ -100,9 +104,14 @@ impl Certificate {
         if records.is_empty() {
             return states;
         }
+        let advice = if certificates.iter().any(|certificate| certificate.has_front) {
+            "Point these names at the proxy in `behind`. Unless it is a tunnel, it has to forward to these addresses."
+        } else {
+            "Create these DNS records, and remove other A and AAAA records of these names.\n\
+             Behind a router or another load balancer, use its address instead."
+        };
         format!(
-            "{states}Create these DNS records, and remove other A and AAAA records of these names.\n\
-             Behind a router or another load balancer, use its address instead.\n\
+            "{states}{advice}\n\
              The proxies check every 5 minutes, and then order the certificates themselves.\n\n{}",
             table(["NAME", "TYPE", "VALUE"], &Vec::from_iter(records))
         )

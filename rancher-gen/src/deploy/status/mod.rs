@@ -3,7 +3,6 @@
 mod advice;
 mod instance;
 mod reported;
-mod sites;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,9 +21,9 @@ use crate::remote::protocol::kubernetes::split_cluster;
 use crate::remote::protocol::state::{NodeState, ProblemKind};
 use crate::remote::{Nodes, on_all, statuses};
 
+use super::visits::{self, SiteStatus};
 pub use instance::{Absence, InstanceStatus, JobResult, UnreportedInstance};
 use reported::{NodeReport, expected_names};
-pub use sites::SiteStatus;
 
 /// The state of a cluster, as its nodes report it.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -121,7 +120,8 @@ impl Status {
     }
 
     fn visit_sites(&mut self, nodes: &dyn Nodes, topology: &Topology, machines: &[Machine]) {
-        let visit = |node: &NodeId| sites::visit(nodes, topology, *node, &machines[node.position()]);
+        let visit =
+            |node: &NodeId| visits::of_installed_sites(nodes, topology, *node, &machines[node.position()]);
         for answers in on_all(&self.installed_nodes, visit) {
             match answers {
                 Ok(answers) => self.sites.extend(answers),

@@ -23,6 +23,7 @@ mod replay;
 mod scenarios;
 mod server_down;
 mod shared_data;
+mod site_check;
 mod sites;
 mod storage;
 mod transcript;

@@ -4,6 +4,7 @@ use super::{options, version_of};
 use crate::deploy::{Cluster, Plan, Secrets, SimulatedNodes, Version, plan};
 
 const PASSWORD: &str = "basic-auth: {team: {secret: TEAM}}";
+const FOR_OFFICE: &str = "maintenance: true, maintenance-clients: office";
 
 fn wiki(release: u8, keys: &str) -> Version {
     let domain = if keys.contains("domain") { "" } else { "domain: wiki.example.com," };
@@ -44,6 +45,10 @@ fn each_proxy_applies_the_stricter_rules_while_the_services_change() {
         // The old name still leads to the containers.
         ("", "domain: team.example.com, clients: office", "closes wiki.example.com with the status 503"),
         ("https: false", PASSWORD, "closes wiki.example.com with the status 503"),
+        ("", FOR_OFFICE, "closes wiki.example.com: in maintenance except for office"),
+        (FOR_OFFICE, "maintenance: true", "closes wiki.example.com: in maintenance"),
+        ("maintenance: true", FOR_OFFICE, "keeps wiki.example.com in maintenance"),
+        (FOR_OFFICE, FOR_OFFICE, ""),
         (PASSWORD, PASSWORD, ""),
         ("", "domain: team.example.com", ""),
     ] {
@@ -133,5 +138,22 @@ services: {{site: {{listen: 80, health: /, {site}}}}}"
         let is_named =
             plan.unchecked.iter().any(|text| text.starts_with("wiki.example.com gets the status 503"));
         assert_eq!(is_named, is_closed, "{plan}");
+    }
+}
+
+#[test]
+fn a_new_site_cannot_take_the_port_of_a_running_one() {
+    let file = |names: &[&str]| {
+        let sites: Vec<_> = names
+            .iter()
+            .map(|name| format!("{name}: {{image: 'a:1', listen: 80, domain: {name}.example.com}}"))
+            .collect();
+        let nodes = "{n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}";
+        version_of(format!("name: wiki\nnodes: {nodes}\nservices: {{{}}}", sites.join(", ")))
+    };
+    // Both names give the same port.
+    for (names, is_refused) in [(["web", "site7325"], false), (["site7325", "web"], true)] {
+        let obstacles = plan(&file(&["web"]), &file(&names), &options()).obstacles;
+        assert_eq!(obstacles.iter().any(|obstacle| obstacle.id == "moved-port"), is_refused);
     }
 }

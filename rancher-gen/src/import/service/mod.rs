@@ -1,9 +1,11 @@
 //! Converts the services of a project. Keys with the same values in both formats come from the table of Compose's keys.
 
 mod build;
+mod gpus;
 mod mounts;
 mod networks;
 mod ports;
+mod project_files;
 mod traffic;
 
 use std::collections::{BTreeSet, HashMap};
@@ -19,7 +21,7 @@ use super::host::{Container, Survey};
 use super::secrets::{Secrets, can_match_by_chance};
 
 /// The keys that this module converts by their meaning.
-const CONVERTED: &str = "build command configs cpu_period cpu_quota depends_on deploy entrypoint environment healthcheck \
+const CONVERTED: &str = "build command configs cpu_period cpu_quota depends_on deploy entrypoint environment gpus healthcheck \
     image labels links logging network_mode networks ports profiles restart scale secrets security_opt user volumes volumes_from";
 
 /// The keys for which 0 means "not set".
@@ -383,10 +385,7 @@ impl Converter<'_> {
                 service.new.take(key);
             }
         }
-        let devices = &resources["reservations"]["devices"];
-        if !devices.is_null() {
-            self.leave_out(service, devices, "the reserved `devices`", "for a GPU, write `runtime: nvidia`");
-        }
+        self.gpus(service, &resources["reservations"]["devices"]);
         self.rest_of_deploy(service);
         let scale = [&old["deploy"]["replicas"], &old["scale"]]
             .into_iter()

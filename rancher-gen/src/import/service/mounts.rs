@@ -67,7 +67,13 @@ impl<'c> Converter<'c> {
             }
         }
         self.correct(service, &mut all, &other_targets);
+        let tmpfs = service.new["tmpfs"].items().iter().filter_map(|entry| entry.word().split(':').next());
+        let targets: Vec<String> =
+            all.keys().map(String::as_str).chain(other_targets).chain(tmpfs).map(str::to_owned).collect();
         for (target, Mount { source, options, written }) in all {
+            if self.ships(service, written, &options, &targets) {
+                continue;
+            }
             service
                 .new
                 .push("volumes", written.with(format!("{source}:{target}:{options}").trim_end_matches(':')));

@@ -9,7 +9,9 @@ use crate::tree::Mode;
 
 /// Returns a configuration file's path relative to the node's folder, which is installed as `/etc/rancher-gen`.
 pub(super) fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
-    format!("files/{}{}", topology.container_name(instance), file.path)
+    // An earlier version can have had single files below this path.
+    let ending = if file.archive.is_some() { ".rancher-gen-folder" } else { "" };
+    format!("files/{}{}{ending}", topology.container_name(instance), file.path)
 }
 
 /// Returns a configuration file's path in the rendered tree.
@@ -32,7 +34,7 @@ pub(crate) fn volumes(topology: &Topology, instance: InstanceId) -> impl Iterato
     service
         .files
         .iter()
-        .filter(|file| !file.has_secret())
+        .filter(|file| !file.has_secret() && file.archive.is_none())
         .map(move |file| format!("/etc/rancher-gen/{}:{}:ro", place(topology, instance, file), file.path))
         .chain(certificate)
 }
@@ -44,7 +46,8 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
     let mut list = String::new();
     for instance in topology.containers_on(node) {
         for file in &topology[topology[instance].service].files {
-            let text = secrets::file_on(topology, node, file).ok_or_else(|| {
+            let text = file.archive.clone().or_else(|| secrets::file_on(topology, node, file));
+            let text = text.ok_or_else(|| {
                 RenderError::Source(file.source.clone().unwrap_or_else(|| file.path.clone()))
             })?;
             let place = place(topology, instance, file);

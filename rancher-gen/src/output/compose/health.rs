@@ -68,10 +68,16 @@ pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Res
         }
         Probe::Http { port, path } => format!(
             "exec 3<>/dev/tcp/127.0.0.1/{port} && printf 'GET %s HTTP/1.0\\r\\n{}\\r\\n' {} >&3 \
-             && read -r -t {} _ status _ <&3 && [[ $status == 2?? ]]",
+             && read -r -t {} _ status _ <&3 && [[ $status == 2??{} ]]",
             header("", "\\r\\n"),
             quote::sh(path.as_str())?,
             seconds(*health.timeout),
+            health
+                .statuses
+                .iter()
+                .map(|status| format!(" || $status == {status}*"))
+                .collect::<Vec<_>>()
+                .concat(),
         ),
     })
 }
@@ -161,6 +167,8 @@ struct Check {
     of_image: bool,
     path: Option<String>,
     tls: bool,
+    /// The statuses that pass besides 200 to 299, with spaces between them.
+    statuses: String,
     host: String,
     /// `true` if the request has `X-Forwarded-Proto: https`.
     as_https: bool,
@@ -276,6 +284,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
             of_image: health.is_of_image(),
             path,
             tls: health.tls,
+            statuses: health.statuses.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
             as_https: headers.as_ref().is_some_and(|headers| headers.is_https),
             host: headers.map_or_else(|| health.host_header(), |headers| headers.host).value,
             is_for_others: (outside.0.get(&topology[instance].service).zip(port))

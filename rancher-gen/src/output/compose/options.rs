@@ -28,6 +28,7 @@ pub(crate) fn lines(
             }
             // `cpus` needs format 2.2. The quota counts microseconds in a period of 100 ms.
             (Shape::Processors, _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
+            (Shape::Gpus, OptionValue::One(choice), _) => gpu_reservation(&choice),
             (Shape::Ulimits, ..) => {
                 let limits = options
                     .ulimits
@@ -60,6 +61,17 @@ pub(crate) fn lines(
         )?);
     }
     Ok(lines)
+}
+
+/// Compose has the key `gpus` only since 2.30, and this form since 1.28.
+fn gpu_reservation(choice: &str) -> String {
+    let devices = match choice.strip_prefix("device=") {
+        Some(ids) => format!("device_ids: [\"{}\"]", ids.replace(',', "\", \"")),
+        None => format!("count: {choice}"),
+    };
+    format!(
+        "deploy: {{resources: {{reservations: {{devices: [{{driver: nvidia, {devices}, capabilities: [gpu]}}]}}}}}}"
+    )
 }
 
 /// Returns the changes to the health check of the image. Docker takes each missing setting from the image.

@@ -1,5 +1,5 @@
 //! Scripts that provide what a compose file needs before `up`: private images, named volumes, files with secrets,
-//! and encoded secrets.
+//! encoded secrets, and the folders of `files`.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +21,7 @@ struct Script<'t> {
     volumes: BTreeSet<&'t str>,
     folder: String,
     secrets: Vec<SecretFile>,
+    folders: Vec<Folder>,
     /// The secrets that the files and the encoded variables need.
     needed: BTreeSet<String>,
     /// The file for `variables`.
@@ -65,6 +66,37 @@ pub(super) struct SecretFile {
     seconds: u64,
     /// `true` if the container can be held, and keeps its old files meanwhile.
     waits: bool,
+}
+
+/// A folder of `files`, which the node unpacks. Its name is a digest, so a change recreates the container, and no
+/// running container sees a mix of two versions.
+#[derive(Serialize)]
+pub(super) struct Folder {
+    /// The path of the installed archive.
+    archive: String,
+    on_node: String,
+    in_container: String,
+    container: String,
+}
+
+impl Folder {
+    pub(super) fn volume(&self) -> String {
+        format!("{}:{}:ro", self.on_node, self.in_container)
+    }
+}
+
+pub(super) fn folders(topology: &Topology, stack: &Stack, instance: InstanceId) -> Vec<Folder> {
+    let mut folders = Vec::new();
+    for file in &topology[topology[instance].service].files {
+        let Some(archive) = &file.archive else { continue };
+        folders.push(Folder {
+            archive: format!("{}/etc/rancher-gen/{}", stack.root(), files::place(topology, instance, file)),
+            on_node: format!("{}/folders/{}", stack.secrets_folder(), crate::tree::id_of_archive(archive)),
+            in_container: file.path.clone(),
+            container: stack.container(topology, instance),
+        });
+    }
+    folders
 }
 
 impl Stack {
@@ -182,11 +214,15 @@ fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
         volumes: stack.named_volumes(topology),
         folder: stack.secrets_folder(),
         secrets: secrets.collect(),
+        folders: stack.instances.iter().flat_map(|instance| folders(topology, stack, *instance)).collect(),
         needed: in_files.chain(encoded().map(|secret| secret.name)).map(|name| name.to_string()).collect(),
         encoded: stack.encoded_secrets(topology),
         variables: encoded().map(|secret| (secrets::variable(&secret), secret.to_string())).collect(),
     };
-    let is_empty = script.images.is_empty() && script.volumes.is_empty() && script.needed.is_empty();
+    let is_empty = script.images.is_empty()
+        && script.volumes.is_empty()
+        && script.needed.is_empty()
+        && script.folders.is_empty();
     (stack.startable && !is_empty).then_some(script)
 }
 

@@ -276,6 +276,7 @@ fn service(
             .cloned()
             .chain(files::volumes(topology, instance).map(|volume| stack.root() + &volume))
             .chain(secrets)
+            .chain(prepare::folders(topology, stack, instance).iter().map(prepare::Folder::volume))
             .chain(assets::volumes(topology, stack, instance))
             .collect(),
         tmpfs: service.tmpfs.clone(),

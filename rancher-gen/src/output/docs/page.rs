@@ -385,6 +385,12 @@ fn balancer(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: LoadBala
         }),
         is_direct: balancer.haproxy.as_ref().is_some_and(|own| own.is_direct),
         reached_from: Setting::new(&balancer.scheme, |scheme| {
+            if !balancer.fronts().is_empty() {
+                return format!(
+                    "the internet, through {}",
+                    balancer.fronts().iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ")
+                );
+            }
             match scheme {
                 Scheme::InternetFacing => "the internet",
                 Scheme::Internal => "the network only",

@@ -20,6 +20,7 @@ struct Settings<'t> {
     domains: String,
     public: String,
     proxies: usize,
+    has_front: bool,
     /// The second of each period at which this node's timer runs.
     offset: usize,
 }
@@ -35,6 +36,7 @@ fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
         public: Vec::from_iter(public.map(ToString::to_string).collect_btree::<BTreeSet<_>>()).join(" "),
         domains: domains.into_keys().collect::<Vec<_>>().join(" "),
         proxies: acme.proxies.len(),
+        has_front: topology.has_front(node),
         offset: PERIOD * position / acme.proxies.len(),
     })
 }

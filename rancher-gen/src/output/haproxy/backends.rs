@@ -3,7 +3,7 @@
 use rancher_topology::Topology;
 use rancher_topology::rollout::planning::is_switched;
 use rancher_topology::scalar::ListenerProtocol;
-use rancher_topology::topology::{Listener, LoadBalancer, NodeId, Page, Probe, TargetGroup};
+use rancher_topology::topology::{Health, Listener, LoadBalancer, NodeId, Page, Probe, TargetGroup};
 use serde::Serialize;
 
 use super::listeners::is_http;
@@ -30,6 +30,8 @@ pub(super) struct Backend {
     check_port: u16,
     check_path: String,
     check_host: String,
+    /// The further statuses that the service's probe of this path accepts.
+    check_statuses: Vec<u16>,
     /// True if the check has the `X-Forwarded-Proto` of HTTPS.
     checks_as_https: bool,
     /// The time limit of a check and the time between two, in milliseconds, if they differ from the defaults.
@@ -92,10 +94,15 @@ pub(super) fn backend(
     };
     let check_options =
         [(checks_tls, "check-ssl"), (balancer.listeners.iter().any(expects_header), "check-send-proxy")];
+    let starts_first = topology.services.iter().any(|own| is_switched(own, group));
+    let second_port = topology.second_port_behind(group);
     let forward_options = [
         (forwards_tls, "ssl"),
         (forwards_tls || checks_tls, "verify none"),
         (listener.proxy_protocol.is_some(), "send-proxy"),
+        (group.is_http2, if forwards_tls { "alpn h2" } else { "proto h2" }),
+        // HTTP/2 has no `Connection: close`, and a reused connection would stay with the old container.
+        (group.is_http2 && starts_first && second_port.is_none(), "max-reuse 0"),
     ];
     let words = |options: &[(bool, &'static str)]| -> Vec<Raw> {
         options.iter().filter(|(is_set, _)| *is_set).map(|(_, word)| Raw::word(word)).collect()
@@ -111,10 +118,9 @@ pub(super) fn backend(
         // HAProxy can let a TCP client wait for the first check. It answers an HTTP client with 503, which is worth it only
         // to keep clients from a standby.
         starts_down: !is_http(listener) || has_standby(topology, group),
-        starts_first: topology.services.iter().any(|own| is_switched(own, group)),
+        starts_first,
         forward: port,
-        second_port: topology
-            .second_port_behind(group)
+        second_port: second_port
             .map(|second| SecondServer { port: second.port, alternates: second.alternates }),
         check_port: check.port,
         check_path: check.path.clone(),
@@ -125,6 +131,9 @@ pub(super) fn backend(
         checks_as_https: balancer
             .target_groups()
             .any(|other| other.listen.protocol == ListenerProtocol::Https && *other.health_check == **check),
+        check_statuses: repeated_probe(topology, group)
+            .map(|health| health.statuses.clone())
+            .unwrap_or_default(),
         check_timeout: check_timeout(topology, group),
         check_interval: check_interval(topology, listener, group),
         options: [words(&check_options), words(&forward_options)].concat(),
@@ -162,10 +171,8 @@ fn check_timeout(topology: &Topology, group: &TargetGroup) -> Option<u64> {
 ///
 /// Any other check runs every second, because a deployment learns only from HAProxy whether a new version passes it.
 fn check_interval(topology: &Topology, listener: &Listener, group: &TargetGroup) -> Option<u64> {
-    let health = topology.health_behind(group)?;
-    let repeats_probe =
-        matches!(&health.probe, Probe::Http { path, .. } if path.as_str() == group.health_check.path);
-    if !repeats_probe || listener.health_check_host.is_some() || !has_fallback(topology, listener, group) {
+    let health = repeated_probe(topology, group)?;
+    if listener.health_check_host.is_some() || !has_fallback(topology, listener, group) {
         return None;
     }
     Some(if health.interval.is_assumed() {
@@ -173,4 +180,11 @@ fn check_interval(topology: &Topology, listener: &Listener, group: &TargetGroup)
     } else {
         health.interval.milliseconds.clamp(1_000, LONGEST_TIMER)
     })
+}
+
+/// Returns the health check of the checked service, if the group's check requests the same path.
+fn repeated_probe<'t>(topology: &'t Topology, group: &TargetGroup) -> Option<&'t Health> {
+    let health = topology.health_behind(group)?;
+    matches!(&health.probe, Probe::Http { path, .. } if path.as_str() == group.health_check.path)
+        .then_some(health)
 }

@@ -100,13 +100,21 @@ impl GateLines {
             self.last.push(format!("http-request del-header Authorization if {rule}"));
         }
         if settings.is_in_maintenance {
+            let mut closed = rule;
+            for range in settings.maintenance_ranges() {
+                self.first
+                    .push(format!("acl {prefix}_exempt_{number} var(txn.{prefix}_client) -m ip {range}"));
+            }
+            if !settings.maintenance_clients.is_empty() {
+                closed = format!("{closed} !{prefix}_exempt_{number}");
+            }
             let body = match &settings.maintenance_page {
                 Some(page) => format!("file {}", copy_of(&page.path())),
                 None => format!("string {}", quote::haproxy(RuleSettings::MAINTENANCE_PAGE)?),
             };
             self.first.push(format!(
                 "http-request return status 503 content-type 'text/html; charset=utf-8' {body} \
-                 hdr Retry-After 120 hdr Cache-Control no-store if {rule}"
+                 hdr Retry-After 120 hdr Cache-Control no-store if {closed}"
             ));
         }
         Ok(())

@@ -31,6 +31,8 @@ pub(super) struct Proxy {
     tunnel: u64,
     logs_all: bool,
     trusted: Vec<String>,
+    /// The names in `behind`.
+    fronts: Vec<String>,
     host_redirects: Vec<HostRedirect>,
     routes: Vec<Route>,
     readiness: Readiness,
@@ -82,6 +84,7 @@ pub(super) fn proxy(
         host_redirects: redirects,
         tunnel: if balancer.idle_timeout.is_assumed() { idle.max(TUNNEL_TIMEOUT) } else { idle },
         trusted: own.trusted_proxies.iter().map(ToString::to_string).collect(),
+        fronts: own.fronts.iter().map(ToString::to_string).collect(),
         routes: all,
         readiness: Readiness::of(topology, balancer, listener)?,
         redirect: listener

@@ -25,6 +25,9 @@ pub(super) struct Route {
     /// The path of the file with the users and their passwords.
     passwords: Option<String>,
     maintenance: Option<Body>,
+    /// The ranges that get no maintenance page.
+    exempt: Vec<Raw>,
+    stripped_prefix: Option<String>,
     response_headers: Vec<(String, String)>,
     logs_all: bool,
 }
@@ -47,6 +50,8 @@ pub(super) struct HostRedirect {
     host: String,
     /// The start of the new URL, up to its path.
     prefix: String,
+    /// The `Strict-Transport-Security` of the site, without which a browser would ask this name in clear text again.
+    strict_transport: Option<String>,
     /// As in [`Route`].
     was_secure: bool,
 }
@@ -82,6 +87,8 @@ impl Route {
             clients: settings.client_ranges().into_iter().map(Raw::number).collect(),
             passwords: settings.passwords_path(),
             maintenance: maintenance_page(settings),
+            exempt: settings.maintenance_ranges().into_iter().map(Raw::number).collect(),
+            stripped_prefix: settings.stripped_prefix.clone(),
             response_headers: headers.collect(),
             logs_all: settings.logs_all,
         })
@@ -103,6 +110,8 @@ impl Route {
             clients: Vec::new(),
             passwords: None,
             maintenance: None,
+            exempt: Vec::new(),
+            stripped_prefix: None,
             response_headers: Vec::new(),
             logs_all: secure.logs_all,
         })
@@ -126,9 +135,20 @@ pub(super) fn host_redirects(listener: &Listener, was_secure: bool) -> Vec<HostR
     let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
         host: redirect.from.to_string(),
         prefix: format!("{scheme}://{}{port}", redirect.to),
+        strict_transport: strict_transport(listener, &redirect.to.to_string()),
         was_secure,
     });
     redirects.collect()
+}
+
+fn strict_transport(listener: &Listener, host: &String) -> Option<String> {
+    let rules = listener.rules.iter().filter(|rule| rule.hosts.contains(host));
+    let mut headers = rules.flat_map(|rule| &rule.settings.response_headers);
+    let (_, value) = headers.find(|(name, _)| name.eq_ignore_ascii_case("Strict-Transport-Security"))?;
+    // The other name can be the parent of hosts without HTTPS, so `includeSubDomains` stays with the site.
+    let age =
+        value.split(';').map(str::trim).find(|part| part.to_ascii_lowercase().starts_with("max-age="))?;
+    Some(age.replace('%', "%%"))
 }
 
 /// Converts the wildcards `*` and `?`.

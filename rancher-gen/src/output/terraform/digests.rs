@@ -71,7 +71,7 @@ fn of_service(service: &Service) -> String {
         // These follow from the resources.
         _ => json!(name),
     });
-    let files = service.files.iter().map(|file| json!([file.path, file.text.as_deref()]));
+    let files = service.files.iter().map(|file| json!([file.path, file.contents()]));
     let texts: Vec<_> = variables.chain(files).collect();
     short(&json!([service.name, service.image, service.command, service.volumes, texts, settings(service)]))
 }

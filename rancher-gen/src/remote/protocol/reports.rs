@@ -108,10 +108,11 @@ impl NodeRequest for CheckHealth {
     }
 }
 
-/// Requests sites through the node's own proxy. It takes no lock.
+/// Requests sites through the node's own proxy.
 #[derive(Debug)]
 pub(crate) struct VisitSites {
-    pub(crate) bundle: Bundle,
+    /// The files for a command without a lock. A deployment has its files on the node.
+    pub(crate) bundle: Option<Bundle>,
     /// The address, the port, the scheme, the host and the path of each request, with spaces between them.
     pub(crate) requests: Vec<String>,
 }
@@ -119,7 +120,8 @@ pub(crate) struct VisitSites {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub(crate) struct VisitedSites {
-    /// For each request, the status of HTTP, `none` without an answer, or `unchecked` without OpenSSL.
+    /// For each request, the status of HTTP, `none` without an answer, `unchecked` without OpenSSL, or `elsewhere` if
+    /// another node has the virtual address.
     pub(crate) site_statuses: Vec<String>,
 }
 
@@ -127,7 +129,8 @@ impl NodeRequest for VisitSites {
     type Reply = VisitedSites;
 
     fn invocation(&self) -> Invocation<'_> {
-        let form = Form::Visit { bundle: &self.bundle, has_time_limit: true };
+        let form =
+            self.bundle.as_ref().map_or(Form::Report, |bundle| Form::Visit { bundle, has_time_limit: true });
         Invocation::new(form, &["--visit", &self.requests.join("\n")])
     }
 }

@@ -425,9 +425,18 @@ const SERVICE: Rows = &[
     ("image_pull_policy", NOT_SUPPORTED),
     ("ssl tls", Key("https")),
     (
-        "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout trusted_proxies",
+        "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout",
         Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),
     ),
+    (
+        "behind trusted_proxies forward_headers cdn",
+        Help(
+            "name the endpoint or the service in front, for all sites: `load-balancers: {sites: {behind: cloudflare}}`",
+        ),
+    ),
+    ("strip_path_prefix strip_prefix", Key("strip-path")),
+    ("grpc h2c http2", Help("write `protocol: grpc`")),
+    ("memory_swap", Key("memswap-limit")),
     ("rate_limit", Help("this is not supported: limit the requests in the application")),
     ("redirect redirects", Key("redirect-from")),
     ("headers", Key("response-headers")),

@@ -157,6 +157,11 @@ impl Mistake {
                     "to limit who can visit a site, write `clients: ENDPOINT`. To accept a finding, write `allow: {LINT: REASON}`",
                 )
             }
+            Mistaken::Word { refused, .. } if cut.is_value_of("trusted-proxies", node, tree) => {
+                Diagnostic::error("wrong-value", refused.clone(), span).help(
+                    "write its ranges, such as `203.0.113.0/24`. For the name of an endpoint or a service, write `behind` in place of `trusted-proxies`",
+                )
+            }
             Mistaken::Word { refused, expected } => {
                 let error =
                     Diagnostic::error("wrong-value", refused.clone(), span).help(format!("write {expected}"));

@@ -137,7 +137,10 @@ impl Cut {
         entries.iter().find(|(_, value)| *value == node).map(|(key, _)| *key)
     }
 
+    /// An item of a list counts as the value of the list's key.
     fn is_value_of(&self, key: &str, node: NodeId, tree: &Tree) -> bool {
+        let list = self.parents[node].filter(|parent| matches!(tree.nodes[*parent].kind, Kind::Sequence(_)));
+        let node = list.unwrap_or(node);
         let written = self.key_of(node, tree).map(|written| &tree.nodes[written].kind);
         matches!(written, Some(Kind::Scalar { text, .. }) if text == key)
     }

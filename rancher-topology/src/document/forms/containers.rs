@@ -27,6 +27,7 @@ impl Forms<'_> {
             };
             self.each(service, &[&key.name.replace('_', "-"), key.name], unfold);
         }
+        self.each(service, &["commands"], Self::named_commands);
         self.each(service, &["secrets"], Self::secrets);
         self.each(service, &["build"], Self::build);
         if let Some((_, build)) = self.find(service, &["build"]) {
@@ -45,6 +46,17 @@ impl Forms<'_> {
         if let Some((_, probe)) = self.find(health, &["probe"]) {
             self.each(probe, &["command"], Self::health_command);
         }
+    }
+
+    /// Splits each text under `commands` into its arguments.
+    fn named_commands(&mut self, value: NodeId) -> Option<Kind> {
+        let mut entries = self.tree.entries(value)?.to_vec();
+        for (_, command) in &mut entries {
+            if let Some(words) = self.command(*command) {
+                *command = self.tree.add(self.span(*command), words);
+            }
+        }
+        Some(Kind::Mapping(entries))
     }
 
     pub(super) fn build(&mut self, value: NodeId) -> Option<Kind> {

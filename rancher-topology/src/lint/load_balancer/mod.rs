@@ -21,7 +21,9 @@ security-groups:
 }
 
 mod acme_rate_limit;
+mod client_is_proxy;
 mod domain_port;
+mod domain_protocol;
 mod health_check_host;
 mod health_check_not_http;
 mod health_check_path;
@@ -73,7 +75,9 @@ pub const FAMILY: Family = Family {
         &site_is_public::LINT,
         &private_path_served::LINT,
         &password_without_tls::LINT,
+        &client_is_proxy::LINT,
         &domain_port::LINT,
+        &domain_protocol::LINT,
         &proxy_protocol_mixed::LINT,
         &health_check_unanswered::LINT,
         &health_check_not_http::LINT,

@@ -182,9 +182,12 @@ fn restriction(balancer: &LoadBalancer, endpoint: &External, flow: &Flow, has_si
     let is_proxy = endpoint.addresses.iter().any(is_trusted);
     // The certificate authority has to reach the listeners, which an internal load balancer allows only through a proxy.
     let orders_certificates = balancer.listeners.iter().any(|listener| !listener.issued().is_empty());
-    if has_sites && !is_proxy {
-        format!("{for_sites}. If `{client}` is a CDN or another proxy in front, write {internal}")
-    } else if orders_certificates && !is_proxy {
+    let behind = format!("`load-balancers: {{{name}: {{behind: {client}}}}}`");
+    if is_proxy {
+        format!("write {behind} in place of `trusted-proxies`")
+    } else if has_sites {
+        format!("{for_sites}. If `{client}` is a CDN or another proxy in front, write {behind}")
+    } else if orders_certificates {
         format!("forward only in `rules`, and write `clients: {client}` in each rule")
     } else {
         format!("write {internal}, which allows only the declared clients")

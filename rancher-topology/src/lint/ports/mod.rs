@@ -13,6 +13,7 @@ mod probe_unheard;
 mod probe_unstated;
 mod publish_address_absent;
 mod publish_closed;
+mod publish_many;
 mod publish_unheard;
 mod socket;
 mod system_port_taken;
@@ -30,6 +31,7 @@ pub const FAMILY: Family = Family {
         &port_conflict::LINT,
         &publish_unheard::LINT,
         &publish_closed::LINT,
+        &publish_many::LINT,
         &derived_port_exposed::LINT,
         &publish_address_absent::LINT,
         &listen_address_absent::LINT,

@@ -38,12 +38,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 .why("the installer stops on a node that lacks it");
             let advice = format!("next to the topology file, and write `files: [{item}]`");
             findings.push(if file.is_secret() {
-finding.help("mount it with `secrets`, or allow this finding if another tool manages it")
-} else if file.is_file() {
-finding.help(format!("copy the file {advice}")).suggest(edits)
-} else {
-finding.help(format!("if it is a file, copy it {advice}; for a folder, list its files there or put them into the image"))
-});
+                finding.help("mount it with `secrets`, or allow this finding if another tool manages it")
+            } else if file.is_file() {
+                finding.help(format!("copy the file {advice}")).suggest(edits)
+            } else {
+                finding.help(format!("copy the file or the folder {advice}"))
+            });
         }
     }
 }

@@ -171,7 +171,9 @@ impl<'t> Space<'t> {
 
     /// Returns true if `others` contains `endpoints`, whichever addresses they get.
     pub(super) fn is_wholly_among(&self, endpoints: &Endpoints, others: &Endpoints) -> bool {
-        endpoints.is_subset(others) || self.missing(endpoints, others).is_empty()
+        // `missing` copies the set, which can have thousands of ranges.
+        endpoints.is_subset(others)
+            || endpoints.has_addresses_within(others) && self.missing(endpoints, others).is_empty()
     }
 
     /// Addresses of the network, of overlays and of routed networks.

@@ -144,7 +144,12 @@ impl Endpoints {
     /// Returns true if `other` contains this set.
     #[must_use]
     pub fn is_subset(&self, other: &Self) -> bool {
-        self.v4.is_subset(&other.v4) && self.v6.is_subset(&other.v6) && self.unfixed.is_subset(&other.unfixed)
+        self.has_addresses_within(other) && self.unfixed.is_subset(&other.unfixed)
+    }
+
+    /// Returns true if `other` contains all fixed addresses of this set.
+    pub(crate) fn has_addresses_within(&self, other: &Self) -> bool {
+        self.v4.is_subset(&other.v4) && self.v6.is_subset(&other.v6)
     }
 
     /// Returns true if the sets overlap.

@@ -22,6 +22,7 @@ impl Resolver<'_> {
             files.push(ConfigFile {
                 path: file.path.value.clone(),
                 text,
+                archive: None,
                 secrets: std::collections::BTreeSet::new(),
                 is_outside: source.as_ref().is_some_and(|path| path.starts_with('/')),
                 source,
@@ -83,7 +84,7 @@ impl Resolver<'_> {
         } else {
             error
                 .why(
-                    "the path must start with `/`, end in a file name, and contain no `..`, colon or \
+                    "the path must start with `/`, end in a name, and contain no `..`, colon or \
                      backslash",
                 )
                 .help("write an absolute path: `/etc/nginx/nginx.conf`")
@@ -104,6 +105,15 @@ impl Resolver<'_> {
             };
             let help = "remove one of them, or correct its path";
             return self.error(mounted_twice(message, path.span, other.span, help));
+        }
+        if let Some(tmpfs) = spec.tmpfs.iter().find(|tmpfs| tmpfs.starts_with(&format!("{}/", path.value))) {
+            let message = format!("a tmpfs is mounted inside `{}`, which is read-only", path.value);
+            return self.error(mounted_twice(
+                message,
+                path.span,
+                tmpfs.span,
+                "give one of them another path",
+            ));
         }
         for volume in &spec.volumes {
             let target = volume.split(':').nth(1).unwrap_or_default().trim_end_matches('/');

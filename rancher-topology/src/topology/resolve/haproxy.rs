@@ -33,19 +33,25 @@ impl Resolver<'_> {
                 Some(service) if spec.address.is_none() => [service; 2],
                 _ => add_processes(topology, id, &nodes, is_direct, spec.address.is_some()),
             };
+            let mut trusted_proxies = self.front_ranges(topology, spec, &nodes);
+            trusted_proxies.extend(spec.trusted_proxies.iter().map(|range| range.0));
             let own = Haproxy {
                 address: spec.address.as_deref().copied().unwrap_or(Ipv4Addr::UNSPECIFIED),
                 services,
                 nodes,
                 is_direct,
-                trusted_proxies: spec.trusted_proxies.iter().map(|own| own.0).collect(),
+                trusted_proxies,
+                fronts: spec.behind.iter().map(|name| name.value.clone()).collect(),
             };
             self.shared_nodes(topology, &own, place, address);
             self.haproxy_listeners(topology, id, &own);
             let subnets: BTreeSet<_> = own.nodes.iter().map(|node| topology[*node].subnet).collect_btree();
             let balancer = &mut topology.load_balancers[id.0];
             balancer.subnets = Known::assumed(Vec::from_iter(subnets), "the subnet of its nodes");
-            if spec.scheme.is_none() && spec.listeners.iter().all(|own| own.domain.is_empty()) {
+            if spec.scheme.is_none() && !spec.behind.is_empty() {
+                balancer.scheme =
+                    Known::assumed(Scheme::Internal, "visitors come through the proxy in `behind`");
+            } else if spec.scheme.is_none() && spec.listeners.iter().all(|own| own.domain.is_empty()) {
                 balancer.scheme = Known::assumed(Scheme::Internal, "its address belongs to the network");
             }
             if spec.idle_timeout.is_none() {
@@ -76,6 +82,7 @@ impl Resolver<'_> {
                 is_of_cluster
                     .then_some("the nodes of Kubernetes join at a free address in the subnet of its nodes"),
             ),
+            ("behind", first(&spec.behind), None),
             ("trusted-proxies", first(&spec.trusted_proxies), None),
         ];
         let kind = spec.kind.as_ref().filter(|kind| kind.value == LoadBalancerKind::Haproxy);

@@ -149,6 +149,7 @@ fn process(
     let file = |path: &str| ConfigFile {
         path: path.to_owned(),
         text: None,
+        archive: None,
         source: None,
         is_outside: false,
         secrets: std::collections::BTreeSet::new(),
@@ -206,6 +207,7 @@ fn process(
         volumes: Vec::new(),
         disposable: Vec::new(),
         assets: Vec::new(),
+        commands: Vec::new(),
         secrets_in_text: std::collections::BTreeSet::new(),
         secrets_in_manifests: Vec::new(),
         files: files.map(file).into(),

@@ -43,6 +43,7 @@ impl Resolver<'_> {
             health_check,
             is_sticky: false,
             compresses: false,
+            is_http2: false,
             error_page: None,
             span: spec.span,
         };

@@ -85,6 +85,24 @@ fn refuse_keys_of_haproxy(rule: &ListenerRule, diagnostics: &mut Vec<Diagnostic>
             "write `maintenance: true`, for the built-in page",
         ),
         (
+            "`maintenance-clients`",
+            rule.maintenance_clients.first().map(|name| name.span),
+            "gets one rule for the maintenance of a site",
+            "write `clients` in place of `maintenance`. Other visitors then get the status 403",
+        ),
+        (
+            "`strip-path`",
+            rule.strip_path.as_ref().filter(|written| written.value).map(|written| written.span),
+            "gets no rule that rewrites a path",
+            "let the application serve the whole path",
+        ),
+        (
+            "HTTP/2 to a target",
+            rule.http2.as_ref().filter(|written| written.value).map(|written| written.span),
+            "gets only target groups for HTTP/1.1",
+            "put the server behind a load balancer with `kind: network`",
+        ),
+        (
             "`error-page`",
             rule.error_page.as_ref().map(|written| written.span),
             "always sends its own error pages",

@@ -13,6 +13,7 @@ mod bridges;
 mod build;
 mod carried;
 mod certificate;
+mod commands;
 mod data_disk;
 mod database_clusters;
 mod database_users;
@@ -25,6 +26,7 @@ mod entry;
 mod existing;
 mod external;
 mod files;
+mod fronts;
 mod haproxy;
 mod haproxy_processes;
 mod hosts;
@@ -104,6 +106,7 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
     let with_sites = sites::expand(document, lost, &mut errors);
     let expanded =
         kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
+    let expanded = fronts::expand(expanded.as_ref().unwrap_or(document)).or(expanded);
     let (with_databases, placed_databases) =
         database_clusters::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors);
     let expanded = with_databases.or(expanded);

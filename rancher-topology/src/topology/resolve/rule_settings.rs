@@ -74,8 +74,28 @@ impl Resolver<'_> {
             Some(Spanned { value: Maintenance::Page(source), span }) => self.page(source, *span),
             _ => None,
         };
+        if let Some(client) =
+            spec.maintenance_clients.first().filter(|_| spec.maintenance.is_none() && !self.lost.values)
+        {
+            let message = "`maintenance-clients` has no effect without `maintenance`".to_owned();
+            self.contradiction(
+                client.span,
+                message,
+                "add `maintenance: true`, or `maintenance: false` to keep the list for later",
+            );
+        }
         RuleSettings {
-            clients: spec.clients.iter().filter_map(|name| self.rule_client(name, externals)).collect(),
+            maintenance_clients: spec
+                .maintenance_clients
+                .iter()
+                .filter_map(|name| self.rule_client("maintenance-clients", name, externals))
+                .collect(),
+            stripped_prefix: self.stripped_prefix(spec),
+            clients: spec
+                .clients
+                .iter()
+                .filter_map(|name| self.rule_client("clients", name, externals))
+                .collect(),
             users: self.site_users(spec),
             is_in_maintenance: maintenance.is_some(),
             maintenance_page,
@@ -84,7 +104,26 @@ impl Resolver<'_> {
         }
     }
 
-    fn rule_client(&mut self, written: &Spanned<String>, externals: &[External]) -> Option<RuleClient> {
+    /// Returns the segments that all paths of a rule with `strip-path` start with.
+    fn stripped_prefix(&mut self, spec: &document::ListenerRule) -> Option<String> {
+        let written = spec.strip_path.as_ref().filter(|written| written.value)?;
+        let mut prefixes =
+            spec.path.iter().map(|path| path.as_str().trim().trim_end_matches("/*").trim_end_matches('/'));
+        let prefix = prefixes.next().unwrap_or_default();
+        if prefix.is_empty() || prefix.contains(['*', '?']) || prefixes.any(|next| next != prefix) {
+            let message = "`strip-path` needs one prefix in `path`".to_owned();
+            self.contradiction(written.span, message, "write `path: [/api, /api/*]`");
+            return None;
+        }
+        Some(prefix.to_owned())
+    }
+
+    fn rule_client(
+        &mut self,
+        key: &str,
+        written: &Spanned<String>,
+        externals: &[External],
+    ) -> Option<RuleClient> {
         let word = written.trim();
         let is_address = word.parse::<AddressRange>().is_ok();
         let name = match word.parse::<Name>() {
@@ -92,9 +131,14 @@ impl Resolver<'_> {
             _ => {
                 let range = if is_address { word } else { "198.51.100.0/24" };
                 self.error(
-                    Diagnostic::error("wrong-value", "`clients` takes names from `endpoints`", written.span).help(
-                        format!("write `endpoints: {{office: {{addresses: {range}}}}}`, and `clients: office` here"),
-                    ),
+                    Diagnostic::error(
+                        "wrong-value",
+                        format!("`{key}` takes names from `endpoints`"),
+                        written.span,
+                    )
+                    .help(format!(
+                        "write `endpoints: {{office: {{addresses: {range}}}}}`, and `{key}: office` here"
+                    )),
                 );
                 return None;
             }
@@ -105,7 +149,7 @@ impl Resolver<'_> {
             self.contradiction(
                 written.span,
                 format!("`{word}` has no address ranges, so everyone would be a client"),
-                "give the endpoint `addresses`, such as `198.51.100.0/24`. For a public site, remove `clients`",
+                &format!("give the endpoint `addresses`, such as `198.51.100.0/24`. For a public site, remove `{key}`"),
             );
             return None;
         }
@@ -188,6 +232,8 @@ impl Resolver<'_> {
         group.is_sticky = sticky.is_some_and(|written| written.value);
         let compress = self.one_value("compress", specs.iter().filter_map(|spec| spec.compress.as_ref()));
         group.compresses = compress.is_some_and(|written| written.value);
+        let http2 = self.one_value("http2", specs.iter().filter_map(|spec| spec.http2.as_ref()));
+        group.is_http2 = http2.is_some_and(|written| written.value);
         let page = self.one_value("error-page", specs.iter().filter_map(|spec| spec.error_page.as_ref()));
         group.error_page = page.and_then(|written| self.page(written, written.span));
     }

@@ -165,6 +165,7 @@ impl Resolver<'_> {
                 volumes: self.volumes(name, &spec.volumes),
                 disposable: Vec::new(),
                 assets: Vec::new(),
+                commands: self.named_commands(spec),
                 files: self.files(spec),
                 secrets_in_text: std::collections::BTreeSet::new(),
                 secrets_in_manifests: Vec::new(),
@@ -435,7 +436,20 @@ impl Resolver<'_> {
             }
         }
         let stated = |count: &Option<Spanned<u16>>| count.as_ref().map(|count| count.value);
+        let statuses =
+            if let document::Probe::Http(http) = &spec.probe { http.status.clone() } else { Vec::new() };
+        for status in statuses.iter().filter(|status| !(200..500).contains(*status)) {
+            self.error(
+                Diagnostic::error(
+                    "wrong-value",
+                    format!("a probe cannot accept the status {status}"),
+                    spec.span,
+                )
+                .help("write a status from 200 to 499, or check only the connection: `probe: {tcp: PORT}`"),
+            );
+        }
         let mut health = Health {
+            statuses,
             probe,
             tls: matches!(&spec.probe, document::Probe::Http(http) if http.tls),
             host: match &spec.probe {
@@ -618,8 +632,10 @@ impl Resolver<'_> {
                     format!("`{}` is not a valid volume", volume.escape_debug()),
                     volume.span,
                 );
-                self.error(if plain && target.starts_with('/') && is_beside(source) {
-                    let (file, edits) = as_config_file(service, spec, volume, target, source);
+                let is_of_project =
+                    is_beside(source) || source.starts_with("./") && source != "./" && is_read_only(volume);
+                self.error(if plain && target.starts_with('/') && is_of_project {
+                    let (file, edits) = as_config_file(service, spec, volume, target.trim_end_matches('/'), source);
                     error
                         .why(
                             "a volume mounts a path on the node, but this path is relative to the \
@@ -729,7 +745,8 @@ impl Resolver<'_> {
 
 /// Completes the error for a folder of the user's machine. Its help depends on who writes to the folder.
 fn relative_folder(error: Diagnostic, service: &Name, volume: &Spanned<String>) -> Diagnostic {
-    let error = error.why("a volume is on the node, and nothing copies a folder of this machine there");
+    let error = error
+        .why("a volume is on the node. Only `files` brings a folder of the project there, and read-only");
     let (source, rest) = volume.split_once(':').unwrap_or_default();
     let target = rest.split(':').next().unwrap_or_default();
     let folder = source.trim_start_matches(['.', '~', '/']).trim_end_matches('/');

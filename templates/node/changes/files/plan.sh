@@ -181,6 +181,8 @@ show_differences() {
         target=${line#*"$TAB"}
         if has_secret "$target"; then
             say "$target changes. It is not shown, because it contains a secret"
+        elif [[ $target == *.rancher-gen-folder ]]; then
+            say "the folder ${target%.*} changes"
         else
             diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
         fi

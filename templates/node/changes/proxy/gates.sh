@@ -1,14 +1,14 @@
 # --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended ------------------
 # Owns their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
 
-# Prints a configuration with these gates alone. The answers for the certificate authority come before `option forwardfor`.
+# Prints a configuration with these gates alone. The answers for the certificate authority come before the forwarded headers.
 with_gates() { # CONFIGURATION ROWS
     awk 'function insert(place) { printf "%s", lines[frontend, place]; lines[frontend, place] = "" }
         NR == FNR { if (split($0, row, "\t") == 3) lines[row[1], row[2]] = lines[row[1], row[2]] "    " row[3] " # gate\n"; next }
         / # gate$/ { next }
         /^[a-z]/ { frontend = $1 == "frontend" ? $2 : ""; is_http = 0 }
         $1 == "mode" { is_http = $2 == "http" }
-        is_http && $1 == "option" && $2 == "forwardfor" { insert("first") }
+        is_http && ($2 == "forwardfor" || $3 == "X-Forwarded-Port") { insert("first") }
         is_http && $1 ~ /^(use|default)_backend$/ { insert("first"); insert("last") }
         { print }' - "$1" <<<"$2"
 }

@@ -2,6 +2,7 @@
 
 mod accidents;
 mod backups;
+mod guards;
 mod isolation;
 mod losses;
 mod ports;
@@ -62,7 +63,7 @@ struct DrillReport {
 #[derive(Serialize, JsonSchema)]
 struct Check {
     kind: CheckKind,
-    /// The node that was scanned, probed or made to fail, the load balancer that was scanned, or the restored service.
+    /// The node that was scanned, probed or made to fail, the load balancer that was scanned, the URL of a private site, or the restored service.
     subject: String,
     #[serde(flatten)]
     finding: Finding,
@@ -103,6 +104,8 @@ enum CheckKind {
     Ports,
     /// The connections from a node to the others.
     Connections,
+    /// The answer of a private site to a stranger without a password.
+    Guard,
     /// A site or a service while a node is off.
     Loss,
     /// The health of the cluster after that node has booted again.
@@ -162,6 +165,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
     let mut checks = ports::scan(&context);
     checks.extend(ports::probe(&context)?);
+    checks.extend(guards::check(&context));
     checks.extend(accidents::check(&context)?);
     checks.extend(backups::check(&context)?);
 
@@ -253,6 +257,7 @@ fn human(DrillReport { differences, checks }: &DrillReport) -> String {
         let title = match kind {
             CheckKind::Ports => format!("ports of {subject}"),
             CheckKind::Connections => format!("probe on {subject}"),
+            CheckKind::Guard => "a stranger".to_owned(),
             CheckKind::Loss => format!("{subject} off"),
             CheckKind::Return => format!("{subject} on again"),
             CheckKind::Isolation => format!("{subject} isolated"),

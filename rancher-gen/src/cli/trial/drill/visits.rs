@@ -34,6 +34,7 @@ pub(super) fn request(
     let Context { topology, sites, secrets, usual_statuses, .. } = context;
     let site = &sites[position];
     let mut options = login(secrets, site);
+    options.extend(site.visitor.map(|visitor| format!("header = \"X-Forwarded-For: {visitor}\"\n")));
     let mut subject = url.to_owned();
     if let Some(node) = proxy {
         options = format!("{options}connect-to = \"::{}:\"\n", outer_address(topology, node));

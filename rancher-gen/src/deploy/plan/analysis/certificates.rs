@@ -9,7 +9,7 @@ use crate::deploy::plan::PlanInput;
 use crate::deploy::report::Certificate;
 use crate::deploy::step::order_certificates::ProxyOrder;
 
-pub(super) fn note(input: PlanInput<'_>) -> Option<String> {
+pub(in crate::deploy) fn note(input: PlanInput<'_>) -> Option<String> {
     let acme = input.topology.acme.as_ref()?;
     let missing: BTreeSet<String> = orders(input).into_iter().flat_map(|order| order.missing).collect();
     if missing.is_empty() {

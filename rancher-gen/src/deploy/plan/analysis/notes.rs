@@ -9,7 +9,7 @@ use rancher_topology::topology::Service;
 use super::certificates;
 use super::{backups, jobs, sites, stand_ins};
 use crate::answers::failure::words::listed;
-use crate::deploy::history::{Deployment, History, Record, split_image};
+use crate::deploy::history::{Deployment, History, Record, is_too_large_to_keep, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::report::Plan;
 use crate::deploy::request::Source;
@@ -33,17 +33,29 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
         plan.warnings.extend(older_file(input));
     }
     plan.warnings.extend(sites::warnings(input));
+    if let Some(obstacle) = sites::moved_port(input) {
+        plan.refuse(obstacle);
+    }
     plan.notes.extend(certificates::note(input));
     plan.notes.extend(backups::first_backups(input));
     plan.warnings.extend(backups::abandoned_backups(input));
     plan.warnings.extend(backups::later_backups(input));
     plan.resumes_backups = input.survey.services_with_later_backups().next().is_some();
     plan.warnings.extend(copies::warning(input.topology, input.survey));
+    if plan.changes_nodes() {
+        plan.notes.extend(large_folders(input.topology));
+    }
     plan.notes.extend(dump_notes);
     plan.notes.extend(stand_in_notes);
     plan.notes.extend(alerts(input));
     add_unused_options(input, plan);
     of_nodes(input, plan);
+}
+
+fn large_folders(topology: &Topology) -> BTreeSet<String> {
+    let files = topology.services.iter().flat_map(|service| &service.files);
+    let sources = files.filter(|file| is_too_large_to_keep(file)).flat_map(|file| &file.source);
+    sources.map(|source| format!("the nodes keep no earlier version of the large folder {source}. To undo a change of it, deploy from Git")).collect()
 }
 
 /// Adds the take-overs and the notes of the machines. Machines with the same note share a line.

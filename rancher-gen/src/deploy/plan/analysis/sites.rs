@@ -1,11 +1,13 @@
-//! The warnings about sites that get more clients, or are in maintenance.
+//! The warnings about sites that get more clients, or are in maintenance, and the refusal of a port that changes its site.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use rancher_topology::Topology;
 use rancher_topology::rollout::planning::opened_sites;
 use rancher_topology::topology::ListenerRule;
 
 use crate::deploy::plan::PlanInput;
+use crate::deploy::refusal::{Obstacle, Refusal};
 
 pub(super) fn warnings(input: PlanInput<'_>) -> BTreeSet<String> {
     let PlanInput { topology, survey, .. } = input;
@@ -41,4 +43,30 @@ fn maintenance_warning(closed: &ListenerRule, rules: &[ListenerRule]) -> String 
         return warning;
     }
     format!("{warning}. Other services stay open: {}", conditions.join(", "))
+}
+
+/// Of two names that give the same port, the first one in the file gets it.
+pub(super) fn moved_port(input: PlanInput<'_>) -> Option<Obstacle> {
+    let owners = owners_of_ports(input.topology);
+    for (port, running) in input.survey.earlier.iter().flat_map(owners_of_ports) {
+        if let Some(next) = owners.get(&port).filter(|next| **next != running)
+            && owners.values().any(|name| *name == running)
+        {
+            let reason = format!(
+                "{next} would take the host port {port} from {running}. Write {next} below {running} in the file, or give it a port with `publish`"
+            );
+            return Some(Obstacle::new(Refusal::MovedPort, reason));
+        }
+    }
+    None
+}
+
+/// Returns the service of each port that follows from a `domain`. Other derived ports have the number of the container's port.
+fn owners_of_ports(topology: &Topology) -> BTreeMap<u16, &str> {
+    let mut owners = BTreeMap::new();
+    for service in &topology.services {
+        let of_domain = service.derived_ports.iter().filter(|publish| publish.host != publish.container);
+        owners.extend(of_domain.map(|publish| (publish.host.first(), service.name.as_str())));
+    }
+    owners
 }

@@ -8,7 +8,9 @@ use crate::topology::{ServiceId, ServiceNetwork, Topology};
 
 /// The options that Compose file format 1 lacks, or that need the rendered units. Source: `config_schema_v1.json` of
 /// docker-compose 1.26.2.
-const NOT_FOR_STARTERS: [&str; 24] = [
+const NOT_FOR_STARTERS: [&str; 26] = [
+    "gpus",
+    STATUS,
     "secret-labels",
     "device-cgroup-rules",
     "init",
@@ -36,10 +38,11 @@ const NOT_FOR_STARTERS: [&str; 24] = [
 ];
 
 /// The options that also have a meaning for a host process.
-const FOR_PROCESSES: [&str; 9] =
-    ["ulimits", "mem-limit", "cpus", "stop-signal", "stop-grace-period", COMMAND, START, TLS, HOST];
+const FOR_PROCESSES: [&str; 10] =
+    ["ulimits", "mem-limit", "cpus", "stop-signal", "stop-grace-period", COMMAND, START, TLS, HOST, STATUS];
 
 const TLS: &str = "health.probe.http.tls";
+const STATUS: &str = "health.probe.http.status";
 const HOST: &str = "health.probe.http.host";
 const COMMAND: &str = "health.probe.command";
 const IMAGE: &str = "health: image";
@@ -94,6 +97,13 @@ fn written(spec: &document::Service) -> impl Iterator<Item = (&'static str, Span
                 .health
                 .iter()
                 .filter(|health| matches!(&health.probe, Probe::Http(http) if http.host.is_some()))),
+        ),
+        (
+            STATUS,
+            at(spec
+                .health
+                .iter()
+                .filter(|health| matches!(&health.probe, Probe::Http(http) if !http.status.is_empty()))),
         ),
         (START, at(spec.health.iter().filter(|health| health.start_period.is_some()))),
     ];

@@ -47,8 +47,9 @@ pub(super) fn lists(spec: &document::Service) -> [Row<'_>; 6] {
     ]
 }
 
-pub(super) fn single(spec: &document::Service) -> [Row<'_>; 8] {
+pub(super) fn single(spec: &document::Service) -> [Row<'_>; 9] {
     [
+        ("gpus", spec.gpus.as_slice(), gpus, "write `all`, a number of GPUs, or their ids: `\"device=0,2\"`"),
         (
             "domainname",
             spec.domainname.as_slice(),
@@ -110,6 +111,16 @@ fn own(text: &str, is_valid: bool) -> Option<String> {
 
 fn number(text: &str, least: i32, most: i32) -> Option<String> {
     text.parse::<i32>().ok().filter(|number| (least..=most).contains(number)).map(|number| number.to_string())
+}
+
+fn gpus(text: &str) -> Option<String> {
+    let is_id = |id: &str| {
+        !id.is_empty() && id.chars().all(|sign| sign.is_ascii_alphanumeric() || "-:".contains(sign))
+    };
+    match text.strip_prefix("device=") {
+        Some(ids) => own(text, ids.split(',').all(is_id)),
+        None => own(text, text == "all").or_else(|| number(text, 1, 1024)),
+    }
 }
 
 fn swap(text: &str) -> Option<String> {

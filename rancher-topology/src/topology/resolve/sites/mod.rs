@@ -6,15 +6,15 @@
 
 mod rules;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
 use self::rules::Rules;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
-    Document, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, Maintenance, OneOrMany, Probe,
-    Provider, Service, Spanned,
+    Document, HttpProbe, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, Maintenance,
+    OneOrMany, Probe, Provider, Service, Spanned,
 };
 use crate::scalar::{DnsName, Image, ListenerPort, ListenerProtocol, Name, PortNumber, Protocol, Publish};
 use crate::topology::Topology;
@@ -25,10 +25,11 @@ const HTTPS: ListenerPort = ListenerPort { port: 443, protocol: ListenerProtocol
 
 /// The first of 10,000 host ports. They end below the node ports of Kubernetes and the ephemeral ports of Linux.
 const FIRST_PORT: u16 = 20_000;
+const PORT_COUNT: u16 = 10_000;
 
 /// A service with a `domain`.
 struct Site<'d> {
-    name: &'d Name,
+    name: &'d Spanned<Name>,
     spec: &'d Service,
     /// The port of the server.
     inner: u16,
@@ -59,6 +60,20 @@ impl<'d> Site<'d> {
         Some(Self { name, spec, inner, outer, publisher: stated.is_none().then_some(position), span })
     }
 
+    /// Returns the HTTP probe of the server's port.
+    fn probe(&self) -> Option<&'d HttpProbe> {
+        match &self.spec.health.as_ref()?.probe {
+            Probe::Http(probe) if probe.port == self.inner => Some(probe),
+            _ => None,
+        }
+    }
+
+    /// True if the server expects TLS from the proxy.
+    fn expects_tls(&self) -> bool {
+        self.spec.protocol.as_ref().is_some_and(|protocol| protocol.has_tls())
+            || self.probe().is_some_and(|probe| probe.tls)
+    }
+
     fn has_https(&self) -> bool {
         self.spec.https.as_ref().is_none_or(|written| written.value)
     }
@@ -81,14 +96,27 @@ fn main_host(spec: &Service) -> Option<Spanned<DnsName>> {
     Some(Spanned::new(domain.host(), domain.span))
 }
 
-fn sites(document: &Document) -> impl Iterator<Item = Site<'_>> {
-    document.services.iter().filter_map(|(name, spec)| Site::of(document, name, spec))
+/// Returns the sites. Of two names that give the same port, the later one gets the next port that nothing else has.
+fn sites(document: &Document) -> Vec<Site<'_>> {
+    let mut sites: Vec<_> =
+        document.services.iter().filter_map(|(name, spec)| Site::of(document, name, spec)).collect();
+    let mut taken: BTreeSet<u16> = sites.iter().map(|site| site.outer).collect();
+    let mut assigned = BTreeSet::new();
+    for site in sites.iter_mut().filter(|site| site.publisher.is_some()) {
+        if !assigned.insert(site.outer) {
+            let mut candidates = (site.outer..FIRST_PORT + PORT_COUNT).chain(FIRST_PORT..site.outer);
+            // Without a free one, `port-conflict` reports the pair.
+            site.outer = candidates.find(|port| !taken.contains(port)).unwrap_or(site.outer);
+            taken.insert(site.outer);
+        }
+    }
+    sites
 }
 
 /// Returns the document with the load balancer, or `None` if no service has a domain.
 pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     check(written, lost, errors);
-    let all: Vec<Site<'_>> = sites(written).collect();
+    let all = sites(written);
     let span = all.first()?.span;
     let is_on_aws = written.network.provider.as_deref() == Some(&Provider::Aws);
     let mut document = written.clone();
@@ -116,11 +144,16 @@ pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
     }
     serve(balancer, HTTPS, &secure, is_on_aws);
     serve(balancer, HTTP, &plain, is_on_aws);
-    // A server can accept only its own name. The checks of AWS cannot send one.
-    for service in document.services.values_mut().filter(|_| !is_on_aws) {
-        let name = main_host(service).map(|host| host.value);
-        if let Some(Probe::Http(probe)) = service.health.as_mut().map(|health| &mut health.probe) {
-            probe.host = probe.host.take().or(name);
+    for site in &all {
+        let service = document.services.get_mut(site.name);
+        if let Some(Probe::Http(probe)) =
+            service.and_then(|service| Some(&mut service.value.health.as_mut()?.value.probe))
+        {
+            probe.tls |= probe.port == site.inner && site.expects_tls();
+            // A server can accept only its own name. The checks of AWS cannot send one.
+            if !is_on_aws && probe.host.is_none() {
+                probe.host = main_host(site.spec).map(|host| host.value);
+            }
         }
     }
     Some(document)
@@ -204,7 +237,6 @@ fn listener(balancer: &mut LoadBalancer, listen: ListenerPort, span: Span) -> &m
 }
 
 fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
-    let mut taken = BTreeMap::new();
     for (name, spec) in &document.services {
         let Some(domain) = spec.domain.first() else {
             // The domain may be a value that was dropped and reported.
@@ -240,16 +272,42 @@ fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
                     format!("write the port of its HTTP server, such as `listen: {}`", likely_port(spec));
                 refuse("has a domain, but no port", &help);
             }
-            Some(site) if site.publisher.is_some() => {
-                if let Some(other) = taken.insert(site.outer, site.name) {
-                    refuse(
-                        &format!("and `{other}` would both get the host port {}", site.outer),
-                        "give the newer service a free port with `publish: HOST-PORT:CONTAINER-PORT`",
-                    );
-                }
-            }
-            _ => {}
+            Some(site) => check_server(document, &site, errors),
+            None => {}
         }
+    }
+}
+
+/// Checks the keys that say how the proxy speaks to a site's server.
+fn check_server(document: &Document, site: &Site<'_>, errors: &mut Vec<Diagnostic>) {
+    let mut refuse = |message: &str, span, help: &str| {
+        errors.push(Diagnostic::error("wrong-value", message, span).help(help));
+    };
+    if let Some(strip) = &site.spec.strip_path
+        && site.spec.domain.iter().all(|domain| domain.path().is_empty())
+    {
+        refuse(
+            "`strip-path` has no effect without a path",
+            strip.span,
+            "write `domain: example.com/api`, or remove the key",
+        );
+    }
+    let Some((probe, health)) = site.probe().zip(site.spec.health.as_ref()) else { return };
+    if let Some(protocol) = site.spec.protocol.as_ref().filter(|protocol| probe.tls && !protocol.has_tls()) {
+        refuse(
+            "the probe of this port has `tls`, and this protocol has none",
+            protocol.span,
+            "write `protocol: https`, or remove `tls`",
+        );
+    }
+    if document.network.provider.as_deref() == Some(&Provider::Aws)
+        && probe.status.iter().any(|status| *status >= 400)
+    {
+        refuse(
+            "the load balancer on AWS accepts only the statuses 200 to 399",
+            health.span,
+            "write a path that needs no login",
+        );
     }
 }
 
@@ -283,6 +341,9 @@ fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {
         ("clients", spec.clients.first().map(|name| name.span)),
         ("basic-auth", spec.basic_auth.keys().next().map(|user| user.span)),
         ("maintenance", spec.maintenance.as_ref().map(|written| written.span)),
+        ("maintenance-clients", spec.maintenance_clients.first().map(|name| name.span)),
+        ("strip-path", spec.strip_path.as_ref().map(|written| written.span)),
+        ("protocol", spec.protocol.as_ref().map(|written| written.span)),
         ("error-page", spec.error_page.as_ref().map(|written| written.span)),
         ("response-headers", spec.response_headers.keys().next().map(|name| name.span)),
         ("compress", spec.compress.as_ref().map(|written| written.span)),

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use super::{HTTP, HTTPS, Site};
 use crate::collections::OrderByKey as _;
-use crate::document::{ListenerRule, OneOrMany, Probe, Spanned};
+use crate::document::{ListenerRule, OneOrMany, Spanned};
 use crate::scalar::{DnsName, HealthTarget, ListenerPort, ListenerProtocol, Text};
 use crate::topology::aws_rules::MOST_VALUES_OF_A_CONDITION;
 
@@ -75,6 +75,9 @@ impl Rules<'_> {
             clients: spec.clients.clone(),
             basic_auth: spec.basic_auth.clone(),
             maintenance: spec.maintenance.clone(),
+            maintenance_clients: spec.maintenance_clients.clone(),
+            strip_path: spec.strip_path.clone().filter(|_| !path.is_empty()),
+            http2: spec.protocol.as_ref().map(|protocol| Spanned::new(protocol.is_http2(), protocol.span)),
             error_page: spec.error_page.clone(),
             response_headers: spec.response_headers.clone(),
             compress: spec.compress.clone(),
@@ -86,17 +89,13 @@ impl Rules<'_> {
 
     /// Returns the protocol of the site's server, and its check.
     fn health_check(&self, site: &Site<'_>) -> (ListenerProtocol, Spanned<HealthTarget>) {
-        let probe = site.spec.health.as_ref().and_then(|health| match &health.probe {
-            Probe::Http(probe) if probe.port == site.inner => Some(probe),
-            _ => None,
-        });
-        let protocol = if probe.is_some_and(|probe| probe.tls) { HTTPS.protocol } else { HTTP.protocol };
+        let protocol = if site.expects_tls() { HTTPS.protocol } else { HTTP.protocol };
         if let Some(written) = self.written_check
             && let Some(port) = site.host_port_for_check(written.port)
         {
             return (protocol, Spanned::new(HealthTarget { port, ..written.value.clone() }, written.span));
         }
-        let (checked, path) = match probe {
+        let (checked, path) = match site.probe() {
             Some(probe) => (protocol, probe.path.as_str()),
             None if self.is_on_aws => (protocol, "/"),
             None => (ListenerProtocol::Tcp, ""),

@@ -20,7 +20,7 @@ use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::Change;
-use crate::deploy::step::members::MemberStep;
+use crate::deploy::step::members::{MemberStep, switching_services};
 use crate::deploy::survey::Machine;
 use crate::deploy::survey::members::listed_by;
 use crate::remote::protocol::members::ListedMember;

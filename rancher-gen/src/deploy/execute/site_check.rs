@@ -1,0 +1,113 @@
+//! Requests each site through each proxy after the last step. A service can pass its probe while every page fails.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rancher_topology::topology::NodeId;
+
+use crate::deploy::plan::Schedule;
+use crate::deploy::refusal::Refusal;
+use crate::deploy::request::Request;
+use crate::deploy::step::{Errors, StepContext, StepEffect};
+use crate::deploy::visits::{self, Site, SiteStatus};
+use crate::remote::{on_all, service_of};
+
+/// The first request can be slow, and an application can need a moment to connect to its database again.
+const RETRY_PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
+
+pub(super) struct SiteCheck<'a> {
+    context: &'a StepContext<'a>,
+    /// The URLs of the sites that failed before the first step, and whose services do not change.
+    broken_before: BTreeSet<String>,
+}
+
+impl<'a> SiteCheck<'a> {
+    /// Notes the sites for whose failure this run is not to blame. The release of the only site needs no request.
+    pub(super) fn before_steps(context: &'a StepContext<'a>, schedule: &Schedule) -> Self {
+        // The run that this one continues can have broken any site.
+        if context.survey.history.is_unfinished {
+            return Self { context, broken_before: BTreeSet::new() };
+        }
+        let changes = schedule.effects().flat_map(StepEffect::services);
+        let changed: BTreeSet<&str> =
+            changes.flat_map(|change| [change.name.as_str(), service_of(&change.name)]).collect();
+        let installed = context.survey.members().filter(|(_, machine)| machine.state.installed);
+        let nodes: Vec<NodeId> = installed.map(|(node, _)| node).collect();
+        let answers = on_all(&nodes, |node| {
+            let mut sites = visits::open_sites_on(context.topology, *node, &context.survey.of(*node).state);
+            sites.retain(|site| site.services(context.topology).iter().all(|name| !changed.contains(name)));
+            visits::visit(context.nodes, context.host(*node), None, sites).unwrap_or_default()
+        });
+        let broken = answers.into_iter().flatten().filter(|(_, answer)| answer.problem.is_some());
+        Self { context, broken_before: broken.map(|(_, answer)| answer.url).collect() }
+    }
+
+    pub(super) fn after_steps(&self) -> Result<(), Errors> {
+        let nodes: Vec<NodeId> = self.context.survey.members().map(|(node, _)| node).collect();
+        let (mut errors, mut services) = (Errors::new(), BTreeSet::new());
+        for (site, answer) in on_all(&nodes, |node| self.failures_on(*node)).into_iter().flatten() {
+            let text = format!(
+                "{}: {} {} through its proxy",
+                answer.node,
+                answer.url,
+                answer.problem.as_deref().unwrap_or_default()
+            );
+            if self.is_excused(&answer) {
+                self.context.progress.note(text);
+            } else {
+                errors.push(text);
+                services.extend(site.services(self.context.topology));
+            }
+        }
+        if errors.is_empty() {
+            return Ok(());
+        }
+        errors.extend(services.iter().map(|service| format!("To see why: rancher-gen logs FILE {service}")));
+        errors.push(
+            "A server for HTTPS or gRPC needs `protocol`. If this answer is right, add --accept failing-site"
+                .to_owned(),
+        );
+        Err(errors)
+    }
+
+    fn failures_on(&self, node: NodeId) -> Vec<(Site<'a>, SiteStatus)> {
+        let mut failures = self.visit(node, visits::sites_on(self.context.topology, node));
+        for pause in RETRY_PAUSES {
+            if failures.iter().all(|(_, answer)| self.is_excused(answer)) {
+                break;
+            }
+            std::thread::sleep(pause);
+            failures = self.visit(node, failures.into_iter().map(|(site, _)| site).collect());
+        }
+        failures
+    }
+
+    /// Returns the sites that do not answer as their rules imply.
+    fn visit(&self, node: NodeId, sites: Vec<Site<'a>>) -> Vec<(Site<'a>, SiteStatus)> {
+        let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)
+            .unwrap_or_else(|reason| {
+                self.context.progress.note(format!("the sites of a proxy are unchecked: {reason}"));
+                Vec::new()
+            });
+        for (site, answer) in &mut answers {
+            match (site.refusal(), answer.status) {
+                (Some(503), Some(503)) => answer.problem = None,
+                (Some(expected), Some(status)) if status != expected => {
+                    answer.problem = Some(format!("answers {status} in place of {expected}"));
+                }
+                _ => {}
+            }
+        }
+        answers.retain(|(_, answer)| answer.problem.is_some());
+        answers
+    }
+
+    /// A rollback or a restore has no better version to go to. A skipped node can have the only server, or keep a gate closed.
+    fn is_excused(&self, answer: &SiteStatus) -> bool {
+        let StepContext { request, options, .. } = *self.context;
+        !matches!(request, Request::Deploy)
+            || !options.skip.is_empty()
+            || options.accepts(Refusal::FailingSite)
+            || self.broken_before.contains(&answer.url)
+    }
+}

@@ -1,0 +1,168 @@
+//! Runs the lints on the rest of a file that has errors, so that the user needs fewer rounds.
+//!
+//! The wrong values are left out until the rest resolves. A finding counts only if it cannot follow from such a gap.
+//! So the lints still count as unchecked.
+
+use super::place;
+use crate::diagnostic::{Diagnostic, Span};
+use crate::document::Document;
+use crate::document::source::{self, Kind, Tree};
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::{Resolved, Topology, resolved_without};
+
+/// A gap can cause an error in its entry, and a missing entry one in each entry that names it.
+const MOST_ROUNDS: usize = 6;
+
+/// Each round reads the whole file. A larger file is no first attempt, and its errors should come at once.
+const MOST_BYTES: usize = 100_000;
+
+/// The lints that judge one written value, whatever else the file lacks.
+const OF_ONE_VALUE: [&str; 9] = [
+    "dangerous-capability",
+    "docker-socket",
+    "doubled-dollar",
+    "file-secret",
+    "possible-secret",
+    "reference-not-expanded",
+    "secret-encoding",
+    "secret-in-command",
+    "secret-in-quotes",
+];
+
+/// The lints that need only the nodes, the ports and the connections.
+const OF_CONNECTIONS: [&str; 6] = [
+    "container-address-unknown",
+    "port-conflict",
+    "public-node-traffic",
+    "publish-closed",
+    "undeclared-connection",
+    "undeclared-dependency",
+];
+
+/// The sections and the keys of a service whose gaps leave the nodes, the ports and the connections between services intact.
+const SEPARATE_SECTIONS: &str = "acme alerts assert backups logging registries title";
+const SEPARATE_KEYS: &str = "assets backup build cap-add cap-drop command commands cpus disposable entrypoint env-file environment \
+    error-page files gpus health labels logging maintenance mem-limit mem-reservation redirect-from response-headers restart secrets \
+    shm-size stop-grace-period stop-signal time-limit tmpfs ulimits user volume-owner volumes working-dir";
+
+/// Returns the findings of the lints that need a whole topology.
+pub(super) fn findings(
+    text: &str,
+    environment: Option<&str>,
+    errors: &[Diagnostic],
+    lints: impl Iterator<Item = &'static Lint>,
+) -> Vec<Diagnostic> {
+    let Some((document, topology, gaps)) = remainder(text, environment, errors) else { return Vec::new() };
+    let Ok(tree) = source::parse(text) else { return Vec::new() };
+    let context = Context::new(&document, &topology);
+    let mut findings = Findings::default();
+    // The caller has its own check for the administrators' access.
+    for lint in lints.filter(|lint| lint.id != "administrators-blocked") {
+        if let Found::Whole(check) = lint.found {
+            check(&context, &mut findings);
+        }
+    }
+
+    let gaps: Vec<Vec<&str>> = gaps.into_iter().flat_map(|gap| uses_of(&tree, gap)).collect();
+    findings.found.retain(|finding| is_independent(finding, &tree, &gaps));
+    // An edit that rewrites a list would drop the wrong value from it.
+    for finding in &mut findings.found {
+        finding.fix = None;
+    }
+    findings.found
+}
+
+/// Returns true if no gap can have caused a finding. Each gap is given by its keys.
+fn is_independent(finding: &Diagnostic, tree: &Tree, gaps: &[Vec<&str>]) -> bool {
+    let places: Vec<Vec<&str>> = finding.labels.iter().flat_map(|label| uses_of(tree, label.span)).collect();
+    let has_gap_in = |keys: &[&str]| gaps.iter().any(|gap| gap.get(2).is_some_and(|key| keys.contains(key)));
+    let is_whole_service = |place: &Vec<&str>| match place[..] {
+        ["services", name, ..] => gaps.iter().all(|gap| !gap.starts_with(&["services", name])),
+        _ => false,
+    };
+    let is_about_whole_services = places.iter().all(is_whole_service);
+    match finding.id {
+        // Outside of `environment`, a program can expand a variable that the gap has defined.
+        "literal-placeholder" => {
+            is_about_whole_services
+                || places.iter().all(|place| place.get(2) == Some(&"environment"))
+                || !has_gap_in(&["command", "entrypoint", "env-file", "environment"])
+        }
+        "mounted-file" if has_gap_in(&["files", "volumes"]) => false,
+        id if OF_ONE_VALUE.contains(&id) => true,
+        id => {
+            gaps.iter().all(|gap| is_separate(gap))
+                && (is_about_whole_services || OF_CONNECTIONS.contains(&id))
+        }
+    }
+}
+
+/// Returns the section, the entry and the key of each use of a location. Aliases give it several.
+fn uses_of(tree: &Tree, place: Span) -> Vec<Vec<&str>> {
+    let mut has_place = Vec::new();
+    for node in &tree.nodes {
+        let is_in_child = match &node.kind {
+            Kind::Scalar { .. } => false,
+            Kind::Sequence(items) => items.iter().any(|item| has_place[*item]),
+            Kind::Mapping(entries) => entries.iter().any(|(_, value)| has_place[*value]),
+        };
+        has_place.push(is_in_child || node.span.contains(place));
+    }
+    let (mut uses, mut open) = (Vec::new(), vec![(Vec::new(), tree.root)]);
+    while let Some((keys, node)) = open.pop() {
+        let open_before = open.len();
+        for (key, value) in tree.entries(node).filter(|_| keys.len() < 3).unwrap_or_default() {
+            if let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
+                && (has_place[*key] || has_place[*value])
+            {
+                open.push(([&keys[..], &[text.as_str()]].concat(), *value));
+            }
+        }
+        if open.len() == open_before {
+            uses.push(keys);
+        }
+    }
+    uses
+}
+
+/// Returns the file without its wrong values, and their locations.
+fn remainder(
+    text: &str,
+    environment: Option<&str>,
+    errors: &[Diagnostic],
+) -> Option<(Document, Topology, Vec<Span>)> {
+    if text.len() > MOST_BYTES {
+        return None;
+    }
+    let mut gaps = Vec::new();
+    let mut next_gaps = next_gaps_for(errors, &gaps)?;
+    for _ in 0..MOST_ROUNDS {
+        gaps.extend(next_gaps);
+        let Resolved { document, topology, refused, .. } = resolved_without(text, environment, &gaps);
+        if let Some(topology) = topology {
+            return Some((document?, topology, gaps));
+        }
+        next_gaps = next_gaps_for(&refused, &gaps)?;
+    }
+    None
+}
+
+/// The reader understands unknown keys and many values with a fix. So those values go only if nothing else is left.
+fn next_gaps_for(errors: &[Diagnostic], gaps: &[Span]) -> Option<Vec<Span>> {
+    let places = |has_fix: bool| -> Vec<Span> {
+        let chosen =
+            errors.iter().filter(|error| error.id != "unknown-key" && error.fix.is_some() == has_fix);
+        chosen.filter_map(place).filter(|span| !gaps.contains(span)).collect()
+    };
+    [places(false), places(true)].into_iter().find(|places| !places.is_empty())
+}
+
+fn is_separate(keys: &[&str]) -> bool {
+    let has =
+        |words: &str, wanted: &str| words.split_whitespace().any(|word| word == wanted.replace('_', "-"));
+    match keys {
+        ["services", _, key, ..] => has(SEPARATE_KEYS, key),
+        [section, ..] => section.starts_with("x-") || has(SEPARATE_SECTIONS, section),
+        [] => false,
+    }
+}

@@ -1,0 +1,72 @@
+//! The proxies in front of a site, and the ports behind it.
+
+use std::collections::BTreeSet;
+
+use rancher_topology::{load, validate};
+
+use crate::support::cli::rancher_gen;
+use crate::support::fixtures::haproxy::{Project, has};
+
+const CLUB: &str = "name: club
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: {address: 10.0.0.2, public: 203.0.113.17}}}}
+endpoints:
+  office: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}
+  cdn: {addresses: [192.0.2.0/24, '2001:db8::/32']}
+load-balancers: {sites: {behind: cdn}}
+services:
+  web: {image: 'web:1.0.0', domain: example.com, listen: 3000}
+  admin: {image: 'admin:1.0.0', domain: admin.example.com, listen: 3000, clients: office}
+  tunnel: {image: 'tunnel:1.0.0', traffic-to: 'internet:7844'}
+";
+
+#[test]
+fn only_the_front_reaches_the_proxy() {
+    for front in ["cdn", "tunnel"] {
+        let text = CLUB.replace("behind: cdn", &format!("behind: {front}"));
+        assert!(validate(&text).findings.is_empty(), "{:#?}", validate(&text).findings);
+        let project = Project::new(&text);
+        for client in [front, "office", "198.18.0.2"] {
+            let ran = rancher_gen(project.0.path(), &["reach", "t.yaml", client, "sites:443"]);
+            assert_eq!(ran.code, Some(i32::from(client != front)), "{client}: {}{}", ran.out, ran.err);
+        }
+    }
+}
+
+#[test]
+fn a_front_that_others_could_imitate_is_an_error() {
+    let text = CLUB.replace("behind: cdn", "behind: [cdn, tunnel]");
+    for (old, new, message) in [
+        ("[192.0.2.0/24, '2001:db8::/32']", "internet", "everyone could name a false visitor"),
+        ("addresses: [192.0.2.0/24, '2001:db8::/32']", "host: cdn.example.com", "needs `addresses`"),
+        ("'tunnel:1.0.0'", "'tunnel:1.0.0', network: default", "could not tell `tunnel` from other clients"),
+        (
+            "'web:1.0.0'",
+            "'web:1.0.0', network: [default, tunnel]",
+            "could not tell `tunnel` from other clients",
+        ),
+        ("behind:", "scheme: internet-facing, behind:", "`scheme` contradicts `behind`"),
+        ("behind:", "trusted-proxies: 10.0.0.9, behind:", "`trusted-proxies` contradicts `behind`"),
+        ("[cdn,", "[cnd,", "no endpoint or service called `cnd`"),
+    ] {
+        has(&load(&text.replace(old, new)).unwrap_err()[0].message, message);
+    }
+}
+
+#[test]
+fn five_hundred_sites_get_different_ports_and_earlier_ones_keep_theirs() {
+    let ports = |count: usize| -> Vec<u16> {
+        let sites = (0..count).map(|number| {
+            format!("  site{number}: {{image: 'a:1', domain: s{number}.example.com, listen: 80}}\n")
+        });
+        let topology = load(&(CLUB.to_owned() + &sites.collect::<Vec<_>>().concat())).unwrap();
+        topology
+            .services
+            .iter()
+            .flat_map(|service| &service.publish)
+            .map(|publish| publish.host.first())
+            .collect()
+    };
+    let all = ports(500);
+    assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), 502);
+    assert!(all.starts_with(&ports(100)));
+}
