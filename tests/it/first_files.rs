@@ -106,7 +106,7 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
         ),
         (
             with_services("web: {image: 'web:1.0.0', volumes: './public:/html:ro'}"),
-            "`files: [{path: /html, source: public}]`",
+            "`files: [{path: \"/html\", source: public}]`",
         ),
         (with_services("job: {image: 'job:1.0.0', schedule: every night}"), "`daily`"),
         (

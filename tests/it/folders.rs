@@ -80,7 +80,8 @@ fn import_ships_configuration_and_explains_each_path_that_stays() {
             &format!("name: club\nservices: {{web: {{image: 'web:1', volumes: [{volumes}]}}}}"),
         );
         let printed = project.run("import");
-        assert_eq!(printed.contains("source: conf"), expected.is_empty(), "{volumes}: {printed}");
-        assert_says(&printed.replace("\n#", ""), expected);
+        let written = fs::read_to_string(project.0.path().join("topology.yaml")).unwrap();
+        assert_eq!(written.contains("source: conf"), expected.is_empty(), "{volumes}: {printed}");
+        assert_says(&printed, expected);
     }
 }

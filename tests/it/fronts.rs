@@ -26,7 +26,7 @@ fn only_the_front_reaches_the_proxy() {
         assert!(validate(&text).findings.is_empty(), "{:#?}", validate(&text).findings);
         let project = Project::new(&text);
         for client in [front, "office", "198.18.0.2"] {
-            let ran = rancher_gen(project.0.path(), &["reach", "t.yaml", client, "sites:443"]);
+            let ran = rancher_gen(project.0.path(), &["reach", "t.yaml", client, "sites", "--port", "443"]);
             assert_eq!(ran.code, Some(i32::from(client != front)), "{client}: {}{}", ran.out, ran.err);
         }
     }
@@ -69,4 +69,19 @@ fn five_hundred_sites_get_different_ports_and_earlier_ones_keep_theirs() {
     let all = ports(500);
     assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), 502);
     assert!(all.starts_with(&ports(100)));
+}
+
+#[test]
+fn first_attempts_lead_to_the_right_key() {
+    let without_front = CLUB.replace("load-balancers: {sites: {behind: cdn}}\n", "");
+    for (old, new, help) in [
+        ("::/32']", "::/32'], traffic-to: 'app:443'", "{behind: cdn}"),
+        ("clients: office", "health: {probe: tcp}", "`{tcp: PORT}`"),
+        ("clients: office", "publish: '2222:22'", "and 22/tcp to `listen`"),
+        ("clients: office", "environment: {RELEASE: '${{ commit }}'}", "`build.args`"),
+        ("3000, clients: office", "9090/grpc", "`protocol: grpc`"),
+    ] {
+        let findings = validate(&without_front.replace(old, new)).findings;
+        has(&findings.into_iter().filter_map(|finding| finding.help).collect::<String>(), help);
+    }
 }

@@ -541,3 +541,13 @@ fn a_guessed_connection_never_ends_a_wait_for_health() {
         );
     }
 }
+
+#[test]
+fn two_accounts_with_one_sample_password_are_named() {
+    let compose = b"services: {a: {image: 'a:1', environment: {ROOT_PASSWORD: $ROOT_PASSWORD, APP_PASSWORD: $APP_PASSWORD}}}";
+    let imported = import_files(
+        &[("compose.yaml", compose), (".env", b"ROOT_PASSWORD=changeme\nAPP_PASSWORD=changeme\n")],
+        "",
+    );
+    assert_says(&imported.ran.err, "APP_PASSWORD of `a` has the value of the secret ROOT_PASSWORD");
+}

@@ -311,3 +311,17 @@ fn a_file_with_only_a_name_lacks_its_nodes() {
     let findings = rancher_topology::validate::validate("name: shop").findings;
     assert_eq!(findings[0].message, "`nodes` is missing");
 }
+
+#[test]
+fn a_fix_that_would_be_skipped_is_not_offered() {
+    let text = "name: a
+nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}
+allow:
+  port-conflict: Left behind
+  unused-rule: &why Small
+title: *why
+";
+    let project = crate::support::fixtures::haproxy::Project::new(text);
+    assert!(project.run("validate t.yaml").contains("`--fix` can fix 1 of them"));
+    assert!(project.run("validate t.yaml --fix").contains("1 finding fixed"));
+}

@@ -44,7 +44,7 @@ impl Lab {
         run(program("cp").arg("-rT").arg(top().join("examples/patroni")).arg(lab.cluster.desk()));
         let key = fs::read_to_string(installed("debian-12").join("key")).unwrap();
         let secrets = format!(
-            "secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: copy, BACKUP_PASSWORD: kept, BACKUP_SSH_KEY: {key:?}}}"
+            "secrets: {{POSTGRES_PASSWORD: '{PASSWORD}', REPLICATION_PASSWORD: k3Jx9qLm, BACKUP_PASSWORD: kept, BACKUP_SSH_KEY: {key:?}}}"
         );
         fs::write(lab.cluster.desk().join("secrets.yaml"), secrets).unwrap();
         lab.edit("backup@10.60.2.5", "root@10.60.9.1");

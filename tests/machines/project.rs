@@ -34,6 +34,7 @@ fn a_folder_follows_releases_and_only_the_tunnel_names_the_visitor() {
     let mut pair = Pair::new(1);
     let cluster = &pair.cluster;
     cluster.wait_for("n-1", "docker info");
+    cluster.run("n-1", "systemctl unmask haproxy");
     run(cluster.machines["n-1"].command(IMAGE).stdin(File::open(installed("docker/bin/busybox")).unwrap()));
     let site = cluster.desk().join("site");
     for folder in ["cgi-bin", "logos"] {

@@ -2,11 +2,12 @@
 
 use clap::ValueEnum;
 use rancher_topology::Severity;
+use rancher_topology::diagnostic::Applicability;
 use rancher_topology::lint::Report;
 use rancher_topology::validate::{mend_with, validate_with};
 
 use super::input::{Input, Text};
-use super::project::SourceArgs;
+use super::project::{Project, SourceArgs};
 use super::{Failure, fix};
 use rancher_gen::exit::Exit;
 use rancher_gen::report::{self, Source};
@@ -96,12 +97,36 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     }
     let Text { source, broken, .. } = text;
     let project = args.sources.project(&args.input);
-    let report = match (args.input.environment(), broken) {
+    let mut report = match (args.input.environment(), broken) {
         (None, None) => validate_with(&source.text, &project),
         (_, broken) => args.input.look(&source, broken, Some(&project)),
     };
+    if matches!(args.format, Format::Human) {
+        withdraw_skipped_fixes(&mut report, &source.text, &project);
+    }
     super::print(&format_report(args.format, &source, &report)?)?;
     Ok(exit(args, &report))
+}
+
+/// Tries `--fix` before the report offers it, because a fix can fail beside an alias, or cause another error.
+fn withdraw_skipped_fixes(report: &mut Report, text: &str, project: &Project) {
+    // Each attempt validates the whole file.
+    const MOST_BYTES: usize = 20_000;
+    let mut fixes = report.findings.iter().flat_map(|finding| &finding.fix);
+    if text.len() > MOST_BYTES || fixes.all(|fix| fix.applicability != Applicability::Safe) {
+        return;
+    }
+    let mended = mend_with(text, project);
+    for skipped in
+        mended.harmful.iter().chain(&mended.unfit).map(|position| &mended.report.findings[*position])
+    {
+        let same = report.findings.iter_mut().filter(|finding| finding.message == skipped.message);
+        if let Some(fix) =
+            same.flat_map(|finding| &mut finding.fix).find(|fix| fix.applicability == Applicability::Safe)
+        {
+            fix.applicability = Applicability::Suggested;
+        }
+    }
 }
 
 fn fixed(args: &Args, text: &Text) -> Result<Exit, Failure> {

@@ -320,7 +320,8 @@ fn is_secret(name: &str, value: &str) -> bool {
 
 /// Package managers take their logins under names that suggest no secret. `SMTP_AUTH: login` only names a method.
 fn is_package_login(name: &str, value: &str) -> bool {
-    let is_method = value.len() <= 8 && !value.contains(':');
+    let is_method =
+        value.chars().all(|sign| sign.is_ascii_alphabetic() || "-_".contains(sign)) || value.len() == 1;
     name.ends_with("_AUTH") && !is_method || name.starts_with("BUNDLE_") && name.contains("__")
 }
 

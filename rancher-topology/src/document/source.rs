@@ -384,7 +384,7 @@ impl<'t> Builder<'t> {
                     .here("again here")
                     .also(first, "first here")
                     .why("one of the two values would be silently ignored")
-                    .help("keep one of them"));
+                    .help("keep one of them, or rename one if you need both"));
             }
         }
         Ok(())

@@ -138,7 +138,10 @@ fn a_help_keeps_the_intention() {
 fn an_error_hides_only_the_findings_that_it_could_cause() {
     for (wrong, expected) in [
         ("mem-limit: lots", &["literal-placeholder", "publish-closed", "unpinned-image"][..]),
-        ("volumes: ./data:/data", &["literal-placeholder", "publish-closed", "unpinned-image"]),
+        (
+            "placement: n-1, volumes: ./data:/data",
+            &["literal-placeholder", "publish-closed", "unpinned-image"],
+        ),
         // This entry was meant to open the port.
         ("traffic-to: 'wbe:80'", &["literal-placeholder"]),
         ("placement: nowhere", &["literal-placeholder"]),

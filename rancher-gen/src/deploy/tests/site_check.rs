@@ -20,7 +20,7 @@ nodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{a: 10.0.0.2}}}}}}
 endpoints: {{office: {{addresses: 192.0.2.0/24}}}}
 services:
   api: {{image: 'api:1'}}
-  web: {{image: 'web:1', listen: 80, domain: shop.example.com, {keys}}}"
+  web: {{image: 'web:1', listen: 80, domain: shop.example.com, https: false, {keys}}}"
     );
     version_of(text.replace(&format!("{released}:1"), &format!("{released}:2")))
 }

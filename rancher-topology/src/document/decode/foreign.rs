@@ -151,7 +151,12 @@ const DOCUMENT: Rows = &[
     ("hosts machines servers instances pools node_pools", Key("nodes")),
     ("vpc", Key("network")),
     ("service app", Key("name")),
-    ("accessories", Help("move these entries under `services`; an accessory's `host` is its `placement`")),
+    (
+        "accessories",
+        Help(
+            "move these entries under `services`; an accessory's `host` is its `placement`, `env` its `environment`, and `directories` its `volumes`",
+        ),
+    ),
     (
         "image env builder proxy",
         Help("write it in each service, as `image`, `environment`, `build` or `domain`"),
@@ -393,13 +398,14 @@ const SERVICE: Rows = &[
     (
         "proxy",
         Help(
-            "write `domain: example.com`, `listen: 3000` and `health: /up`, with the values of `host`, `app_port` and `healthcheck`",
+            "write `domain: example.com`, `listen: 3000` and `health: /up`, with the values of `host`, `app_port` and `healthcheck`. \
+             For `forward_headers`, name the CDN: `load-balancers: {sites: {behind: ENDPOINT}}`",
         ),
     ),
     ("args", Key("command")),
     ("replicas instances", Key("scale")),
     ("restart_policy", Key("restart")),
-    ("volume volume_mounts mounts", Key("volumes")),
+    ("volume volume_mounts mounts directories", Key("volumes")),
     ("liveness_probe readiness_probe startup_probe", PROBE),
     ("mode", Help("remove the key: without `scale`, each node of `placement` runs one container")),
     (

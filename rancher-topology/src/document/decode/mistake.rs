@@ -157,6 +157,10 @@ impl Mistake {
                     "to limit who can visit a site, write `clients: ENDPOINT`. To accept a finding, write `allow: {LINT: REASON}`",
                 )
             }
+            Mistaken::Other(_) if is_scalar && cut.is_value_of("probe", node, tree) => {
+                Diagnostic::error("wrong-value", "this probe is incomplete", span)
+                    .help("write `{tcp: PORT}`, `{command: [PROGRAM]}`, or a path such as `/up`")
+            }
             Mistaken::Word { refused, .. } if cut.is_value_of("trusted-proxies", node, tree) => {
                 Diagnostic::error("wrong-value", refused.clone(), span).help(
                     "write its ranges, such as `203.0.113.0/24`. For the name of an endpoint or a service, write `behind` in place of `trusted-proxies`",

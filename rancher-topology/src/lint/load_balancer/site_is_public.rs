@@ -85,6 +85,13 @@ fn check_endpoints(cx: &Context<'_>, findings: &mut Findings) {
             let finding = match flow.server {
                 FlowEndpoint::Service(service) => entry_for_service(cx, endpoint, service, flow),
                 FlowEndpoint::LoadBalancer(balancer) => entry_for_balancer(cx, endpoint, balancer, flow),
+                FlowEndpoint::Pool(pool) => {
+                    let is_on_pool = |id: &LoadBalancerId| {
+                        cx.topology[*id].listening_nodes().iter().any(|node| cx.topology[*node].pool == pool)
+                    };
+                    let mut balancers = cx.topology.load_balancer_ids().filter(is_on_pool);
+                    balancers.find_map(|balancer| entry_for_balancer(cx, endpoint, balancer, flow))
+                }
                 _ => None,
             };
             if let Some(finding) = finding {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{MOST_MISTAKES, Severity};
-use crate::document::Probe;
+use crate::document::{Environment, Probe};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::interpolation::{Part, VARIABLE_KEYS, misspelt, parts, secrets};
 use crate::topology::references::texts;
@@ -51,6 +51,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let paths = spec.volumes.iter().chain(&spec.tmpfs).chain(&spec.env_file);
         for path in paths.chain(spec.files.iter().map(|file| &file.path)).filter(|path| has_reference(path)) {
             stays("reference in a path", path.span, "use the same path on all nodes");
+        }
+        for value in spec.environment.values() {
+            if matches!(&value.value, Environment::Literal(text) if text.replace(' ', "").contains("${{commit}}"))
+            {
+                stays(
+                    "`${{ commit }}` outside of `build.args`",
+                    value.span,
+                    "pass it in `build.args`, and keep it with `ENV` in the Dockerfile",
+                );
+            }
         }
         for (key, _) in spec.labels.iter().filter(|(_, value)| secrets(value).next().is_some()) {
             stays("secret in a label", key.span, "move the label to `secret-labels`");

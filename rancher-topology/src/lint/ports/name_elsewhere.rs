@@ -37,13 +37,24 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
             && topology.derives_names()
             && topology[id].placement.len() == 1
             && topology[client].is_container()
-            && !cx.flows.from(FlowEndpoint::Service(client)).any(|flow| flow.server == server)
         {
-            let [client, server] = [client, id].map(|own| topology[own].name.as_str());
-            let edit = Edit::append(None, ["services", client, "traffic-to"], [crate::fix::word(server)]);
-            return Some(
-                finding.help(format!("write `traffic-to: {server}` in `{client}`")).suggest(vec![edit]),
-            );
+            let is_public =
+                topology.public_pair(&topology[client].placement, &topology[id].placement).is_some();
+            let encryption =
+                "`mesh: wireguard` at the top level, because names do not lead to public addresses";
+            if !cx.flows.from(FlowEndpoint::Service(client)).any(|flow| flow.server == server) {
+                let [client, server] = [client, id].map(|own| topology[own].name.as_str());
+                let edit = Edit::append(None, ["services", client, "traffic-to"], [crate::fix::word(server)]);
+                let more = if is_public { format!(", and {encryption}") } else { String::new() };
+                return Some(
+                    finding
+                        .help(format!("write `traffic-to: {server}` in `{client}`{more}"))
+                        .suggest(vec![edit]),
+                );
+            }
+            if is_public && topology[id].publish.is_empty() {
+                return Some(finding.help(format!("write {encryption}")));
+            }
         }
         if let Some(declaration) = declare_named(&gaps, client, server) {
             finding.help = finding.help.map(|help| format!("{help}; and {}", declaration.help));

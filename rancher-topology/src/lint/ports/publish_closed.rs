@@ -113,8 +113,13 @@ fn advice(cx: &Context, id: ServiceId, target: &str, inside: Ports) -> String {
     } else {
         String::new()
     };
+    let is_heard = cx.topology[id]
+        .listen
+        .iter()
+        .any(|ports| ports.protocol == inside.protocol && ports.range.overlaps(inside.range));
+    let listen = if is_heard { String::new() } else { format!(", and {inside} to `listen`") };
     format!(
-        "to open it to {clients}, add `clients: {{addresses: {addresses}, traffic-to: \"{target}\"}}` to `endpoints`.{site} \
+        "to open it to {clients}, add `clients: {{addresses: {addresses}, traffic-to: \"{target}\"}}` to `endpoints`{listen}.{site} \
          Services need no published port, only `traffic-to`. For this node alone, publish it on 127.0.0.1"
     )
 }

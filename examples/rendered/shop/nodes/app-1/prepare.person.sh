@@ -79,4 +79,4 @@ HELD=/var/lib/rancher-gen/held
     printf %s '${{ secret DB_PASSWORD url }}' | print_variable RANCHER_GEN_URL_DB_PASSWORD
 } >/var/lib/rancher-gen/secrets/person/encoded.env.new
 mv -f /var/lib/rancher-gen/secrets/person/encoded.env.new /var/lib/rancher-gen/secrets/person/encoded.env
-[ -e "$HELD" ] || find /var/lib/rancher-gen/secrets/person -type f ! -path /var/lib/rancher-gen/secrets/person/encoded.env -delete
+[ -e "$HELD" ] || find /var/lib/rancher-gen/secrets/person -maxdepth 1 -type f ! -path /var/lib/rancher-gen/secrets/person/encoded.env -delete

@@ -67,8 +67,9 @@ advice() { # ANSWER PATH HOST
         fi
         ;;
     *" with 30"[12378]*)
-        echo 'A probe follows no redirect, so write a path that answers by itself. The usual causes are a login, a missing final slash, and a redirect to HTTPS or to another name'
+        echo 'A probe follows no redirect, so write a path that answers by itself. The usual causes are a login, a missing final slash, and a redirect to HTTPS or to another name. To accept this answer, add "status" to the probe'
         ;;
+    *" with 401") echo 'Write a path that needs no login, or add "status: 401" to the probe' ;;
     *" with 400" | *" with 403" | *" with 421")
         echo "The usual cause is the list of allowed hosts: ALLOWED_HOSTS in Django, config.hosts in Rails. If the server does not accept the name $3, write its name as \`host\` in the probe"
         ;;

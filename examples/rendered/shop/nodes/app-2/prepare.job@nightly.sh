@@ -77,4 +77,4 @@ install -d -m 700 /var/lib/rancher-gen/secrets/job@nightly
     printf %s '${{ secret DB_PASSWORD url }}' | print_variable RANCHER_GEN_URL_DB_PASSWORD
 } >/var/lib/rancher-gen/secrets/job@nightly/encoded.env.new
 mv -f /var/lib/rancher-gen/secrets/job@nightly/encoded.env.new /var/lib/rancher-gen/secrets/job@nightly/encoded.env
-find /var/lib/rancher-gen/secrets/job@nightly -type f ! -path /var/lib/rancher-gen/secrets/job@nightly/encoded.env -delete
+find /var/lib/rancher-gen/secrets/job@nightly -maxdepth 1 -type f ! -path /var/lib/rancher-gen/secrets/job@nightly/encoded.env -delete

@@ -43,5 +43,5 @@ secret_file() { # TEXT FILE MODE OWNER CONTAINER SECONDS
 # The folder keeps the node's other users out. A container mounts only its own files.
 install -d -m 700 /var/lib/rancher-gen/secrets/person
 secret_file "${SECRET_VALUES[DB_PASSWORD]}" /var/lib/rancher-gen/secrets/person/shlink.DB_PASSWORD.0644.0-0 0644 0:0 shlink 10
-find /var/lib/rancher-gen/secrets/person -type f \
+find /var/lib/rancher-gen/secrets/person -maxdepth 1 -type f \
     ! -path /var/lib/rancher-gen/secrets/person/shlink.DB_PASSWORD.0644.0-0 -delete

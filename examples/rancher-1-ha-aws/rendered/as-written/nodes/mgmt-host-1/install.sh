@@ -4197,7 +4197,8 @@ remove_secret_files() {
     local folder mounts
     if ! live || [ -n "$HELD" ] || [ ! -d "$STATE/secrets" ]; then return; fi
     mounts=$(defined_in mount "$ETC"/compose*.yaml)
-    for folder in "$STATE"/secrets/*; do
+    for folder in "$STATE"/secrets/*/folders "$STATE"/secrets/*; do
+        [ -e "$folder" ] || continue
         [[ $mounts == *"$folder/"* ]] || grep -qsF "$folder/" "$ETC"/prepare.*.sh || change rm -rf "$folder"
     done
     change rmdir --ignore-fail-on-non-empty "$STATE/secrets"
@@ -8765,6 +8766,8 @@ show_differences() {
         target=${line#*"$TAB"}
         if has_secret "$target"; then
             say "$target changes. It is not shown, because it contains a secret"
+        elif [[ $target == *.rancher-gen-folder ]]; then
+            say "the folder ${target%.*} changes"
         else
             diff -uN --label "$target (installed)" --label "$target (new)" "$ROOT$target" "${line%%"$TAB"*}"
         fi
@@ -10653,14 +10656,14 @@ poll_targets() { # TARGETS SECONDS
 # --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended ------------------
 # Owns their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
 
-# Prints a configuration with these gates alone. The answers for the certificate authority come before `option forwardfor`.
+# Prints a configuration with these gates alone. The answers for the certificate authority come before the forwarded headers.
 with_gates() { # CONFIGURATION ROWS
     awk 'function insert(place) { printf "%s", lines[frontend, place]; lines[frontend, place] = "" }
         NR == FNR { if (split($0, row, "\t") == 3) lines[row[1], row[2]] = lines[row[1], row[2]] "    " row[3] " # gate\n"; next }
         / # gate$/ { next }
         /^[a-z]/ { frontend = $1 == "frontend" ? $2 : ""; is_http = 0 }
         $1 == "mode" { is_http = $2 == "http" }
-        is_http && $1 == "option" && $2 == "forwardfor" { insert("first") }
+        is_http && ($2 == "forwardfor" || $3 == "X-Forwarded-Port") { insert("first") }
         is_http && $1 ~ /^(use|default)_backend$/ { insert("first"); insert("last") }
         { print }' - "$1" <<<"$2"
 }
@@ -12297,13 +12300,15 @@ uninstall_all() {
 }
 
 # --- install.sh --visit ----------------------------------------------------------------------------------------------
-# Owns the requests that `rancher-gen status` sends through this node's proxy.
+# Owns the requests that `rancher-gen status` and `deploy` send through this node's proxy.
 
-# Prints the status, `none` if there is no answer, or `unchecked`. Other checks judge the certificate.
+# Prints the status, `none` if there is no answer, `unchecked`, or `elsewhere` for the address of another proxy. Other checks judge the certificate.
 request_site() { # ADDRESS PORT http|https HOST PATH
-    local request status=''
+    local request addresses status=''
     printf -v request 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: rancher-gen\r\nAccept: */*\r\nConnection: close\r\n\r\n' "$5" "$4"
-    if [ "$3" = http ]; then
+    if [ "$1" != 127.0.0.1 ] && addresses=$(hostname -I) && [[ " $addresses " != *" $1 "* ]]; then
+        status=elsewhere
+    elif [ "$3" = http ]; then
         # shellcheck disable=SC2016 # the inner shell expands them
         read -r _ status _ < <(timeout 10 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$1" "$2" "$request")
     elif command -v openssl >/dev/null; then

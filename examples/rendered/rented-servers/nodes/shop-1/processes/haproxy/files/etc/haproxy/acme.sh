@@ -20,7 +20,7 @@ KEY=$STORE/account.key
 MAP=$STORE/account.map
 WORK=/run/rancher-gen-acme
 DEPLOYMENT=/run/rancher-gen-deployment
-DIRECTORY='' EMAIL='' DOMAINS='' PUBLIC='' PROXIES=1
+DIRECTORY='' EMAIL='' DOMAINS='' PUBLIC='' PROXIES=1 BEHIND=''
 
 # Source of the commands and their columns: HAProxy Management Guide 2.6, "Unix Socket commands".
 # Shares: HAPROXY_SOCKET
@@ -200,11 +200,14 @@ is_own() { [[ " $PUBLIC " == *" $1 "* ]]; } # ADDRESS
 # Prints why the authority would not reach the proxies. A node often cannot connect to an address that its router translates.
 # So silence counts only if the proxies' public addresses are known, this is none of them, and no other proxy is in front.
 dns_problem() { # NAME THUMBPRINT
-    local address addresses silent='' has_front=''
+    local address addresses answer silent='' has_front=''
     addresses=$(records "$1")
     if [ -z "$addresses" ]; then echo 'it has no A or AAAA record' && return; fi
     for address in $addresses; do
-        case $(challenge "$1" "$address") in
+        answer=$(challenge "$1" "$address")
+        # A CDN can redirect all plain requests. The authority follows, and port 443 answers challenges too.
+        if [[ -n $BEHIND && ${answer,,} == *$'\n'"location: https://$1"*/acme-challenge/test* ]]; then has_front=yes && continue; fi
+        case $answer in
         *$'\n'"test.$2") is_own "$address" || has_front=yes ;;
         '') is_own "$address" || silent=$address ;;
         *$'\n'test.*) echo "it leads to $address, a proxy without this account key" && return ;;
