@@ -76,7 +76,7 @@ fn human(topology: &Topology, deployments: &[Deployment]) -> String {
             time,
             who,
             commit,
-            result,
+            if one.is_in_maintenance { result + ", in maintenance" } else { result },
             changed_images(topology, one, deployments.get(position + 1), deployments),
         ]
     };

@@ -52,8 +52,18 @@ pub(super) fn findings(
     errors: &[Diagnostic],
     lints: impl Iterator<Item = &'static Lint>,
 ) -> Vec<Diagnostic> {
-    let Some((document, topology, gaps)) = remainder(text, environment, errors) else { return Vec::new() };
+    if text.len() > MOST_BYTES {
+        return Vec::new();
+    }
     let Ok(tree) = source::parse(text) else { return Vec::new() };
+    let mut wrong_keys = errors.iter().filter_map(place).flat_map(|span| uses_of(&tree, span));
+    let has_wrong_nodes = wrong_keys.any(|keys| matches!(keys[..], ["nodes" | "network", ..]));
+    let rest = match remainder(text, environment, errors) {
+        Some(rest) if !rest.1.services.is_empty() => Some(rest),
+        _ if has_wrong_nodes => remainder(&with_any_node(text), environment, errors),
+        _ => None,
+    };
+    let Some((document, topology, gaps)) = rest else { return Vec::new() };
     let context = Context::new(&document, &topology);
     let mut findings = Findings::default();
     // The caller has its own check for the administrators' access.
@@ -125,15 +135,21 @@ fn uses_of(tree: &Tree, place: Span) -> Vec<Vec<&str>> {
     uses
 }
 
+/// Without its only pool, no service would be left. So the machines become shared blocks, and one node takes their place.
+///
+/// The new keys have the lengths of the old ones, so all locations stay.
+fn with_any_node(text: &str) -> String {
+    let without_machines = text.replace("\nnodes:", "\nx-old:").replace("\nnetwork:", "\nx-older:");
+    without_machines
+        + "\nnodes: {any-pool: {os: debian-13, engine: docker-29, hosts: {any-node: 10.255.0.2}}}\n"
+}
+
 /// Returns the file without its wrong values, and their locations.
 fn remainder(
     text: &str,
     environment: Option<&str>,
     errors: &[Diagnostic],
 ) -> Option<(Document, Topology, Vec<Span>)> {
-    if text.len() > MOST_BYTES {
-        return None;
-    }
     let mut gaps = Vec::new();
     let mut next_gaps = next_gaps_for(errors, &gaps)?;
     for _ in 0..MOST_ROUNDS {

@@ -158,3 +158,13 @@ fn an_error_hides_only_the_findings_that_it_could_cause() {
         assert!(report.topology.is_none() && found == expected, "{wrong}: {:#?}", report.findings);
     }
 }
+
+#[test]
+fn an_error_in_the_only_pool_hides_no_placeholder() {
+    for (old, new) in [("debian-13", "linux"), ("10.0.1.10", "10.0.2.10"), ("engine: docker-29, ", "")] {
+        let text = SITE.replace(old, new)
+            + "services: {web: {image: web, placement: n, environment: {URL: '${URL}'}}}";
+        let ids: Vec<&str> = validate(&text).findings.iter().map(|finding| finding.id).collect();
+        assert_eq!(ids[1..], ["literal-placeholder"], "{new}: {ids:?}");
+    }
+}

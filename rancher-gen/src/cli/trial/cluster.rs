@@ -291,7 +291,10 @@ impl Trial {
     /// Writes files into the volume, and lets the internet apply its settings.
     pub(super) fn write(&self, files: &BTreeMap<String, String>) -> Result<(), Failure> {
         let archive = archive_of(files).map_err(|error| Failure::io("the trial's settings", &error))?;
-        self.ask_internet_with(&["configure"], &archive).map(drop)
+        // The browser's requests wait while DNS restarts. A change of the script itself would outdate every existing trial.
+        let script = r#"pkill -STOP tinyproxy; trap 'pkill -CONT tinyproxy || true' EXIT; "$0" configure"#;
+        let words = ["exec", "--interactive", &self.internet(), "bash", "-c", script, INTERNET_SCRIPT];
+        docker::run_with_input(&words, &archive).map(drop)
     }
 }
 

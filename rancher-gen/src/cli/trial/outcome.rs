@@ -1,4 +1,4 @@
-//! What a trial adds to the report of a deployment.
+//! The notes and directions that a trial adds to the report of a deployment.
 
 use std::collections::BTreeMap;
 

@@ -99,6 +99,9 @@ pub struct Deployment {
     /// For a restore, its services.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restores: Vec<String>,
+    /// True if a site of its version has `maintenance`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_maintenance: bool,
     /// The way in which it ended.
     pub result: DeploymentResult,
     /// The number of the deployment that first installed its version. It is set while a rollback can reach that version.
@@ -135,7 +138,11 @@ impl fmt::Display for DeploymentResult {
 impl Deployment {
     pub(super) fn of(topology: &Topology) -> Self {
         let containers = topology.services.iter().filter(|service| service.is_container());
+        let listeners = topology.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
         Self {
+            is_in_maintenance: listeners
+                .flat_map(|listener| &listener.rules)
+                .any(|rule| rule.settings.is_in_maintenance),
             images: containers.map(|service| (service.name.to_string(), service.image.clone())).collect(),
             ..Self::default()
         }

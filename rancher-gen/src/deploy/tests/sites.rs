@@ -157,3 +157,10 @@ fn a_new_site_cannot_take_the_port_of_a_running_one() {
         assert_eq!(obstacles.iter().any(|obstacle| obstacle.id == "moved-port"), is_refused);
     }
 }
+
+#[test]
+fn the_history_marks_a_version_in_maintenance() {
+    for (keys, expected) in [("maintenance: true", true), ("maintenance: false", false)] {
+        assert_eq!(crate::deploy::Deployment::of(wiki(1, keys).topology()).is_in_maintenance, expected);
+    }
+}

@@ -28,6 +28,7 @@ impl Converter<'_> {
         if mount["type"].word() != "bind" || source.starts_with(['/', '~']) {
             return false;
         }
+        let source = &format!("./{source}");
         let path = Path::new(&self.site.project.folder).join(source);
         let is_read_only = only_reads(options, target);
         // Docker creates a missing folder for data.

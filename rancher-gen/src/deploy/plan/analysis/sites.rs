@@ -20,6 +20,11 @@ pub(super) fn warnings(input: PlanInput<'_>) -> BTreeSet<String> {
     for listener in topology.load_balancers.iter().flat_map(|balancer| &balancer.listeners) {
         for rule in listener.rules.iter().filter(|rule| rule.settings.is_in_maintenance) {
             warnings.insert(maintenance_warning(rule, &listener.rules));
+            if input.request.is_rollback() {
+                warnings.insert(
+                    "for a version before the maintenance, add --to with its number in `history`".to_owned(),
+                );
+            }
         }
     }
     warnings
