@@ -23,6 +23,8 @@ pub(super) struct Backend {
     id: Raw,
     /// True if a target gets clients only after its first check.
     starts_down: bool,
+    /// True if one target is active, and the others stand by.
+    has_standby: bool,
     /// True if a stand-in can take the place of a target.
     starts_first: bool,
     forward: u16,
@@ -118,6 +120,7 @@ pub(super) fn backend(
         // HAProxy can let a TCP client wait for the first check. It answers an HTTP client with 503, which is worth it only
         // to keep clients from a standby.
         starts_down: !is_http(listener) || has_standby(topology, group),
+        has_standby: has_standby(topology, group),
         starts_first,
         forward: port,
         second_port: second_port
