@@ -155,7 +155,8 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
 }
 
 fn a_cut_dump_is_not_stored(cluster: &Cluster) {
-    let (real, link) = ("/usr/lib/postgresql/15/bin/pg_dump", "/usr/local/bin/pg_dump");
+    let (real, link) = ("/tmp/pg_dump", "/usr/lib/postgresql/15/bin/pg_dump");
+    cluster.run("data", &format!("docker exec db mv {link} {real}"));
     let mut install =
         cluster.machines["data"].command(&format!("docker exec -i db install /dev/stdin {link}"));
     feed(&mut install, &format!("#!/bin/sh\n{real} \"$@\" | head -n 500"));

@@ -42,8 +42,8 @@ fn a_job_waits_for_a_dump_a_restore_for_a_job_and_a_lock_can_be_taken() {
     assert!(!shop.ends_with(0, "run backup-db").contains("checked now"));
 
     // This dump takes until the file is gone.
-    let slow = "#!/bin/sh\nwhile [ -e /tmp/slow ]; do sleep 1; done\nexec /usr/lib/postgresql/15/bin/pg_dump \"$@\"\n";
-    let install = "docker exec -i db sh -c 'touch /tmp/slow; install /dev/stdin /usr/local/bin/pg_dump'";
+    let slow = "#!/bin/sh\nwhile [ -e /tmp/slow ]; do sleep 1; done\nexec /tmp/pg_dump \"$@\"\n";
+    let install = "docker exec -i db sh -c 'touch /tmp/slow; cd /usr/lib/postgresql/15/bin; mv pg_dump /tmp; install /dev/stdin pg_dump'";
     feed(&mut shop.cluster.machines["d1"].command(install), slow);
     shop.cluster.run("d1", "systemctl start --no-block rancher-gen-job@backup-db");
     shop.cluster.wait_for("d1", "[ -e /var/lib/rancher-gen/backups/db/new/dump ]");
