@@ -505,6 +505,14 @@ fn a_build_argument_gets_its_value_from_the_env_file_unless_it_is_secret() {
 }
 
 #[test]
+fn a_login_of_only_letters_stays_out_of_the_build_arguments() {
+    let compose = b"services: {web: {build: {args: [NPM_AUTH]}}}";
+    let imported = import_files(&[("compose.yaml", compose), (".env", b"NPM_AUTH=hidden\n")], "");
+    assert_says(&imported.ran.err, "the build argument NPM_AUTH of `web`");
+    assert!(!imported.text.contains("hidden"), "{}", imported.text);
+}
+
+#[test]
 fn a_setting_that_can_change_its_meaning_is_named() {
     for (keys, remark, is_named) in [
         ("command: watch --label com.docker.compose.service=b", "`command` of `a`", true),

@@ -172,7 +172,8 @@ impl Secrets {
 
     /// An image keeps its build arguments, so a doubtful one counts as a secret.
     pub(super) fn is_in_build_argument(&self, name: &str, text: &str) -> bool {
-        is_package_login(name, text) || self.is_in(name, text) || !found(&[text.to_owned()]).is_empty()
+        let is_login = name.ends_with("_AUTH") || is_package_login(name, text);
+        is_login || self.is_in(name, text) || !found(&[text.to_owned()]).is_empty()
     }
 
     /// Returns whether any text of a value has a known secret.
