@@ -115,12 +115,13 @@ pub(super) fn backend(
         cookie: digest(topology[*id].name.as_bytes()).chars().rev().take(12).collect(),
     };
     let host = topology.health_check_host(listener, group).map(ToString::to_string);
+    let has_standby = has_standby(topology, group);
     Ok(Backend {
         id: backend_id(balancer, listener, Some(group))?,
         // HAProxy can let a TCP client wait for the first check. It answers an HTTP client with 503, which is worth it only
         // to keep clients from a standby.
-        starts_down: !is_http(listener) || has_standby(topology, group),
-        has_standby: has_standby(topology, group),
+        starts_down: !is_http(listener) || has_standby,
+        has_standby,
         starts_first,
         forward: port,
         second_port: second_port
