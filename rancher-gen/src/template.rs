@@ -135,13 +135,10 @@ impl Raw {
 
     /// The name of an environment variable as a key in a compose file. Compose interpolates values only.
     pub(crate) fn variable(name: &Key) -> Result<Self, Unquotable> {
-        // Keywords of YAML 1.1.
-        let words = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
-        let is_keyword = words.iter().any(|word| name.eq_ignore_ascii_case(word));
-        match Self::identifier(name).filter(|_| !is_keyword) {
-            Some(plain) => Ok(plain),
-            None => Self::key(name),
-        }
+        match Self::identifier(name) {
+Some(plain) if !rancher_topology::foreign::is_yaml_keyword(name) => Ok(plain),
+_ => Self::key(name),
+}
     }
 
     /// Any other key in a compose file.

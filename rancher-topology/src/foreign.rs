@@ -4,6 +4,7 @@ pub use crate::document::conversion::{
     Client, HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command, usual_port,
 };
 pub use crate::document::source::{Kind, Node, NodeId, Tree, parse};
+pub use crate::document::words::is_yaml_keyword;
 use crate::scalar::Ports;
 use crate::scalar::interpolation::reference;
 use crate::topology::references::is_reserved;
@@ -66,6 +67,7 @@ pub fn is_random(value: &str) -> bool {
 }
 
 pub use crate::topology::external::is_private;
+pub use crate::topology::files::is_windows_script;
 pub use crate::topology::nodes::is_ssh_destination;
 
 /// Returns whether the name or the text of a file suggests that it has a secret.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use rancher_topology::{load, validate};
 
 use crate::support::cli::rancher_gen;
+use crate::support::examples::{file, rendered};
 use crate::support::fixtures::haproxy::{Project, has};
 
 const CLUB: &str = "name: club
@@ -44,6 +45,7 @@ fn a_front_that_others_could_imitate_is_an_error() {
             "'web:1.0.0', network: [default, tunnel]",
             "could not tell `tunnel` from other clients",
         ),
+        ("'web:1.0.0'", "'web:1.0.0', network-of: tunnel", "could not tell `tunnel` from other clients"),
         ("behind:", "scheme: internet-facing, behind:", "`scheme` contradicts `behind`"),
         ("behind:", "trusted-proxies: 10.0.0.9, behind:", "`trusted-proxies` contradicts `behind`"),
         ("[cdn,", "[cnd,", "no endpoint or service called `cnd`"),
@@ -76,6 +78,11 @@ fn first_attempts_lead_to_the_right_key() {
     let without_front = CLUB.replace("load-balancers: {sites: {behind: cdn}}\n", "");
     for (old, new, help) in [
         ("::/32']", "::/32'], traffic-to: 'app:443'", "{behind: cdn}"),
+        ("::/32']", "::/32'], traffic-to: 'web:443'", "{behind: cdn}"),
+        ("  admin:", "  app:", "`pool:app:22`"),
+        ("clients: office", "tls: {cert: a.pem}", "certificate-secret"),
+        ("clients: office", "volumes: './conf:/etc/web'", "files: {/etc/web: {source: ./conf}}"),
+        ("'tunnel:1.0.0'", "'postgres:17.6', placement: app, scale: 2, volumes: 'db:/var/lib/postgresql/data'", "For a failover"),
         ("clients: office", "health: {probe: tcp}", "`{tcp: PORT}`"),
         ("clients: office", "publish: '2222:22'", "and 22/tcp to `listen`"),
         ("clients: office", "environment: {RELEASE: '${{ commit }}'}", "`build.args`"),
@@ -83,5 +90,16 @@ fn first_attempts_lead_to_the_right_key() {
     ] {
         let findings = validate(&without_front.replace(old, new)).findings;
         has(&findings.into_iter().filter_map(|finding| finding.help).collect::<String>(), help);
+    }
+}
+
+#[test]
+fn the_further_statuses_of_a_probe_lead_no_client_to_a_standby() {
+    for has_standby in [false, true] {
+        let keys = format!("'web:1.0.0', active-passive: {has_standby}, health: {{probe: {{http: {{port: 3000, path: /up, status: 429}}}}}}");
+        let tree = rendered(&CLUB.replace("'web:1.0.0'", &keys)).tree;
+        let settings = file(&tree, "nodes/a/processes/haproxy/files/etc/haproxy/haproxy.cfg");
+        let accepts_status = settings.lines().any(|line| line.contains("expect") && line.contains("429"));
+        assert_eq!(accepts_status, !has_standby, "{settings}");
     }
 }

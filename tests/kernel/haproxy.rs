@@ -201,7 +201,7 @@ fn no_client_keeps_waiting_for_a_leader_that_has_vanished() {
 
 /// The clients connect before the checks notice the loss. Many database drivers would wait without a timeout.
 pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
-    // The filter that ends such clients cuts about one in a hundred of those that send a request and close that side at once.
+    // The filter that ends such clients cuts about one in a hundred clients that send a request and close that side at once.
     let ordinary =
         Project::new(CLUSTER).render().of_node("lb-1/processes/haproxy/files/etc/haproxy/haproxy.cfg");
     assert!(!ordinary.contains("filter"), "{ordinary}");

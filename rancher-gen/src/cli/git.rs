@@ -66,12 +66,8 @@ impl Revision {
 
     /// Returns the archive of a folder, as the project would give it at this commit.
     fn folder(&self, path: &str) -> Option<Vec<u8>> {
-        let git = |arguments: &[&str]| {
-            let output = Command::new("git").args(arguments).output().ok()?;
-            output.status.success().then_some(output.stdout)
-        };
         let name = format!("{}:{path}", self.commit);
-        let lines = String::from_utf8(git(&[
+        let lines = String::from_utf8(limited_output(&[
             "rev-parse",
             "--absolute-git-dir",
             "--verify",
@@ -81,7 +77,7 @@ impl Revision {
         .ok()?;
         let (repository, tree) = lines.trim_end().rsplit_once('\n')?;
         // Without `--git-dir`, Git would look for the current folder within that tree.
-        let archive = git(&["--git-dir", repository, "archive", "--format=tar", tree])?;
+        let archive = limited_output(&["--git-dir", repository, "archive", "--format=tar", tree])?;
         let copy = tempfile::tempdir().ok()?;
         tar::Archive::new(archive.as_slice()).unpack(&copy).ok()?;
         rancher_gen::tree::pack(copy.path()).ok().map(String::into_bytes)
@@ -118,6 +114,16 @@ impl Revision {
         }
         Ok(contents)
     }
+}
+
+/// Returns the output of Git, unless Git fails or prints more than the largest folder needs with the headers of tar.
+fn limited_output(arguments: &[&str]) -> Option<Vec<u8>> {
+    const LIMIT: usize = 64 << 20;
+    let mut git = Command::new("git").args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
+    let mut output = Vec::new();
+    // The pipe closes here, which ends a Git that has more to print.
+    let read = git.stdout.take()?.take(LIMIT as u64).read_to_end(&mut output);
+    if git.wait().ok()?.success() && read.ok()? < LIMIT { Some(output) } else { None }
 }
 
 impl fmt::Display for Revision {

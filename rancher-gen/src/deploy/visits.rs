@@ -31,6 +31,7 @@ pub struct SiteStatus {
 }
 
 /// A page that one proxy is asked for.
+#[derive(Clone)]
 pub(super) struct Site<'t> {
     address: Ipv4Addr,
     listener: &'t Listener,
@@ -149,12 +150,13 @@ fn sites_of(listener: &Listener, address: Ipv4Addr) -> Vec<Site<'_>> {
 impl Site<'_> {
     /// True if the proxy asks for a password or a certain client, and so can answer in place of the application.
     fn is_restricted(&self) -> bool {
-        self.rule.is_some_and(|rule| !rule.settings.users.is_empty() || !rule.settings.clients.is_empty())
+        self.rule.is_some_and(|rule| rule.settings.is_private())
     }
 
-    /// Returns the status with which the rules refuse the node's own request, whose source is the proxy's address.
+    /// Returns the status if the rules refuse the node's own request, whose source is the proxy's address.
     pub(super) fn refusal(&self) -> Option<u16> {
-        self.rule.filter(|_| self.path != Haproxy::READY_PATH)?.settings.refusal_for(self.address.into())
+        if self.path == Haproxy::READY_PATH { return None; }
+ self.rule?.settings.refusal_for(self.address.into())
     }
 
     /// Returns the names of the services behind the site.

@@ -13,6 +13,7 @@ pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
     let service: &Service = &topology[id];
     let names = |ids: &[ServiceId]| ids.iter().map(|id| text(&topology[*id].name)).collect::<Vec<_>>();
     let mut own = Fields::default();
+    own.maybe("title", service.title.as_ref().map(text));
     own.add("role", text(&service.role));
     if service.is_in_pods() {
         own.add("placement", places(topology, &service.placement));

@@ -110,9 +110,8 @@ fn word(shown: &Shown) -> Option<String> {
 fn scalar(text: &str) -> String {
     let known = |b: u8| b.is_ascii_alphanumeric() || b"._-/".contains(&b);
     let begins = text.starts_with(|c: char| c.is_ascii_alphabetic());
-    let words = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"];
     let is_address = text.bytes().filter(|b| *b == b'.').count() == 3;
-    let plain = (begins && !words.contains(&text.to_ascii_lowercase().as_str())) || is_address;
+    let plain = (begins && !rancher_topology::foreign::is_yaml_keyword(text)) || is_address;
     if plain && text.bytes().all(known) {
         return text.to_owned();
     }

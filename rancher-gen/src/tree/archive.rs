@@ -4,12 +4,13 @@
 
 use std::fs;
 use std::io::{self, Write as _};
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use rancher_topology::foreign::is_windows_script;
 use rancher_topology::topology::ConfigFile;
 use tar::{EntryType, Header, HeaderMode};
 use walkdir::{DirEntry, WalkDir};
@@ -51,6 +52,17 @@ pub fn pack(folder: &Path) -> io::Result<String> {
     Ok(text)
 }
 
+/// Lists a folder as [`pack`] sees it. The list ends soon after the limit, so a wrong path costs little time.
+#[doc(hidden)]
+pub fn packed_paths(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    walk(folder).flatten().take(MOST_ENTRIES + 1).map(DirEntry::into_path)
+}
+
+fn walk(folder: &Path) -> impl Iterator<Item = walkdir::Result<DirEntry>> {
+    let entries = WalkDir::new(folder).min_depth(1).sort_by_file_name().into_iter();
+    entries.filter_entry(|entry| IGNORED.iter().all(|name| entry.file_name() != *name))
+}
+
 /// Returns the digest in an archive. It becomes a part of a path, and a file of the user can look like an archive.
 pub(crate) fn id_of_archive(archive: &str) -> &str {
     let is_digest = |line: &&str| !line.is_empty() && line.chars().all(|sign| sign.is_ascii_hexdigit());
@@ -59,9 +71,8 @@ pub(crate) fn id_of_archive(archive: &str) -> &str {
 
 /// Lists a folder, and checks its limits before anything is read.
 fn entries(folder: &Path) -> io::Result<Vec<DirEntry>> {
-    let walk = WalkDir::new(folder).min_depth(1).sort_by_file_name().into_iter();
     let (mut entries, mut bytes) = (Vec::new(), 0);
-    for entry in walk.filter_entry(|entry| IGNORED.iter().all(|name| entry.file_name() != *name)) {
+    for entry in walk(folder) {
         let entry = entry?;
         if entry.file_name() == OWN_FOLDER {
             return Err(io::Error::other("it contains the rendered files"));
@@ -94,8 +105,7 @@ fn append(archive: &mut tar::Builder<Vec<u8>>, name: &Path, entry: &DirEntry) ->
         }
         EntryType::Regular => {
             let contents = fs::read(entry.path())?;
-            let first_line = contents.split(|byte| *byte == b'\n').next().unwrap_or_default();
-            if first_line.starts_with(b"#!") && first_line.ends_with(b"\r") {
+            if is_windows_script(&contents) {
                 return Err(io::Error::other("this script has Windows line endings"));
             }
             // The archive goes into the rendered files, and every user in the container can read the result.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use thiserror::Error;
 
 pub(crate) use archive::id_of_archive;
-pub use archive::pack;
+pub use archive::{pack, packed_paths};
 pub use compare::{Difference, DifferenceKind, check, diff, unified_diff};
 pub use manifest::Entry;
 #[doc(hidden)]

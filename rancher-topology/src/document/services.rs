@@ -59,6 +59,9 @@ pub struct Service {
     /// The command and its arguments, as a list or a string: `command: [redis-server, --appendonly, "yes"]`.
     #[serde(default)]
     pub command: OneOrMany<String>,
+    /// A short description for the rendered handbook: `title: The shop's storefront`.
+    #[serde(default)]
+    pub title: Option<Spanned<Text>>,
     /// Commands for `rancher-gen run` and `exec`, by name: `commands: {console: bin/rails console}`.
     #[serde(default)]
     pub commands: IndexMap<Spanned<Name>, Vec<String>>,
@@ -637,6 +640,7 @@ pub struct HttpProbe {
     #[serde(default)]
     pub tls: bool,
     /// The statuses that pass besides 200 to 299, as for a redirect to a login: `status: [302, 401]`.
+    /// With `active-passive`, HAProxy does not accept them, so they can mark a healthy standby.
     #[serde(default)]
     pub status: Vec<u16>,
 }

@@ -109,6 +109,12 @@ impl Simulation<'_> {
         self.search_with(budget, self.losses_only())
     }
 
+    /// Returns only the `singles` of [`Self::search_losses`].
+    #[must_use]
+    pub fn single_losses(&self) -> Vec<Single> {
+        self.singles(self.losses_only())
+    }
+
     fn search_with(&self, budget: usize, outcome: impl Fn(&[Failure]) -> Outcome) -> Search {
         let answers = self.subjects().into_iter().map(|subject| self.answer(subject, budget)).collect();
         Search { answers, singles: self.singles(outcome), budget }

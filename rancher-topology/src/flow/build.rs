@@ -108,7 +108,7 @@ impl FlowGraph {
                     });
                 }
             }
-            // Behind a front, the clients of a rule are its visitors, and open no connection of their own.
+            // Behind a front, the clients of a rule are its visitors, and do not connect to the proxy.
             let direct_clients = if balancer.fronts().is_empty() { listener.clients() } else { Vec::new() };
             for client in direct_clients {
                 self.add(Flow {

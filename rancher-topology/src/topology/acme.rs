@@ -50,8 +50,18 @@ impl Topology {
     pub fn ordered_on(&self, node: NodeId) -> BTreeMap<String, Vec<IpAddr>> {
         let mut all = BTreeMap::new();
         for (id, own) in self.haproxies().filter(|(_, own)| own.nodes.contains(&node)) {
-            let nodes = || own.nodes.iter().map(|node| &self[*node]);
-            let mut addresses: Vec<IpAddr> = match own.virtual_address() {
+            let addresses = self.record_addresses(own);
+            let domains = self[id].listeners.iter().flat_map(Listener::issued);
+            all.extend(domains.map(|domain| (domain.name.to_string(), addresses.clone())));
+        }
+        all
+    }
+
+/// Returns the addresses for the DNS records of a load balancer on nodes, IPv4 first.
+#[must_use]
+pub fn record_addresses(&self, haproxy: &super::Haproxy) -> Vec<IpAddr> {
+            let nodes = || haproxy.nodes.iter().map(|node| &self[*node]);
+            let mut addresses: Vec<IpAddr> = match haproxy.virtual_address() {
                 Some(address) => vec![address.into()],
                 None if nodes().all(|node| node.public.is_empty()) => {
                     nodes().map(|node| node.machine_address.into()).collect()
@@ -59,9 +69,6 @@ impl Topology {
                 None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
             };
             addresses.order_by_key(IpAddr::is_ipv6);
-            let domains = self[id].listeners.iter().flat_map(Listener::issued);
-            all.extend(domains.map(|domain| (domain.name.to_string(), addresses.clone())));
-        }
-        all
-    }
+addresses
+}
 }

@@ -198,8 +198,9 @@ enum Unread {
 }
 
 /// Returns whether `text` is a script that Linux cannot run because its first line ends in CRLF: `#!/bin/sh\r`.
-pub(super) fn is_windows_script(text: &str) -> bool {
-    text.starts_with("#!") && text.split_inclusive('\n').next().is_some_and(|line| line.ends_with("\r\n"))
+#[must_use]
+pub fn is_windows_script(text: &[u8]) -> bool {
+    text.starts_with(b"#!") && text.split_inclusive(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r\n"))
 }
 
 fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
@@ -212,7 +213,7 @@ fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {
         bytes.drain(..'\u{FEFF}'.len_utf8());
     }
     match String::from_utf8(bytes) {
-        Ok(text) if is_windows_script(&text) => Err(Unread::WindowsScript),
+        Ok(text) if is_windows_script(text.as_bytes()) => Err(Unread::WindowsScript),
         Ok(text) if !text.contains('\0') => Ok(text.into()),
         _ => Err(Unread::Binary),
     }

@@ -22,7 +22,7 @@ pub(crate) mod domain_routes;
 mod endpoint;
 mod existing;
 pub(crate) mod external;
-mod files;
+pub(crate) mod files;
 mod haproxy;
 mod host_names;
 mod instances;

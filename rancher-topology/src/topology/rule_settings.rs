@@ -101,7 +101,7 @@ impl RuleSettings {
         if self.is_in_maintenance { ranges_of(&self.maintenance_clients) } else { Vec::new() }
     }
 
-    /// Returns the status with which the load balancer refuses a visitor without a password, or `None` if it forwards the request.
+    /// Returns the status for a visitor without a password, or `None` if the load balancer forwards the request.
     #[must_use]
     pub fn refusal_for(&self, visitor: IpAddr) -> Option<u16> {
         let has_visitor = |ranges: Vec<IpNet>| ranges.iter().any(|range| range.contains(&visitor));
@@ -117,7 +117,8 @@ impl RuleSettings {
     }
 
     /// Returns true if the rule has `clients` or asks for a password.
-    pub(crate) fn is_private(&self) -> bool {
+    #[must_use]
+    pub fn is_private(&self) -> bool {
         !self.clients.is_empty() || !self.users.is_empty()
     }
 
@@ -208,7 +209,7 @@ fn distinct_clients<'l>(rules: impl Iterator<Item = &'l ListenerRule>) -> Vec<&'
 }
 
 impl Topology {
-    /// Returns the services to which a target group forwards.
+    /// Returns the services that get the requests of a target group.
     #[must_use]
     pub fn services_behind(&self, group: &TargetGroup) -> Vec<&Service> {
         self.services

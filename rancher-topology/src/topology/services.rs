@@ -18,6 +18,8 @@ use crate::scalar::{DnsName, Duration, Key, Name, Ports, Publish, Text};
 pub struct Service {
     /// The name.
     pub name: Name,
+    /// A short description.
+    pub title: Option<Text>,
     /// A second name that several services can share. Defaults to `name`.
     pub role: Name,
     /// The origin of the service: declared in the topology file, or generated for a tunnel mesh.
@@ -311,7 +313,7 @@ pub struct Health {
     pub probe: Probe,
     /// `true` if a [`Probe::Http`] uses TLS.
     pub tls: bool,
-    /// The statuses with which a [`Probe::Http`] passes, besides 200 to 299.
+    /// The statuses that a [`Probe::Http`] accepts, besides 200 to 299.
     pub statuses: Vec<u16>,
     /// The stated `Host` header of a [`Probe::Http`].
     pub host: Option<DnsName>,

@@ -43,7 +43,7 @@ const OF_CONNECTIONS: [&str; 6] = [
 const SEPARATE_SECTIONS: &str = "acme alerts assert backups logging registries title";
 const SEPARATE_KEYS: &str = "assets backup build cap-add cap-drop command commands cpus disposable entrypoint env-file environment \
     error-page files gpus health labels logging maintenance mem-limit mem-reservation redirect-from response-headers restart secrets \
-    shm-size stop-grace-period stop-signal time-limit tmpfs ulimits user volume-owner volumes working-dir";
+    shm-size stop-grace-period stop-signal time-limit title tmpfs ulimits user volume-owner volumes working-dir";
 
 /// Returns the findings of the lints that need a whole topology.
 pub(super) fn findings(
@@ -121,8 +121,8 @@ fn uses_of(tree: &Tree, place: Span) -> Vec<Vec<&str>> {
     let (mut uses, mut open) = (Vec::new(), vec![(Vec::new(), tree.root)]);
     while let Some((keys, node)) = open.pop() {
         let open_before = open.len();
-        for (key, value) in tree.entries(node).filter(|_| keys.len() < 3).unwrap_or_default() {
-            if let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
+        for (key, value) in tree.entries(node).unwrap_or_default() {
+            if keys.len() < 3 && let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
                 && (has_place[*key] || has_place[*value])
             {
                 open.push(([&keys[..], &[text.as_str()]].concat(), *value));

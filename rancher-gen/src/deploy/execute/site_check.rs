@@ -71,24 +71,25 @@ impl<'a> SiteCheck<'a> {
     }
 
     fn failures_on(&self, node: NodeId) -> Vec<(Site<'a>, SiteStatus)> {
-        let mut failures = self.visit(node, visits::sites_on(self.context.topology, node));
+        let sites = visits::sites_on(self.context.topology, node);
+        let mut failures = self.visit(node, sites).unwrap_or_else(|reason| {
+            self.context.progress.note(format!("the sites of a proxy are unchecked: {reason}"));
+            Vec::new()
+        });
         for pause in RETRY_PAUSES {
             if failures.iter().all(|(_, answer)| self.is_excused(answer)) {
                 break;
             }
             std::thread::sleep(pause);
-            failures = self.visit(node, failures.into_iter().map(|(site, _)| site).collect());
+            // Only a better answer ends a failure, and an attempt that cannot run has none.
+if let Ok(remaining) = self.visit(node, failures.iter().map(|(site, _)| site.clone()).collect()) { failures = remaining; }
         }
         failures
     }
 
     /// Returns the sites that do not answer as their rules imply.
-    fn visit(&self, node: NodeId, sites: Vec<Site<'a>>) -> Vec<(Site<'a>, SiteStatus)> {
-        let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)
-            .unwrap_or_else(|reason| {
-                self.context.progress.note(format!("the sites of a proxy are unchecked: {reason}"));
-                Vec::new()
-            });
+    fn visit(&self, node: NodeId, sites: Vec<Site<'a>>) -> Result<Vec<(Site<'a>, SiteStatus)>, String> {
+let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)?;
         for (site, answer) in &mut answers {
             match (site.refusal(), answer.status) {
                 (Some(503), Some(503)) => answer.problem = None,
@@ -99,7 +100,7 @@ impl<'a> SiteCheck<'a> {
             }
         }
         answers.retain(|(_, answer)| answer.problem.is_some());
-        answers
+        Ok(answers)
     }
 
     /// A rollback or a restore has no better version to go to. A skipped node can have the only server, or keep a gate closed.

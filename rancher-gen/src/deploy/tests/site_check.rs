@@ -69,3 +69,16 @@ fn only_a_site_that_this_run_can_have_broken_fails_it() {
     let accepting = Options { accept: vec!["failing-site".to_owned()], ..options() };
     assert_eq!(release("web", "", ["500", "500"], &accepting).0, End::Done);
 }
+
+#[test]
+fn a_failure_counts_although_the_further_attempts_cannot_run() {
+    let (nodes, has_answered) = (Simulation::default(), AtomicBool::new(false));
+    let nodes = Altered(&nodes, |_: &str, request: &dyn NodeRequest, reply: &mut Value| {
+        if request.is::<VisitSites>() {
+            reply["site-statuses"] = json!([if has_answered.swap(true, Ordering::Relaxed) { "unchecked" } else { "502" }]);
+        }
+    });
+    let report = run(&nodes, &shop("web", ""), &options()).1;
+    assert_eq!(report.result, End::Failed);
+    assert!(report.errors.concat().contains("answers 502"), "{:?}", report.errors);
+}

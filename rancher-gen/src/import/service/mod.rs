@@ -318,7 +318,7 @@ impl Converter<'_> {
             }
             let value = other.as_ref().unwrap_or(written);
             if !value.is_null() {
-                // Sample settings give several accounts one password, each in a line of its own.
+                // Sample settings give several accounts one password, each in a separate line.
                 let is_own_setting = self.site.project.variables.written.contains_key(key);
                 let converted = self.draft.secrets.variable(key, value, service.name);
                 if let Some(secret) = converted["secret"].text().filter(|secret| *secret != key)

@@ -2,6 +2,7 @@
 //!
 //! In any doubt, a mount keeps its path on the node. It can have data or secrets, which do not belong into a topology.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use rancher_topology::{Topology, foreign};
@@ -89,7 +90,7 @@ impl Converter<'_> {
         } else if !path.is_file() {
             return Some("it is missing here".to_owned());
         } else if !is_plain_text(path) {
-            return Some("it is large or binary, or has a `${{` of its own".to_owned());
+            return Some("it is large or binary, or contains `${{`".to_owned());
         }
         let mut has_files = false;
         for entry in WalkDir::new(path)
@@ -128,13 +129,6 @@ fn is_plain_text(path: &Path) -> bool {
         && std::fs::read_to_string(path).is_ok_and(|text| !text.contains('\0') && !text.contains("${{"))
 }
 
-#[cfg(unix)]
 fn is_program(path: &Path) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
     path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o100 != 0)
-}
-
-#[cfg(not(unix))]
-fn is_program(path: &Path) -> bool {
-    std::fs::read(path).is_ok_and(|contents| contents.starts_with(b"#!"))
 }

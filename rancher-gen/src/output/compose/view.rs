@@ -367,7 +367,8 @@ fn is_text_in_yaml(name: &str) -> bool {
         digits.strip_prefix(prefix).is_some_and(|rest| rest.chars().all(|sign| sign.is_digit(*base)))
     });
     let is_date = name.split('-').count() == 3 && name.split('-').all(|part| part.parse::<u16>().is_ok());
-    let is_keyword = ["true", "false", "yes", "no", "on", "off", "null"].contains(&name.as_str());
+    // Compose reads `y` and `n` as text.
+    let is_keyword = name.len() > 1 && rancher_topology::foreign::is_yaml_keyword(&name);
     !(is_decimal || is_date || has_other_base || is_keyword)
 }
 

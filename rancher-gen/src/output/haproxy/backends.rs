@@ -135,9 +135,11 @@ pub(super) fn backend(
         checks_as_https: balancer
             .target_groups()
             .any(|other| other.listen.protocol == ListenerProtocol::Https && *other.health_check == **check),
-        check_statuses: repeated_probe(topology, group)
-            .map(|health| health.statuses.clone())
-            .unwrap_or_default(),
+        // A standby is healthy with a further status, such as Vault's 429, and has to get no clients.
+        check_statuses: match repeated_probe(topology, group) {
+            Some(health) if !has_standby => health.statuses.clone(),
+            _ => Vec::new(),
+        },
         check_timeout: check_timeout(topology, group),
         check_interval: check_interval(topology, listener, group),
         options: [words(&check_options), words(&forward_options)].concat(),
@@ -189,6 +191,8 @@ fn check_interval(topology: &Topology, listener: &Listener, group: &TargetGroup)
 /// Returns the health check of the checked service, if the group's check requests the same path.
 fn repeated_probe<'t>(topology: &'t Topology, group: &TargetGroup) -> Option<&'t Health> {
     let health = topology.health_behind(group)?;
-    matches!(&health.probe, Probe::Http { path, .. } if path.as_str() == group.health_check.path)
-        .then_some(health)
+match &health.probe {
+Probe::Http { path, .. } if path.as_str() == group.health_check.path => Some(health),
+_ => None,
+}
 }

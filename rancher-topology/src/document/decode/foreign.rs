@@ -61,6 +61,13 @@ const TYPES: &[(&str, Rows)] = &[
     ("Registry", &[("username", Key("user")), ("token", Key("password"))]),
     ("Health", HEALTH),
     (
+        "Backup",
+        &[(
+            "to destination repository keep retention",
+            Help("write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`"),
+        )],
+    ),
+    (
         "Backups",
         &[
             ("destination target repository bucket", Key("to")),
@@ -128,6 +135,7 @@ const DOMAIN: Foreign = Help(
 );
 
 const DOCUMENT: Rows = &[
+    MESH,
     ("envs stages overrides", Key("environments")),
     ACCOUNT,
     (
@@ -187,7 +195,8 @@ const DOCUMENT: Rows = &[
     (
         "secrets",
         Help(
-            "remove the key; in a service, write `secrets: [NAME]`, or `{secret: NAME}` as the value of a variable",
+            "remove the key; in a service, write `secrets: [NAME]`, or `{secret: NAME}` as the value of a variable. \
+             `deploy --secrets FILE` takes the values",
         ),
     ),
     ("configs", Help("write the file in the service: `files: [{path: /etc/app.conf, source: app.conf}]`")),
@@ -207,7 +216,13 @@ const DOCUMENT: Rows = &[
     ),
 ];
 
+const MESH: (&str, Foreign) = (
+    "wireguard encrypted encryption",
+    Help("write `mesh: wireguard` at the top of the file. Rented servers need no `network`"),
+);
+
 const NETWORK: Rows = &[
+    MESH,
     ("vpc_id vpc", Key("id")),
     ACCOUNT,
     ("name_prefix prefix", Help("write `unique-names: true`, or set the Terraform variable `name_prefix`")),
@@ -429,7 +444,23 @@ const SERVICE: Rows = &[
         Help("write the zone into the schedule: `schedule: \"CRON_TZ=Europe/Berlin 30 2 * * *\"`"),
     ),
     ("image_pull_policy", NOT_SUPPORTED),
-    ("ssl tls", Key("https")),
+    ("description", Key("title")),
+    ("ssl", Key("https")),
+    (
+        "tls cert ssl_certificate",
+        Help(
+            "a `domain` gets its certificate from Let's Encrypt, unless you write `https: false`. For your own, put the chain and the key \
+             into a secret: `load-balancers: {sites: {listeners: {listen: 443/https, certificate-secret: NAME}}}`",
+        ),
+    ),
+    (
+        "failover ha high_availability replication standby",
+        Help(
+            "for PostgreSQL, replace the service with `databases: {db: {engine: postgres-17, placement: POOL}}`. \
+             Other servers replicate through their own settings: see `rancher-gen products`",
+        ),
+    ),
+    ("max_body_size client_max_body_size max_upload_size", Help("remove the key: the proxy passes uploads of any size")),
     (
         "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout",
         Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),

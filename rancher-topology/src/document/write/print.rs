@@ -185,14 +185,13 @@ fn needs_escape(sign: char) -> bool {
 
 /// Returns whether YAML 1.1 and 1.2 read a text without quotes as that text, also in brackets.
 fn is_plain(text: &str) -> bool {
-    const WORDS: [&str; 9] = ["null", "true", "false", "yes", "no", "on", "off", "y", "n"];
     let is_safe = text.bytes().all(|sign| sign.is_ascii_alphanumeric() || b"._-/@+=: ".contains(&sign))
         && !text.ends_with([':', ' ', '-'])
         && !text.contains(": ");
     is_safe
         && match text.as_bytes() {
             [b'a'..=b'z' | b'A'..=b'Z' | b'/', ..] => {
-                !WORDS.iter().any(|word| word.eq_ignore_ascii_case(text))
+                !crate::document::words::is_yaml_keyword(text)
             }
             // An address, a port with its protocol, or an amount with its unit.
             [b'0'..=b'9', ..] => {

@@ -7,6 +7,7 @@ use crate::diagnostic::Severity;
 use crate::document::{Product, Quorum};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{named_or_recognised, stored_data};
+use crate::scalar::Image;
 use crate::topology::{ServiceId, Topology};
 
 macro_rules! placed_on {
@@ -29,7 +30,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "A site runs on several nodes, or on another node than its worker, and each node has its own volume.",
     reason: "A volume belongs to one node, and a new replica starts with an empty one. The load balancer sends each request \
              to any replica. So an upload is stored on one node, and the other nodes answer 404 for it. A worker or a job \
-             with the same image and the same volume on another node never sees the upload. The file does not show whether a volume is on a network file system.",
+             with the same image and the same volume on another node never sees the upload. Several plain containers of PostgreSQL share no row either. The file does not show whether a volume is on a network file system.",
     source: "Docker documentation, \"Volumes\": share data between machines; The Twelve-Factor App, \"Processes\".",
     bad: placed_on!("node"),
     good: placed_on!("node-1"),
@@ -40,6 +41,29 @@ pub(super) const LINT: Lint = Lint {
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     check_replicas(cx, findings);
     check_workers(cx, findings);
+    check_databases(cx, findings);
+}
+
+/// The official image of PostgreSQL has no variable for replication. Only a command or a mounted script could set it up.
+fn check_databases(cx: &Context<'_>, findings: &mut Findings) {
+    for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
+        let is_plain = Image::of(&service.image).repository == "postgres"
+            && service.command.is_empty()
+            && written.entrypoint.is_none()
+            && service.files.is_empty()
+            && service.volumes.len() == 1
+            && !*service.active_passive;
+        if is_plain && service.placement.len() > 1 {
+            let name = &service.name;
+            findings.push(
+                LINT.finding(format!("the {} containers of `{name}` are separate databases", service.placement.len()), service.span)
+                    .why("nothing copies a row from one to the others, so clients see different data")
+                    .help(format!(
+                        "keep one node in `placement`. For a failover, replace the service with `databases: {{{name}: {{engine: postgres-17, placement: POOL}}}}`"
+                    )),
+            );
+        }
+    }
 }
 
 /// Only the same image shows that two volumes with one name are meant to be one.

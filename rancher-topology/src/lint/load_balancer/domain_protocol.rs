@@ -32,7 +32,7 @@ security-groups: {}
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
-        let Some(domain) = written.domain.first().filter(|_| written.protocol.is_none()) else { continue };
+        let (Some(domain), None) = (written.domain.first(), &written.protocol) else { continue };
         let Some(ports) = service.listen.iter().find(|ports| ports.protocol == Protocol::Tcp) else {
             continue;
         };

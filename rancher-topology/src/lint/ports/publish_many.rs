@@ -2,7 +2,6 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::Publish;
 
 pub(super) const LINT: Lint = Lint {
     id: "publish-many",
@@ -31,11 +30,11 @@ security-groups:
 const MOST_PORTS: u32 = 500;
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    let length = |publish: &Publish| u32::from(publish.host.last() - publish.host.first()) + 1;
     for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
         let entries = written.publish.iter().chain(&service.derived_ports);
-        let count = entries.clone().map(|publish| length(publish)).fold(0, u32::saturating_add);
-        let Some(widest) = entries.max_by_key(|publish| length(publish)).filter(|_| count > MOST_PORTS)
+        let count = entries.clone().map(|publish| publish.host.len()).fold(0, u32::saturating_add);
+        if count <= MOST_PORTS { continue; }
+        let Some(widest) = entries.max_by_key(|publish| publish.host.len())
         else {
             continue;
         };

@@ -219,8 +219,35 @@ fn to_services(lost: LostTraffic<'_, '_>, client: FlowEndpoint, over_bridge: boo
                     Edit::append(None, ["services", server, "features"], vec![crate::fix::word(feature)]),
                 ]);
             }
+            if let Some(help) = meant_server(lost, client, asked) {
+                return finding.help(help);
+            }
             with_meant_port(lost, finding, asked, &open_ports)
         }
+    }
+}
+
+/// Returns the help if the port belongs to a pool of the same name, or to the service's proxy. The service's own port would bypass that.
+fn meant_server(lost: LostTraffic<'_, '_>, client: FlowEndpoint, asked: Ports) -> Option<String> {
+    let (topology, name) = (lost.cx.topology, &lost.traffic.word);
+    let service = &topology[lost.services[0]];
+    if service.publish.iter().any(|publish| publish.container.overlaps(asked.range) || publish.host.overlaps(asked.range)) {
+        return None;
+    }
+    if topology.pools.iter().any(|pool| pool.name == *name && pool.ssh() == asked) {
+        return Some(format!("`{name}` is also the name of a pool. For its nodes, write `pool:{name}:{}`", asked.range));
+    }
+    if !service.has_domain || ![80, 443].into_iter().any(|port| includes_tcp_port(asked, port)) {
+        return None;
+    }
+    match client {
+        FlowEndpoint::Internet => Some("remove this entry: `domain` opens the site to everyone".to_owned()),
+        FlowEndpoint::External(id) => Some(format!(
+            "the proxy has this port, so remove the entry. For a CDN, write `load-balancers: {{sites: {{behind: {0}}}}}`. \
+             For the only visitors, write `clients: {0}` in `{name}`",
+            topology[id].name
+        )),
+        _ => None,
     }
 }
 

@@ -148,7 +148,7 @@ impl Resolver<'_> {
                         )
                         .help("remove the character; in double quotes it is written `\\0`"),
                     );
-                } else if is_windows_script(text) {
+                } else if is_windows_script(text.as_bytes()) {
                     self.error(
                         error(
                             format!("the script `{}` has Windows line endings", file.path.value),

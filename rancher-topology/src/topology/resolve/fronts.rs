@@ -1,7 +1,7 @@
 //! Resolves `behind`: the endpoints and services in front of HAProxy.
 //!
-//! Each becomes a declared client of an internal load balancer, in a copy of the document. A container gets a bridge of
-//! its own, because HAProxy could not tell it from its neighbours in the service network.
+//! Each becomes a declared client of an internal load balancer, in a copy of the document. A container gets a separate
+//! bridge, because HAProxy could not tell it from its neighbours in the service network.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -46,7 +46,7 @@ fn connect(traffic_to: &mut OneOrMany<Spanned<TrafficTo>>, balancer: &Name, fron
 }
 
 impl Resolver<'_> {
-    /// Returns the addresses from which the fronts of a load balancer connect to its `proxies`.
+    /// Returns the source addresses of the fronts of a load balancer, as its `proxies` see them.
     pub(super) fn front_ranges(
         &mut self,
         topology: &Topology,
@@ -126,6 +126,11 @@ fn ranges_of_tunnel(
     }
     if tunnel.network == ServiceNetwork::Host {
         return Ok(vec![IpAddr::V4(Ipv4Addr::LOCALHOST).into(), IpAddr::V6(Ipv6Addr::LOCALHOST).into()]);
+    }
+    for service in &topology.services {
+        if matches!(service.network, ServiceNetwork::Of(owner) if topology[owner].name == tunnel.name) {
+            return Err(format!("remove the `network-of` of `{}`, which gives it the same address", service.name));
+        }
     }
     if let [bridge] = tunnel.bridges[..]
         && !tunnel.in_service_network

@@ -207,6 +207,7 @@ fn process(
         volumes: Vec::new(),
         disposable: Vec::new(),
         assets: Vec::new(),
+        title: None,
         commands: Vec::new(),
         secrets_in_text: std::collections::BTreeSet::new(),
         secrets_in_manifests: Vec::new(),

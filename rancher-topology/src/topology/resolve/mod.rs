@@ -29,6 +29,7 @@ mod files;
 mod fronts;
 mod haproxy;
 mod haproxy_processes;
+mod health;
 mod hosts;
 mod indexes;
 mod jobs;
@@ -57,6 +58,7 @@ mod traffic;
 mod tunnels;
 mod units;
 mod update;
+mod volumes;
 mod vpc;
 mod wireguard;
 
@@ -106,6 +108,7 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
     let with_sites = sites::expand(document, lost, &mut errors);
     let expanded =
         kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
+    // The sites come first, because they give their load balancer the kind that `behind` needs.
     let expanded = fronts::expand(expanded.as_ref().unwrap_or(document)).or(expanded);
     let (with_databases, placed_databases) =
         database_clusters::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors);

@@ -75,7 +75,7 @@ impl Resolver<'_> {
             _ => None,
         };
         if let Some(client) =
-            spec.maintenance_clients.first().filter(|_| spec.maintenance.is_none() && !self.lost.values)
+            spec.maintenance_clients.first() && spec.maintenance.is_none() && !self.lost.values
         {
             let message = "`maintenance-clients` has no effect without `maintenance`".to_owned();
             self.contradiction(

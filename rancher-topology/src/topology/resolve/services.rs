@@ -1,13 +1,11 @@
-//! Resolves and checks services: placement, network, health check, environment and volumes.
+//! Resolves and checks services: placement, network and environment.
 
-use super::options::{are_volume_modes, is_volume_name};
 use super::{Resolver, secret};
-use crate::diagnostic::{Diagnostic, Edit, Span};
+use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Naming, Quorum, Restart, Spanned};
-use crate::scalar::{Duration, Image, Key, Name};
-use crate::topology::mounted::{as_config_file, is_beside, is_read_only};
+use crate::scalar::{Image, Key, Name};
 use crate::topology::{
-    EnvironmentValue, Health, Known, Node, NodeId, OverlayId, Pool, Probe, Service, ServiceId, ServiceKind,
+    EnvironmentValue, Known, Node, NodeId, OverlayId, Pool, Service, ServiceId, ServiceKind,
     ServiceNetwork, StartedBy, Starter, StarterId, Topology, TrafficTarget,
 };
 
@@ -123,6 +121,7 @@ impl Resolver<'_> {
             let naming = naming(spec, eligible);
             let service = Service {
                 name: name.value.clone(),
+                title: spec.title.as_ref().map(|title| title.value.clone()),
                 has_domain: !spec.domain.is_empty(),
                 role: spec.role.as_ref().unwrap_or(name).value.clone(),
                 kind: ServiceKind::Declared,
@@ -396,81 +395,6 @@ impl Resolver<'_> {
         }
     }
 
-    fn health(&mut self, name: &Name, spec: &Spanned<document::Health>) -> Health {
-        let seconds = |count: u64| Duration { milliseconds: count * 1_000 };
-        let probe = match &spec.probe {
-            document::Probe::Tcp(port) => Probe::Tcp { port: *port },
-            document::Probe::Http(http) => Probe::Http { port: http.port, path: http.path.clone() },
-            document::Probe::Command(arguments) => {
-                if !arguments.is_empty() {
-                    self.check_health_command(&Spanned::new(name.clone(), spec.span), arguments);
-                }
-                Probe::Command { arguments: arguments.clone() }
-            }
-        };
-        if probe.port() == Some(0) {
-            self.error(
-                Diagnostic::error("wrong-value", "0 is not a valid port", spec.span)
-                    .help("write the container port to check, from 1 to 65535"),
-            );
-        }
-        if let Probe::Http { path, .. } = &probe
-            && !path.as_str().starts_with('/')
-        {
-            self.error(
-                Diagnostic::error("wrong-value", format!("`{path}` is not a valid request path"), spec.span)
-                    .why("a request path begins with `/` (RFC 9112, section 3.2.1)")
-                    .help(format!("write `path: /{path}`")),
-            );
-        }
-        for count in [&spec.unhealthy, &spec.healthy].into_iter().flatten() {
-            if count.value == 0 {
-                self.error(
-                    Diagnostic::error("wrong-value", "a health check threshold cannot be 0", count.span)
-                        .why(
-                            "Docker replaces 0 with its own default (Docker Engine API, HealthConfig: \
-                             \"0 means inherit\")",
-                        )
-                        .help("write 1 or more, or remove the key"),
-                );
-            }
-        }
-        let stated = |count: &Option<Spanned<u16>>| count.as_ref().map(|count| count.value);
-        let statuses =
-            if let document::Probe::Http(http) = &spec.probe { http.status.clone() } else { Vec::new() };
-        for status in statuses.iter().filter(|status| !(200..500).contains(*status)) {
-            self.error(
-                Diagnostic::error(
-                    "wrong-value",
-                    format!("a probe cannot accept the status {status}"),
-                    spec.span,
-                )
-                .help("write a status from 200 to 499, or check only the connection: `probe: {tcp: PORT}`"),
-            );
-        }
-        let mut health = Health {
-            statuses,
-            probe,
-            tls: matches!(&spec.probe, document::Probe::Http(http) if http.tls),
-            host: match &spec.probe {
-                document::Probe::Http(http) => http.host.clone(),
-                _ => None,
-            },
-            interval: Known::or(spec.interval, || seconds(30), "frequent enough to alert an operator"),
-            timeout: Known::or(spec.timeout, || seconds(5), "a healthy service answers sooner"),
-            unhealthy: Known::or(stated(&spec.unhealthy), || 3, "one failed check is not an outage"),
-            healthy: Known::or(stated(&spec.healthy), || 1, "one successful check is enough"),
-            start_period: spec.start_period,
-        };
-        if health.is_of_image() {
-            let because = "Docker's default, unless the image sets another value";
-            health.interval = Known::or(spec.interval, || seconds(30), because);
-            health.timeout = Known::or(spec.timeout, || seconds(30), because);
-            health.unhealthy = Known::or(stated(&spec.unhealthy), || 3, because);
-        }
-        health
-    }
-
     pub(super) fn environment(
         &mut self,
         spec: &indexmap::IndexMap<Spanned<Key>, Spanned<document::Environment>>,
@@ -615,59 +539,6 @@ impl Resolver<'_> {
         }
     }
 
-    fn volumes(&mut self, service: &Name, spec: &[Spanned<String>]) -> Vec<String> {
-        for volume in spec {
-            let mut parts = volume.split(':');
-            let (source, target, mode) =
-                (parts.next().unwrap_or_default(), parts.next().unwrap_or_default(), parts.next());
-            let plain = !volume.contains(|c: char| c.is_control());
-            if !plain
-                || !(source.starts_with('/') || (is_volume_name(source) && !is_beside(source)))
-                || !target.starts_with('/')
-                || !mode.is_none_or(|modes| are_volume_modes(modes, source))
-                || parts.next().is_some()
-            {
-                let error = Diagnostic::error(
-                    "volume",
-                    format!("`{}` is not a valid volume", volume.escape_debug()),
-                    volume.span,
-                );
-                let is_of_project =
-                    is_beside(source) || source.starts_with("./") && source != "./" && is_read_only(volume);
-                self.error(if plain && target.starts_with('/') && is_of_project {
-                    let (file, edits) = as_config_file(service, spec, volume, target.trim_end_matches('/'), source);
-                    error
-                        .why(
-                            "a volume mounts a path on the node, but this path is relative to the \
-                             topology file",
-                        )
-                        .help(format!("write the file as `files: [{file}]`"))
-                        .suggest(edits)
-                } else if plain && target.starts_with('/') && source.starts_with(['.', '~']) {
-                    relative_folder(error, service, volume)
-                } else if plain && source.starts_with('/') && !volume.contains(':') {
-                    let folder =
-                        source.trim_end_matches('/').replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-                    let named = format!("{service}{folder}:{source}");
-                    error.help(format!("give the volume a name: `{named}`"))
-                } else if target.starts_with('/')
-                    && source.len() == 1
-                    && source.starts_with(char::is_alphanumeric)
-                {
-                    error
-                        .why("the name of a volume needs at least two characters")
-                        .help(format!("write a longer name: `{service}-{}`", volume.escape_debug()))
-                } else {
-                    error.help(
-                        "write `/on/the/node:/in/the/container` or `VOLUME:/in/the/container`; \
-                         append `:ro` for a read-only mount, `:z` or `:Z` for an SELinux label, or both: `:ro,z`",
-                    )
-                });
-            }
-        }
-        spec.iter().map(|volume| volume.value.clone()).collect()
-    }
-
     /// Checks services that share a network namespace: its owner must run on their nodes, and they cannot publish
     /// ports.
     pub(super) fn namespaces(&mut self, topology: &Topology) {
@@ -741,29 +612,6 @@ impl Resolver<'_> {
             }
         }
     }
-}
-
-/// Completes the error for a folder of the user's machine. Its help depends on who writes to the folder.
-fn relative_folder(error: Diagnostic, service: &Name, volume: &Spanned<String>) -> Diagnostic {
-    let error = error
-        .why("a volume is on the node. Only `files` brings a folder of the project there, and read-only");
-    let (source, rest) = volume.split_once(':').unwrap_or_default();
-    let target = rest.split(':').next().unwrap_or_default();
-    let folder = source.trim_start_matches(['.', '~', '/']).trim_end_matches('/');
-    if folder.is_empty() || is_read_only(volume) {
-        let folder = if folder.is_empty() { "." } else { folder };
-        return error.help(format!(
-            "put the folder into the image: remove this volume, write `build: .` in place of `image`, and a Dockerfile \
-             with `FROM` that image and `COPY {folder} {target}`. For a few text files, write `files: {{{target}/NAME: {{source: {folder}/NAME}}}}`"
-        ));
-    }
-    let name = folder.replace(|sign: char| !sign.is_ascii_alphanumeric(), "-");
-    let named = format!("{service}-{name}:{rest}");
-    error
-        .help(format!(
-            "for data that the service writes, write `{named}`, which starts empty. For files of your project, use `build` or `files`"
-        ))
-        .suggest(vec![Edit::replace(volume.span, named)])
 }
 
 /// Returns the ports in `listen`, or by default the container ports of `publish`.

@@ -33,9 +33,6 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
         plan.warnings.extend(older_file(input));
     }
     plan.warnings.extend(sites::warnings(input));
-    if let Some(obstacle) = sites::moved_port(input) {
-        plan.refuse(obstacle);
-    }
     plan.notes.extend(certificates::note(input));
     plan.notes.extend(backups::first_backups(input));
     plan.warnings.extend(backups::abandoned_backups(input));

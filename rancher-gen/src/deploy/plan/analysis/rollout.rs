@@ -106,7 +106,7 @@ impl<'a> Rollout<'a> {
         self.installations.iter().any(|change| change.node == node && change.kubernetes.drained_by.is_some())
     }
 
-    /// Adds the interruptions, notes and warnings. They follow from the final steps, so this comes after all phases.
+    /// Adds the interruptions, the last obstacles, notes and warnings. They follow from the final steps, so this comes after all phases.
     pub(in crate::deploy::plan) fn describe(self, schedule: &mut Schedule) {
         availability::check(self.input, schedule);
         backups::explain_interrupted_undo(self.input, &mut schedule.plan);
@@ -116,6 +116,9 @@ impl<'a> Rollout<'a> {
         if let Some(cluster) = &self.kubernetes {
             cluster.describe(schedule);
         }
+        if let Some(obstacle) = super::sites::moved_port(self.input) {
+schedule.plan.refuse(obstacle);
+}
         notes::add(self.input, schedule);
     }
 }

@@ -76,7 +76,7 @@ impl Rules<'_> {
             basic_auth: spec.basic_auth.clone(),
             maintenance: spec.maintenance.clone(),
             maintenance_clients: spec.maintenance_clients.clone(),
-            strip_path: spec.strip_path.clone().filter(|_| !path.is_empty()),
+            strip_path: if path.is_empty() { None } else { spec.strip_path.clone() },
             http2: spec.protocol.as_ref().map(|protocol| Spanned::new(protocol.is_http2(), protocol.span)),
             error_page: spec.error_page.clone(),
             response_headers: spec.response_headers.clone(),
