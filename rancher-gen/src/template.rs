@@ -136,9 +136,9 @@ impl Raw {
     /// The name of an environment variable as a key in a compose file. Compose interpolates values only.
     pub(crate) fn variable(name: &Key) -> Result<Self, Unquotable> {
         match Self::identifier(name) {
-Some(plain) if !rancher_topology::foreign::is_yaml_keyword(name) => Ok(plain),
-_ => Self::key(name),
-}
+            Some(plain) if !rancher_topology::foreign::is_yaml_keyword(name) => Ok(plain),
+            _ => Self::key(name),
+        }
     }
 
     /// Any other key in a compose file.

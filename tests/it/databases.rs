@@ -145,7 +145,7 @@ fn every_window_reads_back_and_follows_its_backup() {
 #[test]
 fn the_documentation_marks_the_secrets_that_nodes_supply() {
     let rendered = rendered(SHOP);
-    let page = file(&rendered.tree, "docs/README.md");
+    let page = file(&rendered.tree, "docs/configuration.md");
     assert!(page.contains("STORE (the nodes supply it) |"), "{page}");
 }
 

@@ -137,7 +137,7 @@ fn reports_show_the_names() {
     has(&ask(DERIVED, "show -").out, "a rule cannot match a DNS name");
     assert!(!rendered(DERIVED).notes.iter().any(|note| note.contains("block SSH")));
     let tree = rendered(DERIVED).tree;
-    has(file(&tree, "docs/README.md"), "| edge (22/tcp), web (80/tcp) |");
+    has(file(&tree, "docs/configuration.md"), "| edge (22/tcp), web (80/tcp) |");
     has(file(&tree, "docs/topology.mmd"), "| endpoint2");
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("old.yaml"), DERIVED).unwrap();

@@ -82,7 +82,11 @@ fn first_attempts_lead_to_the_right_key() {
         ("  admin:", "  app:", "`pool:app:22`"),
         ("clients: office", "tls: {cert: a.pem}", "certificate-secret"),
         ("clients: office", "volumes: './conf:/etc/web'", "files: {/etc/web: {source: ./conf}}"),
-        ("'tunnel:1.0.0'", "'postgres:17.6', placement: app, scale: 2, volumes: 'db:/var/lib/postgresql/data'", "For a failover"),
+        (
+            "'tunnel:1.0.0'",
+            "'postgres:17.6', placement: app, scale: 2, volumes: 'db:/var/lib/postgresql/data'",
+            "For a failover",
+        ),
         ("clients: office", "health: {probe: tcp}", "`{tcp: PORT}`"),
         ("clients: office", "publish: '2222:22'", "and 22/tcp to `listen`"),
         ("clients: office", "environment: {RELEASE: '${{ commit }}'}", "`build.args`"),
@@ -96,7 +100,9 @@ fn first_attempts_lead_to_the_right_key() {
 #[test]
 fn the_further_statuses_of_a_probe_lead_no_client_to_a_standby() {
     for has_standby in [false, true] {
-        let keys = format!("'web:1.0.0', active-passive: {has_standby}, health: {{probe: {{http: {{port: 3000, path: /up, status: 429}}}}}}");
+        let keys = format!(
+            "'web:1.0.0', active-passive: {has_standby}, health: {{probe: {{http: {{port: 3000, path: /up, status: 429}}}}}}"
+        );
         let tree = rendered(&CLUB.replace("'web:1.0.0'", &keys)).tree;
         let settings = file(&tree, "nodes/a/processes/haproxy/files/etc/haproxy/haproxy.cfg");
         let accepts_status = settings.lines().any(|line| line.contains("expect") && line.contains("429"));

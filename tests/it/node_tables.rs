@@ -92,7 +92,7 @@ fn uninstall_and_the_manual_have_the_records_of_the_table() {
 #[test]
 fn the_checks_the_watcher_and_the_manual_have_the_problems_of_the_table() {
     let (mut checks, mut promises, mut alerts) = (String::new(), Vec::new(), String::new());
-    for [kind, check, runs_in, effect, problem] in table("problems.txt") {
+    for [kind, check, runs_in, effect, _, problem] in table("problems.txt") {
         if check != "-" {
             writeln!(checks, "    '{check} {runs_in}'").unwrap();
         }
@@ -114,7 +114,7 @@ fn the_checks_the_watcher_and_the_manual_have_the_problems_of_the_table() {
 fn each_reported_kind_of_problem_is_in_the_table() {
     let mut parts = Vec::new();
     add_parts(&top().join("templates/node"), &mut parts);
-    let kinds: BTreeSet<String> = table::<5>("problems.txt").into_iter().map(|[kind, ..]| kind).collect();
+    let kinds: BTreeSet<String> = table::<6>("problems.txt").into_iter().map(|[kind, ..]| kind).collect();
     let mut count = 0;
     for (part, code) in &parts {
         for call in ["  problem ", "then problem ", "do problem ", "broken_promise ", "report_row problems "]
@@ -127,6 +127,30 @@ fn each_reported_kind_of_problem_is_in_the_table() {
         }
     }
     assert!(count > 20, "{count}");
+}
+
+#[test]
+fn the_runbook_has_the_commands_that_the_nodes_advise() {
+    let mut parts = Vec::new();
+    add_parts(&top().join("templates/node/checks"), &mut parts);
+    let watcher = fs::read_to_string(top().join("templates/alerts/message.sh")).unwrap();
+    for [kind, check, _, _, command, _] in table("problems.txt") {
+        let is_advised = match command.split(' ').collect::<Vec<_>>()[..] {
+            ["-"] | ["rancher-gen", "status", "FILE"] => continue,
+            ["rancher-gen", subcommand, "FILE", argument] => {
+                let call = format!("operator_command {subcommand} \"{}\"", argument.replace("SERVICE", "$1"));
+                let mut functions = parts.iter().flat_map(|(_, code)| code.split("\n}"));
+                functions.any(|function| function.contains(&format!(" {kind} ")) && function.contains(&call))
+                    || watcher
+                        .lines()
+                        .any(|line| line.contains(&format!("{kind}/?*")) && line.contains(subcommand))
+            }
+            _ => parts.iter().any(|(_, code)| {
+                code.contains(&format!("{check}()")) && code.contains(command.trim_end_matches('/'))
+            }),
+        };
+        assert!(is_advised, "no check advises `{command}` for `{kind}`");
+    }
 }
 
 /// Adds each part below a folder, by its name in the table, without its comments.

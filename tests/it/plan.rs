@@ -57,9 +57,9 @@ fn a_client_beside_a_replaced_server_can_restart() {
     };
     let (one, two) = (with_proxy("n-2"), with_proxy("[n-2, n-3]"));
     assert!(one.starts_with("1 service may be interrupted: front\n"), "{one}");
-    assert!(one.contains("it restarts if a server on its node gets another address"), "{one}");
+    assert!(one.contains("it restarts if a dependency on its node gets another address"), "{one}");
     assert!(two.starts_with("all services stay available\n"), "{two}");
-    assert_says(&two, "replaces app (1.0 -> 2); restarts front if a server gets another address");
+    assert_says(&two, "replaces app (1.0 -> 2); restarts front if a dependency gets another address");
 }
 
 #[test]

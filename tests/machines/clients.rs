@@ -52,7 +52,7 @@ fn a_proxy_restarts_only_if_its_server_gets_another_address() {
 
     let printed = cluster.deploy(&topology(&["first"], 2, "80"), "");
     assert_eq!((address("admin"), page()), (old, "api".into()));
-    assert_says(&printed, "restarts web if a server gets another address");
+    assert_says(&printed, "restarts web if a dependency gets another address");
 
     let before = started();
     cluster.deploy(&topology(&["first"], 3, "80"), "");

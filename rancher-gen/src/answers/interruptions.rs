@@ -38,7 +38,7 @@ pub fn reason(
             format!("it moves to {}, and leaves data behind", on())
         }
         Reason::FailsOver => "clients have to reconnect when its active member stops".to_owned(),
-        Reason::FollowsServer => "it restarts if a server on its node gets another address".to_owned(),
+        Reason::FollowsServer => "it restarts if a dependency on its node gets another address".to_owned(),
         Reason::NoCopy => "some of its data can lack a current copy while a member is down".to_owned(),
         Reason::RestartWarning(warning) => warning.clone(),
         Reason::DataMoves => format!("its data is copied to {} before it starts there", on()),

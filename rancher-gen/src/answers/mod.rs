@@ -4,6 +4,7 @@
 
 #![expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
 
+pub(crate) mod command;
 pub mod data;
 pub mod failure;
 pub mod flows;

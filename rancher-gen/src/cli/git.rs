@@ -119,7 +119,13 @@ impl Revision {
 /// Returns the output of Git, unless Git fails or prints more than the largest folder needs with the headers of tar.
 fn limited_output(arguments: &[&str]) -> Option<Vec<u8>> {
     const LIMIT: usize = 64 << 20;
-    let mut git = Command::new("git").args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
+    let mut git = Command::new("git")
+        .args(arguments)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .ok()?;
     let mut output = Vec::new();
     // The pipe closes here, which ends a Git that has more to print.
     let read = git.stdout.take()?.take(LIMIT as u64).read_to_end(&mut output);

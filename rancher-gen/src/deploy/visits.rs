@@ -155,8 +155,10 @@ impl Site<'_> {
 
     /// Returns the status if the rules refuse the node's own request, whose source is the proxy's address.
     pub(super) fn refusal(&self) -> Option<u16> {
-        if self.path == Haproxy::READY_PATH { return None; }
- self.rule?.settings.refusal_for(self.address.into())
+        if self.path == Haproxy::READY_PATH {
+            return None;
+        }
+        self.rule?.settings.refusal_for(self.address.into())
     }
 
     /// Returns the names of the services behind the site.

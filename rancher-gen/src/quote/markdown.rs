@@ -2,8 +2,8 @@
 
 use super::Unquotable;
 
-/// Inline markup characters of CommonMark and of GitHub's tables, strikethrough and maths.
-const SPECIAL: &str = "\\`*_[]<>|&~$";
+/// Inline markup characters of CommonMark and of GitHub's tables that a backslash escapes in Python-Markdown too.
+const SPECIAL: &str = "\\`*_[]>|";
 
 /// Escapes text for use inside a line or a table cell.
 ///
@@ -22,10 +22,15 @@ pub fn markdown_cell(value: &str) -> Result<String, Unquotable> {
     let (before, rest) = value.split_at(value.len() - value.trim_start_matches(' ').len());
     let mut out = "&#32;".repeat(before.len());
     for c in text.chars() {
-        if SPECIAL.contains(c) {
-            out.push('\\');
+        // MkDocs would print a backslash before the first four, and still read a tag after it.
+        match c {
+            '<' => out.push_str("&lt;"),
+            '&' => out.push_str("&amp;"),
+            '~' => out.push_str("&#126;"),
+            '$' => out.push_str("&#36;"),
+            _ if SPECIAL.contains(c) => out.extend(['\\', c]),
+            _ => out.push(c),
         }
-        out.push(c);
     }
     out.push_str(&"&#32;".repeat(rest.len() - text.len()));
     Ok(out)
@@ -37,9 +42,11 @@ pub fn markdown_cell(value: &str) -> Result<String, Unquotable> {
 /// As [`markdown_cell`].
 pub fn markdown_text(value: &str) -> Result<String, Unquotable> {
     let cell = markdown_cell(value)?;
+    if let Some(rest) = cell.strip_prefix('=') {
+        return Ok(format!("&#61;{rest}"));
+    }
     let digits = cell.bytes().take_while(u8::is_ascii_digit).count();
     let (before, rest) = cell.split_at(digits);
-    let special =
-        if digits == 0 { rest.starts_with(['#', '-', '+', '=']) } else { rest.starts_with(['.', ')']) };
+    let special = if digits == 0 { rest.starts_with(['#', '-', '+']) } else { rest.starts_with(['.', ')']) };
     Ok(if special { format!("{before}\\{rest}") } else { cell })
 }

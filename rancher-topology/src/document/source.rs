@@ -84,7 +84,9 @@ impl Kind {
 impl Tree {
     /// Takes the keys and values at some locations out of their collections.
     pub(super) fn omit(&mut self, places: &[Span]) {
-        if places.is_empty() { return; }
+        if places.is_empty() {
+            return;
+        }
         let is_at = |node: &Node, place: Span| match node.kind {
             Kind::Scalar { .. } => node.span.contains(place),
             _ => node.span == place,

@@ -7,15 +7,16 @@ pub(crate) fn word(text: &str) -> String {
     // YAML 1.1 reads `no` as false and `22:22` as 1342.
     let is_string = text.starts_with(|c: char| c.is_ascii_alphabetic())
         || text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('/');
-    let is_plain =
-        is_string && !is_yaml_keyword(text) && reads_as_itself(text);
+    let is_plain = is_string && !is_yaml_keyword(text) && reads_as_itself(text);
     if is_plain { text.to_owned() } else { quoted(text) }
 }
 
 /// Returns true if YAML 1.1 reads this word as a boolean or as null.
 #[must_use]
 pub fn is_yaml_keyword(text: &str) -> bool {
-    ["null", "true", "false", "yes", "no", "on", "off", "y", "n"].iter().any(|word| word.eq_ignore_ascii_case(text))
+    ["null", "true", "false", "yes", "no", "on", "off", "y", "n"]
+        .iter()
+        .any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// A list of strings in brackets.

@@ -57,18 +57,18 @@ impl Topology {
         all
     }
 
-/// Returns the addresses for the DNS records of a load balancer on nodes, IPv4 first.
-#[must_use]
-pub fn record_addresses(&self, haproxy: &super::Haproxy) -> Vec<IpAddr> {
-            let nodes = || haproxy.nodes.iter().map(|node| &self[*node]);
-            let mut addresses: Vec<IpAddr> = match haproxy.virtual_address() {
-                Some(address) => vec![address.into()],
-                None if nodes().all(|node| node.public.is_empty()) => {
-                    nodes().map(|node| node.machine_address.into()).collect()
-                }
-                None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
-            };
-            addresses.order_by_key(IpAddr::is_ipv6);
-addresses
-}
+    /// Returns the addresses for the DNS records of a load balancer on nodes, IPv4 first.
+    #[must_use]
+    pub fn record_addresses(&self, haproxy: &super::Haproxy) -> Vec<IpAddr> {
+        let nodes = || haproxy.nodes.iter().map(|node| &self[*node]);
+        let mut addresses: Vec<IpAddr> = match haproxy.virtual_address() {
+            Some(address) => vec![address.into()],
+            None if nodes().all(|node| node.public.is_empty()) => {
+                nodes().map(|node| node.machine_address.into()).collect()
+            }
+            None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
+        };
+        addresses.order_by_key(IpAddr::is_ipv6);
+        addresses
+    }
 }

@@ -200,7 +200,8 @@ enum Unread {
 /// Returns whether `text` is a script that Linux cannot run because its first line ends in CRLF: `#!/bin/sh\r`.
 #[must_use]
 pub fn is_windows_script(text: &[u8]) -> bool {
-    text.starts_with(b"#!") && text.split_inclusive(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r\n"))
+    text.starts_with(b"#!")
+        && text.split_inclusive(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r\n"))
 }
 
 fn contents(read: io::Result<Vec<u8>>) -> Result<Arc<str>, Unread> {

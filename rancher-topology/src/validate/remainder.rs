@@ -122,7 +122,8 @@ fn uses_of(tree: &Tree, place: Span) -> Vec<Vec<&str>> {
     while let Some((keys, node)) = open.pop() {
         let open_before = open.len();
         for (key, value) in tree.entries(node).unwrap_or_default() {
-            if keys.len() < 3 && let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
+            if keys.len() < 3
+                && let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
                 && (has_place[*key] || has_place[*value])
             {
                 open.push(([&keys[..], &[text.as_str()]].concat(), *value));

@@ -1,5 +1,5 @@
 # --- the addresses of servers ----------------------------------------------------------------------------------------
-# Owns the addresses at which clients know their servers.
+# Owns the addresses at which clients know their dependencies.
 
 # While containers change: a line for each address that a server has had, with the server's name and id before it.
 # A server that did not run has the address `-`. The file outlasts a run that fails or is killed.

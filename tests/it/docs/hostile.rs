@@ -1,9 +1,8 @@
 //! Text with markup characters appears literally in pages.
 
-use std::collections::BTreeSet;
-
 use proptest::prelude::*;
 
+use crate::support::examples::file;
 use crate::support::fixtures::docs::{HOSTILE, docs, page};
 
 fn topology_with_text(text: &str) -> String {
@@ -24,7 +23,7 @@ load-balancers:
 starters:
   boss: {{service: boss, because: {text}}}
 services:
-  boss: {{image: "boss:1", placement: web}}
+  boss: {{image: "boss:1", placement: web, title: {text}}}
   shop:
     image: "shop:1"
     placement: web
@@ -38,8 +37,11 @@ services:
 #[track_caller]
 fn reads_back(text: &str) {
     let tree = docs(&topology_with_text(text));
-    let main = page(&tree, "docs/README.md");
-    for heading in [0, 2, 4, 5] {
+    let main = page(&tree, "docs/configuration.md");
+    let overview = page(&tree, "docs/README.md");
+    assert_eq!([&overview.headings[0], &overview.table("Services")[1][1]], [text, text]);
+    assert!(page(&tree, "docs/access.md").tables[0].1.iter().any(|row| row[3].lines().next() == Some(text)));
+    for heading in [2, 4, 5] {
         assert_eq!(main.headings[heading], text, "heading {heading} of {:?}", main.headings);
     }
     let rule = &main.table("Security group web")[1];
@@ -58,9 +60,9 @@ fn reads_back(text: &str) {
     let node = page(&tree, "docs/nodes/web-1.md");
     assert_eq!(node.table("Host firewall")[1][2], text);
     assert!(node.texts.iter().any(|own| own.ends_with(&format!(": {text}"))), "{:#?}", node.texts);
-    let links: BTreeSet<&str> = main.links.iter().map(String::as_str).collect();
-    let ours = ["assumptions.md", "map.svg", "nodes/web-1.md", "nodes/web-2.md", "topology.mmd"];
-    assert!(links.iter().all(|link| ours.contains(link)), "{links:?}");
+    for link in main.links.iter().chain(&overview.links) {
+        file(&tree, &format!("docs/{}", link.split('#').next().unwrap()));
+    }
 }
 
 #[test]

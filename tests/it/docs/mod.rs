@@ -1,5 +1,6 @@
 //! Parses the rendered documentation as Markdown, and compares its tables with the Rancher wiki page.
 
+mod handbook;
 mod hostile;
 
 use std::collections::BTreeSet;
@@ -294,10 +295,10 @@ fn the_docs_of_a_plain_cluster_mention_neither_aws_nor_rancher() {
     for word in ["VPC", "EC2", "RDS", "ELB", "Rancher ", "ZooKeeper", "cattle"] {
         assert!(!text.contains(word), "{word}");
     }
-    let main = page(&tree, "docs/README.md");
+    let main = page(&tree, "docs/configuration.md");
     assert!(main.texts.iter().any(|text| text.ends_with("install.sh installs Docker if it is missing.")));
     let wanted = [
-        "A shop",
+        "Configuration",
         "Network",
         "Nodes web",
         "Security group web",
@@ -362,11 +363,20 @@ fn the_docs_follow_the_node_count() {
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_main_page_does_not_grow_with_the_node_count() {
     let [small, large] = [50, 5_000].map(|nodes| docs(&fleet(nodes)));
-    for path in ["docs/README.md", "docs/assumptions.md", "docs/topology.mmd"] {
+    for path in [
+        "README.md",
+        "access.md",
+        "failures.md",
+        "runbook.md",
+        "configuration.md",
+        "assumptions.md",
+        "topology.mmd",
+    ] {
+        let path = &format!("docs/{path}");
         let (small, large) = (file(&small, path).len(), file(&large, path).len());
         assert!(large < small + 200, "{path}: {small} and {large} bytes");
     }
-    let main = page(&large, "docs/README.md");
+    let main = page(&large, "docs/configuration.md");
     assert_eq!(
         main.table("Services")[2][1..3],
         ["store_{1..5000}", "10.0.0.10–10.0.9.205, 10.0.64.10–10.0.73.205 (5,000 addresses)"]
@@ -384,9 +394,8 @@ fn all_links_between_pages_resolve() {
         let mut links = 0;
         for path in pages {
             for link in page(&tree, path.to_str().unwrap()).links {
-                let target = resolved(path.parent().unwrap(), &link);
-                let folder = link.ends_with('/') && paths.iter().any(|path| path.starts_with(&target));
-                assert!(folder || paths.contains(&target), "{}: {link}", path.display());
+                let target = resolved(path.parent().unwrap(), link.split('#').next().unwrap());
+                assert!(paths.contains(&target), "{}: {link}", path.display());
                 links += 1;
             }
         }

@@ -4,6 +4,7 @@ use std::process::Stdio;
 
 use super::laptop::Laptop;
 use crate::support::cli::assert_says;
+use crate::support::tools::run;
 use crate::support::wait::eventually;
 
 /// `web` lacks `requires: db`.
@@ -162,4 +163,46 @@ services:
         &laptop.drill(0),
         "guard | https://team.example.com/ | ok | https://team.example.com/ answers 403",
     );
+}
+
+/// The engine has neither AppArmor nor a registry, so a wrapper of `docker` answers these two questions.
+#[test]
+fn a_trial_names_what_it_needs_from_the_users_machine() {
+    let laptop = Laptop::with_installed_packages();
+    laptop.build_script("example/tool:1.0.0", "#!/bin/sh\nexit 1\n", "");
+    laptop.write("Dockerfile", "FROM example/tool:1.0.0\n");
+    laptop.write(
+        "topology.yaml",
+        "name: club
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {app-1: 203.0.113.17}}}
+endpoints: {admins: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}}
+services:
+  web: {build: ., environment: {RAILS_MASTER_KEY: {secret: RAILS_MASTER_KEY}}}
+  tool: {image: 'example/tool:1.0.0', platform: linux/s390x}
+",
+    );
+    let wrapper = r#"#!/bin/sh
+case "$*" in
+'info --format {{.SecurityOptions}}') echo '[name=apparmor]' ;;
+pull*) echo "docker $*" >&2 ;;
+*) PATH=${PATH#*:} exec docker "$@" ;;
+esac"#;
+    laptop.write("docker", wrapper);
+    run(&mut laptop.shell("chmod +x docker && mkdir config && touch config/credentials.yml.enc"));
+    let failure = |options: &str| {
+        run(&mut laptop.shell(&format!("! PATH=$PWD:$PATH rancher-gen trial up {options} 2>&1")))
+    };
+    assert_says(&failure(""), "a trial cannot invent RAILS_MASTER_KEY");
+
+    let with_key = "--secrets <(echo RAILS_MASTER_KEY=0123456789abcdef)";
+    let printed = failure(with_key);
+    assert_says(&printed, "docker pull --platform=linux/s390x example/tool:1.0.0");
+    assert_says(&printed, "this machine's AppArmor profiles also apply");
+
+    laptop.edit("topology.yaml", "s390x", "amd64");
+    laptop.build_script("example/tool:1.1.0", "#!/bin/sh\nexec sleep infinity\n", "");
+    for file in ["topology.yaml", "Dockerfile"] {
+        laptop.edit(file, "1.0.0", "1.1.0");
+    }
+    run(laptop.shell("rancher-gen trial up").env("DOCKER_DEFAULT_PLATFORM", "linux/s390x"));
 }

@@ -7,4 +7,5 @@ mod laptop;
 mod manual;
 mod page;
 mod released;
+mod runbook;
 mod three_servers;

@@ -3,7 +3,8 @@
 //! The rules of `tests/tools/readme.rs` apply, with these differences for a `console trial` block:
 //!
 //! - `page.sh` leads its commands into the trial.
-//! - Each line below a command has to be somewhere in the output, because nodes work at the same time. `…` marks lines that are left out.
+//! - The lines below a command have to be in the output, in their order. `…` marks lines that are left out, but never a warning.
+//! - A line that starts with a step or with a node can be anywhere, because nodes work at the same time.
 //! - Times, sizes and ids are not compared.
 //!
 //! The test prints all outputs. To renew a page, copy from there.
@@ -35,7 +36,7 @@ pub(super) struct Page {
     pub(super) laptop: Laptop,
     /// The commands that have not run yet.
     commands: VecDeque<ShownCommand>,
-    missing_lines: Vec<String>,
+    differences: Vec<String>,
 }
 
 struct ShownCommand {
@@ -60,7 +61,7 @@ impl Page {
                 }
             }
         }
-        Self { laptop, commands, missing_lines: Vec::new() }
+        Self { laptop, commands, differences: Vec::new() }
     }
 
     /// Does something that the page only describes in words.
@@ -80,7 +81,7 @@ impl Page {
     #[track_caller]
     pub(super) fn finish(mut self) {
         self.run_commands(self.commands.len());
-        assert!(self.missing_lines.is_empty(), "the page is not current:\n{}", self.missing_lines.join("\n"));
+        assert!(self.differences.is_empty(), "the page is not current:\n{}", self.differences.join("\n"));
     }
 
     #[track_caller]
@@ -95,9 +96,8 @@ impl Page {
             }
             println!("$ {line}\n{printed}");
             assert_eq!(result.status.code(), Some(stated_exit_code(&line)), "{line}");
-            let missing = missing_lines(&shown, &printed);
-            self.missing_lines
-                .extend(missing.iter().map(|missing| format!("`{line}` has not printed: {missing}")));
+            let differences = differences(&shown, &printed);
+            self.differences.extend(differences.iter().map(|difference| format!("`{line}` {difference}")));
         }
     }
 
@@ -111,20 +111,47 @@ impl Page {
     }
 }
 
-fn missing_lines<'a>(shown: &'a [String], printed: &str) -> Vec<&'a String> {
+fn differences(shown: &[String], printed: &str) -> Vec<String> {
     let varying = Regex::new(&VARYING.join("|")).unwrap();
+    let concurrent = Regex::new(r"^ *(\[[0-9]+/|[a-z-]+[0-9]+( +\||:) )").unwrap();
     let constant_part = |text: &str| {
         varying.replace_all(&text.split_whitespace().collect::<Vec<_>>().join(" "), "_").into_owned()
     };
-    let printed = constant_part(printed);
+    let (page, output) = (constant_part(&shown.join("\n")), constant_part(printed));
+    let (mut differences, mut rest) = (Vec::new(), output.as_str());
     // `--yes` has replaced the question.
-    let is_compared = |line: &&String| line.trim() != "…" && !line.starts_with("Run these steps? [y/N]");
-    shown.iter().filter(is_compared).filter(|line| !printed.contains(&constant_part(line))).collect()
+    for line in shown.iter().filter(|line| line.trim() != "…" && !line.starts_with("Run these steps? [y/N]"))
+    {
+        let wanted = constant_part(line);
+        if !output.contains(&wanted) {
+            differences.push(format!("has not printed: {line}"));
+        } else if !concurrent.is_match(line) {
+            match rest.split_once(&wanted) {
+                Some((_, after)) => rest = after,
+                None => differences.push(format!("has printed earlier: {line}")),
+            }
+        }
+    }
+    let is_warning = |line: &&str| line.contains("warning: ") || line.starts_with("warning[");
+    for warning in
+        printed.lines().filter(is_warning).filter(|warning| !page.contains(&constant_part(warning)))
+    {
+        differences.push(format!("has also printed: {warning}"));
+    }
+    differences
 }
 
 #[test]
-fn a_changed_word_counts_and_a_changed_time_does_not() {
-    let printed = "web  1.0.0  2027-01-02 03:04:05  healthy\ndone in 9 s\n";
-    let shown = ["web 1.0.0 2026-12-30 21:10:05 healthy", "…", "done in 46 s", "web 1.1.0", "ready in 9 s"];
-    assert_eq!(missing_lines(&shown.map(String::from), printed), ["web 1.1.0", "ready in 9 s"]);
+fn a_word_the_order_and_a_warning_count_and_a_time_does_not() {
+    let shown =
+        ["web 1.0.0 2026-12-30 21:10:05", "…", "[1/2] a", "[2/2] b", "done in 46 s"].map(String::from);
+    let same = "web  1.0.0  2027-01-02 03:04:05\nnote: more\n[2/2] b\n[1/2] a\ndone in 9 s\n";
+    for (printed, expected) in [
+        (same.to_owned(), ""),
+        (same.replace("done", "ready"), "has not printed: done in 46 s"),
+        ("done in 9 s\n".to_owned() + &same.replace("done", "ready"), "has printed earlier: done in 46 s"),
+        (same.replace("note", "warning"), "has also printed: warning: more"),
+    ] {
+        assert_eq!(differences(&shown, &printed).join("\n"), expected);
+    }
 }

@@ -1,7 +1,8 @@
-//! Mermaid draws the rendered diagrams.
+//! Mermaid draws the rendered diagrams, and MkDocs builds the pages.
 
 mod hostile;
 mod mermaid;
+mod mkdocs;
 
 use rancher_gen::tree::Tree;
 
@@ -25,7 +26,8 @@ fn mermaid_draws_every_diagram() {
     let trees: Vec<Tree> = texts.iter().map(|text| docs(text)).collect();
     let pictures: Vec<&str> = trees.iter().map(|tree| file(tree, "docs/topology.mmd")).collect();
     for (tree, picture) in trees.iter().zip(&pictures) {
-        let main = page(tree, "docs/README.md");
+        let is_rancher_1 = picture.contains("mgmt-host");
+        let main = page(tree, if is_rancher_1 { "docs/README.md" } else { "docs/configuration.md" });
         assert_eq!(main.code[0], ("mermaid".to_owned(), (*picture).to_owned()));
     }
     let drawn: Vec<Vec<String>> = labels(&pictures).into_iter().map(Result::unwrap).collect();

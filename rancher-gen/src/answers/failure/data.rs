@@ -6,23 +6,25 @@ use rancher_topology::Topology;
 use rancher_topology::failure::{Failure, Outcome, Simulation, Thing};
 use rancher_topology::rollout::planning::is_on_data_disk;
 use rancher_topology::rollout::{DataNeed, data_need, stored_data};
-use rancher_topology::topology::{NodeId, ServiceId, Traffic, TrafficTarget};
+use rancher_topology::topology::{Backup, NodeId, ServiceId, Traffic, TrafficTarget};
 use serde::Serialize;
 
 use super::words::listed;
 
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) struct DataLoss {
-    service: String,
-    folders: Vec<String>,
+pub(crate) struct DataLoss {
+    #[serde(skip)]
+    pub(crate) id: ServiceId,
+    pub(crate) service: String,
+    pub(crate) folders: Vec<String>,
     /// The most hours of writes that a backup lacks. `None` if all data is lost.
-    hours: Option<u32>,
+    pub(crate) hours: Option<u32>,
     /// The extent, for people.
-    pub(super) text: String,
+    pub(crate) text: String,
 }
 
-pub(super) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<DataLoss> {
+pub(crate) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<DataLoss> {
     let topology = simulation.topology();
     let instances = outcome.nodes_down().flat_map(|node| topology.instances_on(node));
     let affected: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect();
@@ -47,24 +49,34 @@ pub(super) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Data
                 (same.iter().map(|one| one.0.to_owned()).collect::<Vec<_>>(), &same[0].1);
             let text =
                 format!("if the disk with {} is gone, {} loses {extent}", listed(&folders), service.name);
-            all.push(DataLoss { service: service.name.to_string(), folders, hours: *hours, text });
+            all.push(DataLoss { id, service: service.name.to_string(), folders, hours: *hours, text });
         }
     }
     all
 }
 
-fn extent(
+/// Returns the backup that has a folder of a service. Services can share a folder, so it can belong to a neighbour.
+pub(crate) fn backup_with<'t>(
+    topology: &'t Topology,
+    id: ServiceId,
+    node: NodeId,
+    path: &str,
+) -> Option<&'t Backup> {
+    topology.all_backups().iter().find(|backup| {
+        (backup.service == id || topology[backup.service].placement.contains(&node))
+            && backup.folder_with(path).is_some()
+    })
+}
+
+/// Returns the most hours of writes that go with a folder's disk, or `None` for all its data, and the same in words.
+pub(crate) fn extent(
     topology: &Topology,
     id: ServiceId,
     node: NodeId,
     path: &str,
     is_lost: &dyn Fn(&NodeId) -> bool,
 ) -> (Option<u32>, String) {
-    // Services can share a folder.
-    let backup = topology.all_backups().iter().find(|own| {
-        (own.service == id || topology[own.service].placement.contains(&node))
-            && own.folder_with(path).is_some()
-    });
+    let backup = backup_with(topology, id, node, path);
     let has_snapshots = topology
         .pool_of(node)
         .data_disk

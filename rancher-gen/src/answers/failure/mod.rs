@@ -1,6 +1,6 @@
 //! The answers of `simulate`.
 
-mod data;
+pub(crate) mod data;
 pub mod outcome;
 pub mod partition;
 pub mod smallest;

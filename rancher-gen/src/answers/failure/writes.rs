@@ -18,7 +18,7 @@ pub(super) fn json_verdict(durability: Durability) -> String {
 }
 
 /// Returns the reason, followed by the setting that decides or helps.
-pub(super) fn explanation(writes: &Writes) -> String {
+pub(crate) fn explanation(writes: &Writes) -> String {
     match (&writes.setting, writes.durability) {
         (None, _) => writes.reason.clone(),
         (Some(setting), Durability::Unknown) => format!("{}; {setting} decides", writes.reason),

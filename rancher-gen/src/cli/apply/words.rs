@@ -298,7 +298,7 @@ const fn for_cache(effect: Effect, cause: &Cause) -> &'static str {
             "a cache has no deletion protection, and only its final snapshot stays. Update its clients first"
         }
         (Effect::Replaced, _) => {
-            "`prevent_destroy` stops the plan. Add a second cache and move the clients, or lift the guard as caches.tf \
+            "`prevent_destroy` stops the plan. Add a second cache and move the clients, or turn off the protection as caches.tf \
              describes: clients then have no cache for several minutes"
         }
         (Effect::Deferred, _) => {
@@ -387,7 +387,7 @@ fn for_load_balancer_v2(effect: Effect, cause: &Cause) -> &'static str {
              and move the DNS records to it"
         }
         (Effect::Replaced, _) => {
-            "`prevent_destroy` stops the plan. Add a second load balancer and move the DNS records to it, or lift both guards \
+            "`prevent_destroy` stops the plan. Add a second load balancer and move the DNS records to it, or turn off both protections \
              as load-balancers.tf describes: deletion protection stops an apply only after the listeners are deleted"
         }
         _ => for_load_balancer(effect, cause),
@@ -414,7 +414,7 @@ const fn for_load_balancer(effect: Effect, cause: &Cause) -> &'static str {
             "to keep it, first change its `subnets` in a separate edit, and keep at least one of them in each apply"
         }
         _ => {
-            "`prevent_destroy` stops the plan. Add a second load balancer and move the DNS records to it, or lift the guard as \
+            "`prevent_destroy` stops the plan. Add a second load balancer and move the DNS records to it, or turn off the protection as \
              load-balancers.tf describes"
         }
     }

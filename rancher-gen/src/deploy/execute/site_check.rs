@@ -82,14 +82,16 @@ impl<'a> SiteCheck<'a> {
             }
             std::thread::sleep(pause);
             // Only a better answer ends a failure, and an attempt that cannot run has none.
-if let Ok(remaining) = self.visit(node, failures.iter().map(|(site, _)| site.clone()).collect()) { failures = remaining; }
+            if let Ok(remaining) = self.visit(node, failures.iter().map(|(site, _)| site.clone()).collect()) {
+                failures = remaining;
+            }
         }
         failures
     }
 
     /// Returns the sites that do not answer as their rules imply.
     fn visit(&self, node: NodeId, sites: Vec<Site<'a>>) -> Result<Vec<(Site<'a>, SiteStatus)>, String> {
-let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)?;
+        let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)?;
         for (site, answer) in &mut answers {
             match (site.refusal(), answer.status) {
                 (Some(503), Some(503)) => answer.problem = None,

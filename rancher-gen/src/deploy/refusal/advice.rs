@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Consent;
+use crate::answers::command::Command;
 use crate::remote::protocol::state::{AdviceEffect, NodeAdvice};
-use crate::remote::quoted;
 
 /// A command that can help. `Display` prints it in one line, after its purpose.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -48,10 +48,7 @@ impl Advice {
         subcommand: &str,
         words: &[&str],
     ) -> Self {
-        let mut command = format!("rancher-gen {subcommand} FILE");
-        for word in words {
-            command.extend([" ", &quoted(word)]);
-        }
+        let command = Command::new(subcommand).with(words).line("FILE");
         Self { purpose: purpose.to_owned(), effect, action: AdvisedAction::Run(command) }
     }
 

@@ -144,7 +144,7 @@ refusals! {
     },
     Undeployed {
         id: "undeployed",
-        cause: "A reboot or restart finds another version than the file, an unfinished deployment, or lost data. A restore or an upgrade does not find its server on its node.",
+        cause: "A reboot or restart finds another version than the file, an unfinished deployment, or lost data. A restore or an upgrade does not find its database on its node.",
         acceptance: Acceptance::Nothing
     },
     KubernetesChange {
@@ -234,7 +234,7 @@ refusals! {
     },
     FailedStatements {
         id: "failed-statements",
-        cause: "The server [does not accept](backups.md#a-dump-that-does-not-load) some statements of a dump.",
+        cause: "The database [does not accept](backups.md#a-dump-that-does-not-load) some statements of a dump.",
         acceptance: Acceptance::Node("a restore leaves out the statements of a dump that fail")
     },
     ShorterKeep {

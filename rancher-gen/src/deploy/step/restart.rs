@@ -89,7 +89,7 @@ impl Restart {
                 context.ask(host, &RestartOutdated)?;
             }
             RestartCause::User => {
-                // The node restarts their clients by itself, if a server gets another address.
+                // The node restarts their clients by itself, if a dependency gets another address.
                 let chosen = self.services.iter().filter(|service| service.effect == Effect::Restart);
                 context.ask(
                     host,

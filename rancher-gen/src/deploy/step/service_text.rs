@@ -21,7 +21,7 @@ pub(super) fn describe(
             let names: Vec<&str> = same_version.iter().map(|change| change.name.as_str()).collect();
             clauses.push(format!("{} {}{}", verb(effect), names.join(", "), version_of(&same_version[0])));
         }
-        let end = if effect == Effect::MayRestart { " if a server gets another address" } else { cause };
+        let end = if effect == Effect::MayRestart { " if a dependency gets another address" } else { cause };
         sentences.push(clauses.join("; ") + end);
     }
     sentences.join("; ")

@@ -75,7 +75,8 @@ fn a_failure_counts_although_the_further_attempts_cannot_run() {
     let (nodes, has_answered) = (Simulation::default(), AtomicBool::new(false));
     let nodes = Altered(&nodes, |_: &str, request: &dyn NodeRequest, reply: &mut Value| {
         if request.is::<VisitSites>() {
-            reply["site-statuses"] = json!([if has_answered.swap(true, Ordering::Relaxed) { "unchecked" } else { "502" }]);
+            reply["site-statuses"] =
+                json!([if has_answered.swap(true, Ordering::Relaxed) { "unchecked" } else { "502" }]);
         }
     });
     let report = run(&nodes, &shop("web", ""), &options()).1;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
-use rancher_topology::flow::{FlowEndpoint, Wire};
+use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route, Wire};
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{NodeId, PoolId, SubnetId};
 use serde::Serialize;
@@ -66,7 +66,8 @@ struct End {
     number: usize,
 }
 
-pub(super) fn diagram(topology: &Topology, wires: &[Wire]) -> Diagram {
+pub(super) fn diagram(topology: &Topology, flows: &FlowGraph) -> Diagram {
+    let wires = &wires(topology, flows);
     let mut between: BTreeMap<(FlowEndpoint, FlowEndpoint), Vec<Ports>> = BTreeMap::new();
     for wire in wires {
         for (from, to) in wire.from.iter().flat_map(|from| wire.to.iter().map(move |to| (*from, *to))) {
@@ -81,7 +82,14 @@ pub(super) fn diagram(topology: &Topology, wires: &[Wire]) -> Diagram {
             .load_balancer_ids()
             .map(|id| Shape {
                 number: id.position(),
-                label: format!("{}{}", topology[id].name, subnets_line(topology, &topology[id].subnets)),
+                label: match &topology[id].haproxy {
+                    Some(haproxy) => format!(
+                        "{}\non {}",
+                        topology[id].name,
+                        super::page::targets(topology, &haproxy.nodes)
+                    ),
+                    None => format!("{}{}", topology[id].name, subnets_line(topology, &topology[id].subnets)),
+                },
             })
             .collect(),
         databases: topology
@@ -112,6 +120,26 @@ pub(super) fn diagram(topology: &Topology, wires: &[Wire]) -> Diagram {
         outside: wires.iter().any(|wire| wire.to.contains(&FlowEndpoint::Internet)),
         arrows: arrows(topology, &between),
     }
+}
+
+/// Returns the traffic on the network. A load balancer keeps its arrows, also if it has the addresses of its nodes.
+fn wires(topology: &Topology, flows: &FlowGraph) -> Vec<Wire> {
+    let mut wires = Vec::new();
+    for flow in flows.flows() {
+        let Some(mut wire) = flow.wire(topology) else { continue };
+        if let FlowEndpoint::LoadBalancer(_) = flow.client {
+            wire.from = [flow.client].into();
+        }
+        if let (FlowEndpoint::LoadBalancer(balancer), _) | (_, &Route::Balanced { balancer, .. }) =
+            (flow.server, &flow.route)
+        {
+            wire.to = [FlowEndpoint::LoadBalancer(balancer)].into();
+        }
+        wires.push(wire);
+    }
+    wires.sort_unstable();
+    wires.dedup();
+    wires
 }
 
 /// Returns a label line with the subnets of a provider's load balancer or database, which has no fixed address.

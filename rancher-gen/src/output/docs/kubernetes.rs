@@ -67,10 +67,9 @@ pub(super) fn render(cx: &Context<'_>, out: &mut Rendering) -> Result<(), Render
             own.version
         )])
     });
-    let environment = topology.environment.as_ref().map(|name| format!(" --environment {name}"));
     let page = Page {
         name: Raw::name(&topology.name),
-        file: checked(&format!("topology.yaml{}", environment.unwrap_or_default()))?,
+        file: checked(&super::handbook::file_argument(topology))?,
         title: Raw::word(cluster.distribution.title()),
         program: Raw::word(cluster.distribution.as_str()),
         version: checked(&cluster.version.to_string())?,

@@ -1,11 +1,17 @@
-//! Markdown documentation of the cluster. The main page has the layout of the Rancher wiki page.
+//! The cluster's handbook in Markdown. For Rancher 1.x, the main page has the layout of the Rancher wiki page.
 //!
 //! ```text
-//! docs/README.md        the wiki page's sections, tables and commands, with a diagram
+//! docs/README.md        the sites, services, machines and DNS records
+//! docs/access.md        the open ports, with their reasons and their encryption
+//! docs/failures.md      the effects of lost nodes, zones and links
+//! docs/data.md          the stored data, its copies and its backups
+//! docs/runbook.md       the commands for releases, repairs and alerts
+//! docs/configuration.md the wiki page's sections, tables and commands, with a diagram
 //! docs/assumptions.md   the defaults, with their reasons
 //! docs/kubernetes.md    the runbooks of a cluster of Kubernetes
 //! docs/nodes/NAME.md    a node: its containers, listeners, tunnels and firewall rules
 //! docs/topology.mmd     the diagram alone
+//! mkdocs/mkdocs.yml     the settings that turn these pages into a site
 //! ```
 //!
 //! `map` adds `docs/map.svg` and `docs/index.html`.
@@ -17,6 +23,7 @@ mod assumptions;
 mod diagram;
 mod endpoints;
 mod groups;
+mod handbook;
 mod kubernetes;
 mod listeners;
 pub(super) mod many;
@@ -45,11 +52,17 @@ impl Output for Docs {
     }
 
     fn cluster(&self, cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {
-        let picture = diagram::diagram(cx.topology, &cx.flows.wires(cx.topology));
+        let picture = diagram::diagram(cx.topology, cx.flows);
         out.template(cx, "docs/topology.mmd", "docs/topology.mmd.j2", &picture)?;
         let picture = cx.templates.part("docs/topology.mmd.j2", &picture)?;
         let shared = cx.once(|| node::Shared::of(cx))?;
-        out.template(cx, "docs/README.md", "docs/README.md.j2", &page::page(cx, &shared.reach, picture))?;
+        let (pages, overview) = handbook::render(cx, out)?;
+        // Both pages get all values, because a user's copy of an earlier main page has the configuration.
+        let page = page::page(cx, &shared.reach, picture, pages, overview);
+        out.template(cx, "docs/README.md", "docs/README.md.j2", &page)?;
+        if pages.configuration {
+            out.template(cx, "docs/configuration.md", "docs/configuration.md.j2", &page)?;
+        }
         kubernetes::render(cx, out)?;
         out.template(cx, "docs/assumptions.md", "docs/assumptions.md.j2", &assumptions::assumptions(cx))
     }

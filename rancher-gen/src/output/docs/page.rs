@@ -1,4 +1,4 @@
-//! The main page. Its sections follow the Rancher wiki page, and empty sections are omitted.
+//! The values of the main page and of the configuration. Its sections follow the Rancher wiki page, and empty sections are omitted.
 
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider, Scheme};
@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::endpoints;
 use super::groups::{Groups, Printed};
+use super::handbook::{Overview, Pages};
 use super::many::{self, HANDFUL};
 use super::reach::Reach;
 use super::stack::{Stack, stack};
@@ -25,6 +26,8 @@ pub(super) struct Page {
     aws: bool,
     /// The registration URL for hosts, in a Rancher 1.x cluster.
     registration: Option<Setting>,
+    pages: Pages,
+    overview: Overview,
     diagram: Raw,
     has_page: bool,
     network: Network,
@@ -213,7 +216,7 @@ struct Secret {
     supplied: bool,
 }
 
-pub(super) fn page(cx: &Context<'_>, reach: &Reach, diagram: Raw) -> Page {
+pub(super) fn page(cx: &Context<'_>, reach: &Reach, diagram: Raw, pages: Pages, overview: Overview) -> Page {
     let topology = cx.topology;
     let mut printed = Printed::default();
     Page {
@@ -224,6 +227,8 @@ pub(super) fn page(cx: &Context<'_>, reach: &Reach, diagram: Raw) -> Page {
             .rancher_1
             .as_ref()
             .map(|rancher| Setting::new(&rancher.registration_url, ToString::to_string)),
+        pages,
+        overview,
         diagram,
         has_page: cx.report.is_some(),
         endpoints: topology.external_ids().map(|id| endpoints::view(cx, id)).collect(),
@@ -351,7 +356,7 @@ fn database(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: Database
 }
 
 /// An engine as people write it: `MariaDB 10.0.24`.
-fn product(engine: &DatabaseEngine) -> String {
+pub(super) fn product(engine: &DatabaseEngine) -> String {
     let name = match engine.product {
         "mariadb" => "MariaDB",
         "mysql" => "MySQL",

@@ -8,7 +8,7 @@ use rancher_topology::document::Scope;
 use rancher_topology::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
 use rancher_topology::policy::{HostPolicy, HostRule, PeerSet};
 use rancher_topology::scalar::{PortRange, Ports, Protocol};
-use rancher_topology::topology::{MeshId, ServiceId, ServiceKind, ServiceNetwork};
+use rancher_topology::topology::{LoadBalancer, MeshId, ServiceId, ServiceKind, ServiceNetwork};
 use serde::Serialize;
 
 use super::many;
@@ -142,7 +142,7 @@ fn sockets(topology: &Topology, host: &HostPolicy, id: ServiceId, arrivals: &[Ar
         used_by: used_by(arrivals, at),
         at,
     };
-    let published = service.publish.iter().map(|publish| {
+    let published = service.publish_with_second_port().map(|publish| {
         let at = Ports { protocol: publish.protocol, range: publish.host };
         let inside =
             listener_behind(topology, id, Ports { protocol: publish.protocol, range: publish.container });
@@ -238,10 +238,15 @@ fn peers(set: &PeerSet) -> String {
     }
 }
 
-/// The declared services of each pool, in the order of the topology file.
+/// The services with sockets on the addresses of each pool, in the order of the topology file.
 fn services_of_pools(topology: &Topology) -> Vec<Vec<ServiceId>> {
     let mut all = vec![Vec::new(); topology.pools.len()];
-    for id in topology.service_ids().filter(|id| topology[*id].kind == ServiceKind::Declared) {
+    let proxies: BTreeSet<ServiceId> =
+        topology.load_balancers.iter().filter_map(proxy_on_node_addresses).collect_btree();
+    for id in topology
+        .service_ids()
+        .filter(|id| topology[*id].kind == ServiceKind::Declared || proxies.contains(id))
+    {
         let mut last = None;
         for node in &topology[id].placement {
             let pool = topology[*node].pool;
@@ -254,11 +259,22 @@ fn services_of_pools(topology: &Topology) -> Vec<Vec<ServiceId>> {
     all
 }
 
+/// Returns the process of a load balancer that has no virtual address.
+fn proxy_on_node_addresses(balancer: &LoadBalancer) -> Option<ServiceId> {
+    let haproxy = balancer.haproxy.as_ref()?;
+    if haproxy.is_direct || haproxy.virtual_address().is_some() { None } else { Some(haproxy.services[0]) }
+}
+
 /// Returns the flows to node ports, by the service that owns the port.
 fn arrivals(topology: &Topology, flows: &FlowGraph) -> BTreeMap<ServiceId, Vec<Arrival>> {
     let mut all: BTreeMap<ServiceId, Vec<Arrival>> = BTreeMap::new();
     for flow in flows.flows() {
-        let FlowEndpoint::Service(server) = flow.server else { continue };
+        let server = match flow.server {
+            FlowEndpoint::Service(id) => Some(id),
+            FlowEndpoint::LoadBalancer(id) => proxy_on_node_addresses(&topology[id]),
+            _ => None,
+        };
+        let Some(server) = server else { continue };
         let (owner, range) = match &flow.route {
             Route::Published(range) => (topology.namespace_service(server), Some(*range)),
             Route::Direct => (topology.namespace_service(server), Some(flow.ports.range)),

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use indexmap::IndexSet;
 use rancher_topology::Topology;
 use rancher_topology::document::Naming;
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{
-    Mesh, Service, ServiceId, ServiceKind, ServiceNetwork, SubnetId, Traffic, TrafficTarget,
+    Mesh, Service, ServiceId, ServiceKind, ServiceNetwork, StartedBy, SubnetId, Traffic, TrafficTarget,
 };
 use serde::Serialize;
 
@@ -85,7 +86,7 @@ pub(super) fn stack(topology: &Topology) -> Stack {
         scheduled: topology
             .services
             .iter()
-            .filter(|service| service.scale.is_some())
+            .filter(|service| service.scale.is_some() && service.started_by != StartedBy::Person)
             .map(|service| service.name.to_string())
             .collect(),
         detours: topology.services.iter().flat_map(|service| detours(topology, service)).collect(),
@@ -199,12 +200,13 @@ fn derived(topology: &Topology, id: ServiceId) -> Row {
             flow: seen_from_the_first_node(topology, mesh, id),
         };
     }
-    let mut words: Vec<String> = Vec::new();
-    for traffic in &service.traffic_to {
-        let word = traffic.endpoint(topology);
-        if !words.iter().any(|other| other == word) {
-            words.push(word.to_owned());
-        }
+    let mut words: IndexSet<&str> =
+        service.traffic_to.iter().map(|traffic| traffic.endpoint(topology)).collect();
+    for (balancer, _) in
+        topology.haproxies().filter(|(_, haproxy)| !haproxy.is_direct && haproxy.services[0] == id)
+    {
+        let targets = topology[balancer].target_groups().flat_map(|group| topology.services_behind(group));
+        words.extend(targets.map(|target| target.name.as_str()));
     }
     let mut flow: Vec<String> =
         service.publish.iter().map(rancher_topology::scalar::Publish::as_docker_prints).collect();

@@ -191,8 +191,8 @@ fn check_interval(topology: &Topology, listener: &Listener, group: &TargetGroup)
 /// Returns the health check of the checked service, if the group's check requests the same path.
 fn repeated_probe<'t>(topology: &'t Topology, group: &TargetGroup) -> Option<&'t Health> {
     let health = topology.health_behind(group)?;
-match &health.probe {
-Probe::Http { path, .. } if path.as_str() == group.health_check.path => Some(health),
-_ => None,
-}
+    match &health.probe {
+        Probe::Http { path, .. } if path.as_str() == group.health_check.path => Some(health),
+        _ => None,
+    }
 }

@@ -29,7 +29,7 @@ const RESERVED: [&str; 8] =
 ///
 /// Letters, digits, `-` and `_` are unchanged. Dots are invalid, so `.` becomes `_dot_` and a literal `_dot` becomes
 /// `_dotdot`. A leading digit gets the prefix `_`, which no name starts with.
-pub(super) fn label(name: &Name) -> Raw {
+pub(in crate::output) fn label(name: &Name) -> Raw {
     Raw::identifier(&text(name)).unwrap_or_else(|| Raw::name(name))
 }
 

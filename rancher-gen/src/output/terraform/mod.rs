@@ -16,7 +16,7 @@ mod digests;
 mod existing;
 mod group;
 mod image;
-mod label;
+pub(super) mod label;
 mod load_balancer;
 mod load_balancer_v2;
 mod moved;

@@ -64,7 +64,9 @@ const TYPES: &[(&str, Rows)] = &[
         "Backup",
         &[(
             "to destination repository keep retention",
-            Help("write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`"),
+            Help(
+                "write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`",
+            ),
         )],
     ),
     (
@@ -460,7 +462,10 @@ const SERVICE: Rows = &[
              Other servers replicate through their own settings: see `rancher-gen products`",
         ),
     ),
-    ("max_body_size client_max_body_size max_upload_size", Help("remove the key: the proxy passes uploads of any size")),
+    (
+        "max_body_size client_max_body_size max_upload_size",
+        Help("remove the key: the proxy passes uploads of any size"),
+    ),
     (
         "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout",
         Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),

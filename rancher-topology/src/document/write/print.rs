@@ -190,9 +190,7 @@ fn is_plain(text: &str) -> bool {
         && !text.contains(": ");
     is_safe
         && match text.as_bytes() {
-            [b'a'..=b'z' | b'A'..=b'Z' | b'/', ..] => {
-                !crate::document::words::is_yaml_keyword(text)
-            }
+            [b'a'..=b'z' | b'A'..=b'Z' | b'/', ..] => !crate::document::words::is_yaml_keyword(text),
             // An address, a port with its protocol, or an amount with its unit.
             [b'0'..=b'9', ..] => {
                 !text.contains(':')

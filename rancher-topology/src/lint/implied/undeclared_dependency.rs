@@ -18,7 +18,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Note,
     summary: "A variable or a command names a server on the same node, and `traffic-to` does not.",
     reason: "The connection works, because containers of one node reach each other. But the map has no arrow for it, and \
-             `simulate` and the alerts say that the client works without its server. It breaks when either moves to \
+             `simulate` and the alerts say that the client works without its dependency. It breaks when either moves to \
              another node. `after` only sets the order of their starts.",
     source: "The topology file.",
     bad: "\

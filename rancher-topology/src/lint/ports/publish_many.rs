@@ -33,9 +33,10 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
         let entries = written.publish.iter().chain(&service.derived_ports);
         let count = entries.clone().map(|publish| publish.host.len()).fold(0, u32::saturating_add);
-        if count <= MOST_PORTS { continue; }
-        let Some(widest) = entries.max_by_key(|publish| publish.host.len())
-        else {
+        if count <= MOST_PORTS {
+            continue;
+        }
+        let Some(widest) = entries.max_by_key(|publish| publish.host.len()) else {
             continue;
         };
         let listen: Vec<String> = service.listen.iter().map(ToString::to_string).collect();

@@ -231,11 +231,18 @@ fn to_services(lost: LostTraffic<'_, '_>, client: FlowEndpoint, over_bridge: boo
 fn meant_server(lost: LostTraffic<'_, '_>, client: FlowEndpoint, asked: Ports) -> Option<String> {
     let (topology, name) = (lost.cx.topology, &lost.traffic.word);
     let service = &topology[lost.services[0]];
-    if service.publish.iter().any(|publish| publish.container.overlaps(asked.range) || publish.host.overlaps(asked.range)) {
+    if service
+        .publish
+        .iter()
+        .any(|publish| publish.container.overlaps(asked.range) || publish.host.overlaps(asked.range))
+    {
         return None;
     }
     if topology.pools.iter().any(|pool| pool.name == *name && pool.ssh() == asked) {
-        return Some(format!("`{name}` is also the name of a pool. For its nodes, write `pool:{name}:{}`", asked.range));
+        return Some(format!(
+            "`{name}` is also the name of a pool. For its nodes, write `pool:{name}:{}`",
+            asked.range
+        ));
     }
     if !service.has_domain || ![80, 443].into_iter().any(|port| includes_tcp_port(asked, port)) {
         return None;

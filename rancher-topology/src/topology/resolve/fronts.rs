@@ -129,7 +129,10 @@ fn ranges_of_tunnel(
     }
     for service in &topology.services {
         if matches!(service.network, ServiceNetwork::Of(owner) if topology[owner].name == tunnel.name) {
-            return Err(format!("remove the `network-of` of `{}`, which gives it the same address", service.name));
+            return Err(format!(
+                "remove the `network-of` of `{}`, which gives it the same address",
+                service.name
+            ));
         }
     }
     if let [bridge] = tunnel.bridges[..]

@@ -74,8 +74,9 @@ impl Resolver<'_> {
             Some(Spanned { value: Maintenance::Page(source), span }) => self.page(source, *span),
             _ => None,
         };
-        if let Some(client) =
-            spec.maintenance_clients.first() && spec.maintenance.is_none() && !self.lost.values
+        if let Some(client) = spec.maintenance_clients.first()
+            && spec.maintenance.is_none()
+            && !self.lost.values
         {
             let message = "`maintenance-clients` has no effect without `maintenance`".to_owned();
             self.contradiction(

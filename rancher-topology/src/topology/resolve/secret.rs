@@ -65,7 +65,9 @@ fn names_a_secret(name: &str) -> bool {
 pub(super) fn remedy(variable: &str) -> String {
     if names_a_secret(variable) {
         let name = named_after(variable);
-        format!("write `{variable}: {{secret: {name}}}` and put the value into the secrets file. A client and its server need the same secret")
+        format!(
+            "write `{variable}: {{secret: {name}}}` and put the value into the secrets file. A client and its server need the same secret"
+        )
     } else {
         "write `${{ secret NAME }}` in place of the password, or `${{ secret NAME url }}` in a URL".to_owned()
     }

@@ -5,8 +5,8 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Naming, Quorum, Restart, Spanned};
 use crate::scalar::{Image, Key, Name};
 use crate::topology::{
-    EnvironmentValue, Known, Node, NodeId, OverlayId, Pool, Service, ServiceId, ServiceKind,
-    ServiceNetwork, StartedBy, Starter, StarterId, Topology, TrafficTarget,
+    EnvironmentValue, Known, Node, NodeId, OverlayId, Pool, Service, ServiceId, ServiceKind, ServiceNetwork,
+    StartedBy, Starter, StarterId, Topology, TrafficTarget,
 };
 
 pub(super) fn quorum(spec: Option<Quorum>) -> Known<Quorum> {

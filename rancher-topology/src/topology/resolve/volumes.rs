@@ -60,7 +60,6 @@ impl Resolver<'_> {
         }
         spec.iter().map(|volume| volume.value.clone()).collect()
     }
-
 }
 
 /// Completes the error for a folder of the user's machine. Its help depends on who writes to the folder.
@@ -85,4 +84,3 @@ fn relative_folder(error: Diagnostic, service: &Name, volume: &Spanned<String>) 
         ))
         .suggest(vec![Edit::replace(volume.span, named)])
 }
-

@@ -67,7 +67,7 @@ advice() { # ANSWER PATH HOST
         fi
         ;;
     *" with 30"[12378]*)
-        echo 'A probe follows no redirect, so write a path that answers by itself. The usual causes are a login, a missing final slash, and a redirect to HTTPS or to another name. To accept this answer, add "status" to the probe'
+        echo 'A probe follows no redirect, so write a path that answers directly. The usual causes are a login, a missing final slash, and a redirect to HTTPS or to another name. To accept this answer, add "status" to the probe'
         ;;
     *" with 401") echo 'Write a path that needs no login, or add "status: 401" to the probe' ;;
     *" with 400" | *" with 403" | *" with 421")

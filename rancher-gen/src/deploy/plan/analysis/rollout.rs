@@ -117,8 +117,8 @@ impl<'a> Rollout<'a> {
             cluster.describe(schedule);
         }
         if let Some(obstacle) = super::sites::moved_port(self.input) {
-schedule.plan.refuse(obstacle);
-}
+            schedule.plan.refuse(obstacle);
+        }
         notes::add(self.input, schedule);
     }
 }

@@ -128,4 +128,3 @@ fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {
         );
     }
 }
-

@@ -58,7 +58,9 @@ impl<'d> Site<'d> {
         let stated =
             is_on_host.then_some(inner).or_else(|| published.find_map(|own| own.host_port_of(inner)));
         // The port depends only on the name, so that no other edit changes it.
-        let outer = stated.unwrap_or_else(|| FIRST_PORT + u16::try_from(digest(name) % u64::from(PORT_COUNT)).unwrap_or_default());
+        let outer = stated.unwrap_or_else(|| {
+            FIRST_PORT + u16::try_from(digest(name) % u64::from(PORT_COUNT)).unwrap_or_default()
+        });
         Some(Self { name, spec, inner, outer, publisher: stated.is_none().then_some(position), span })
     }
 

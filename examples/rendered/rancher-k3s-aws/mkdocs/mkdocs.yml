@@ -1,0 +1,1 @@
+../../rancher-rke2/mkdocs/mkdocs.yml

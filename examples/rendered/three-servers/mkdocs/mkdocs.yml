@@ -1,0 +1,1 @@
+../../rented-servers/mkdocs/mkdocs.yml

@@ -1,0 +1,209 @@
+//! Where is the data? Its copies, its backups, and how much a failure can lose.
+
+use std::collections::BTreeMap;
+
+use indexmap::{IndexMap, IndexSet};
+use rancher_topology::Topology;
+use rancher_topology::document::Provider;
+use rancher_topology::failure::{Durability, Simulation, Thing, Writes};
+use rancher_topology::rollout::planning::is_on_data_disk;
+use rancher_topology::rollout::{DataNeed, data_need, stored_data};
+use rancher_topology::topology::{Backup, BackupMethod, Database, Kubernetes, ServiceId};
+use serde::Serialize;
+
+use super::{NodeClass, node_names};
+use crate::answers::failure::data::{backup_with, extent};
+use crate::answers::failure::writes::explanation;
+use crate::output::docs::many;
+
+const EVERYTHING: &str = "everything";
+
+#[derive(Serialize)]
+pub(super) struct DataPage {
+    stores: Vec<StoreRow>,
+    backups: Vec<BackupRow>,
+    keep_days: Option<u16>,
+    is_storage_on_node: bool,
+}
+
+#[derive(Serialize)]
+struct StoreRow {
+    name: String,
+    places: Vec<String>,
+    nodes: String,
+    protection: Protection,
+    /// False for data that the cluster builds again.
+    #[serde(skip)]
+    needs_backup: bool,
+}
+
+/// The folders of a service share a row if this is equal.
+#[derive(Serialize, PartialEq, Eq, Hash)]
+struct Protection {
+    copies: String,
+    backup: Option<String>,
+    loss_with_one: String,
+    loss_with_all: String,
+}
+
+#[derive(Serialize)]
+struct BackupRow {
+    service: String,
+    method: &'static str,
+    schedule: String,
+    repository: String,
+    jobs: String,
+    excluded: String,
+}
+
+impl DataPage {
+    pub(super) const fn is_empty(&self) -> bool {
+        self.stores.is_empty()
+    }
+
+    pub(super) fn without_backup(&self) -> IndexSet<&str> {
+        let stores =
+            self.stores.iter().filter(|store| store.needs_backup && store.protection.backup.is_none());
+        stores.map(|store| store.name.as_str()).collect()
+    }
+}
+
+pub(super) fn page(simulation: &Simulation<'_>, classes: &[NodeClass]) -> DataPage {
+    let topology = simulation.topology();
+    let mut writes: Vec<Writes> =
+        classes.iter().flat_map(|class| simulation.writes(&class.outcome)).collect();
+    // The last entry for a service stays, which is the worst one.
+    writes.sort_by_key(|writes| writes.durability);
+    let worst_writes: BTreeMap<Thing, &Writes> = writes.iter().map(|writes| (writes.thing, writes)).collect();
+
+    let mut stores = Vec::new();
+    for id in topology.service_ids().filter(|id| !topology.is_of_kubernetes(*id)) {
+        stores.extend(of_service(topology, id, worst_writes.get(&Thing::Service(id)).copied()));
+    }
+    stores.extend(topology.kubernetes.as_ref().and_then(|cluster| of_kubernetes(topology, cluster)));
+    stores.extend(topology.databases.iter().map(|database| of_database(topology, database)));
+    DataPage {
+        stores,
+        backups: topology.all_backups().iter().map(|backup| backup_row(topology, backup)).collect(),
+        keep_days: topology.backups.as_ref().map(|backups| backups.keep.count()),
+        is_storage_on_node: topology.backups.as_ref().is_some_and(|backups| backups.to.is_folder()),
+    }
+}
+
+fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Vec<StoreRow> {
+    let service = &topology[id];
+    let mut folders: IndexMap<Protection, Vec<String>> = IndexMap::new();
+    for path in stored_data(topology, id) {
+        let Some(protection) = protection(topology, id, path, writes) else { continue };
+        folders.entry(protection).or_default().push(if path.starts_with('/') {
+            path.to_owned()
+        } else {
+            format!("volume {path}")
+        });
+    }
+    let is_election = topology.database_clusters.iter().any(|cluster| cluster.store == id);
+    let rows = folders.into_iter().map(|(mut protection, places)| {
+        if is_election {
+            "only the state of the election".clone_into(&mut protection.loss_with_all);
+        }
+        StoreRow {
+            name: service.name.to_string(),
+            places,
+            nodes: node_names(topology, &service.placement),
+            protection,
+            needs_backup: !is_election && data_need(topology, id) != DataNeed::None,
+        }
+    });
+    rows.collect()
+}
+
+fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Writes>) -> Option<Protection> {
+    let nodes = &topology[id].placement;
+    let node = *nodes.first()?;
+    let (hours, _) = extent(topology, id, node, path, &|lost| nodes.contains(lost));
+    let loss_with_all =
+        hours.map_or_else(|| EVERYTHING.to_owned(), |hours| format!("up to {hours} h of writes"));
+    let backup = match (backup_with(topology, id, node, path), hours) {
+        (Some(backup), _) if backup.service != id => Some(format!("with {}", topology[backup.service].name)),
+        (Some(_), Some(_)) => Some("yes".to_owned()),
+        (Some(_), None) => Some("yes, but possibly on the same machine".to_owned()),
+        (None, Some(_)) => Some("daily snapshots of the disk".to_owned()),
+        (None, None) => None,
+    };
+    let copies = match writes {
+        Some(writes) => explanation(writes),
+        None if nodes.len() == 1 => "one".to_owned(),
+        None => "each node has its own files".to_owned(),
+    };
+    let loss_with_one = match writes.map(|writes| writes.durability) {
+        Some(Durability::Kept) => "no confirmed write".to_owned(),
+        Some(Durability::AtRisk) => "confirmed writes".to_owned(),
+        Some(_) => "not known".to_owned(),
+        None if is_on_data_disk(topology, node, path) => "nothing: the data disk stays".to_owned(),
+        None if nodes.len() == 1 => loss_with_all.clone(),
+        None => "that node's files".to_owned(),
+    };
+    Some(Protection { copies, backup, loss_with_one, loss_with_all })
+}
+
+/// Returns `None` if a database stores the cluster.
+fn of_kubernetes(topology: &Topology, cluster: &Kubernetes) -> Option<StoreRow> {
+    let snapshots = cluster.snapshots.as_ref()?;
+    let (place, loss_with_all) = match &snapshots.bucket {
+        Some(bucket) => (format!("in the bucket {bucket}"), "the changes since the last snapshot"),
+        None => ("only on these nodes".to_owned(), EVERYTHING),
+    };
+    Some(StoreRow {
+        name: "Kubernetes".to_owned(),
+        places: vec!["etcd".to_owned()],
+        nodes: node_names(topology, &cluster.servers),
+        protection: Protection {
+            copies: "one on each node".to_owned(),
+            backup: Some(format!("snapshots {place}, with the schedule {}", *snapshots.cron)),
+            loss_with_one: if cluster.servers.len() > 1 { "no confirmed write" } else { loss_with_all }
+                .to_owned(),
+            loss_with_all: loss_with_all.to_owned(),
+        },
+        needs_backup: true,
+    })
+}
+
+/// Sources: Amazon RDS User Guide, "Multi-AZ DB instance deployments"; Amazon ElastiCache User Guide, "Multi-AZ".
+fn of_database(topology: &Topology, database: &Database) -> StoreRow {
+    let (is_on_aws, is_cache, days) =
+        (*topology.network.provider == Provider::Aws, database.create_as.is_cache(), *database.backup_days);
+    let (backup, loss_with_all) = match days {
+        _ if !is_on_aws => (Some("not known".to_owned()), "not known"),
+        0 => (None, EVERYTHING),
+        _ => (Some(format!("by AWS, kept for {days} d")), "the writes since the last backup"),
+    };
+    let (copies, loss_with_one) = match (is_on_aws, *database.standby) {
+        (false, _) => ("not known", "not known"),
+        (true, false) => ("one", loss_with_all),
+        (true, true) if is_cache => ("an asynchronous replica in a second zone", "the latest writes"),
+        (true, true) => ("a synchronous standby in a second zone", "no confirmed write"),
+    };
+    StoreRow {
+        name: database.name.to_string(),
+        places: vec![database.host_name(&topology.network)],
+        nodes: String::new(),
+        protection: Protection {
+            copies: copies.to_owned(),
+            backup,
+            loss_with_one: loss_with_one.to_owned(),
+            loss_with_all: loss_with_all.to_owned(),
+        },
+        needs_backup: !is_cache,
+    }
+}
+
+fn backup_row(topology: &Topology, backup: &Backup) -> BackupRow {
+    BackupRow {
+        service: topology[backup.service].name.to_string(),
+        method: if matches!(backup.method, BackupMethod::Copy(_)) { "a copy of the files" } else { "a dump" },
+        schedule: backup.schedule.to_string(),
+        repository: backup.repository.clone(),
+        jobs: many::listed(backup.jobs.map(|job| &topology[job].name)),
+        excluded: many::listed(backup.exclude.iter().map(|pattern| pattern.escape_debug())),
+    }
+}
