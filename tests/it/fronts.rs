@@ -109,3 +109,30 @@ fn the_further_statuses_of_a_probe_lead_no_client_to_a_standby() {
         assert_eq!(accepts_status, !has_standby, "{settings}");
     }
 }
+
+#[test]
+fn a_site_behind_a_tunnel_is_not_called_private() {
+    let text = CLUB.replace("behind: cdn", "behind: tunnel");
+    for (assertion, holds) in [
+        ("internet cannot reach web", false),
+        ("office cannot reach admin", false),
+        ("cdn cannot reach admin", true),
+        ("internet cannot reach sites", true),
+    ] {
+        assert_eq!(
+            validate(&format!("{text}assert: [{assertion}]\n")).findings.is_empty(),
+            holds,
+            "{assertion}"
+        );
+    }
+    for server in ["web", "example.com"] {
+        has(
+            &Project::new(&text).run(&format!("reach t.yaml internet {server}")),
+            "can arrive through `tunnel`",
+        );
+    }
+    has(
+        file(&rendered(&text).tree, "docs/access.md"),
+        "| `https://example.com` | everyone, through tunnel |",
+    );
+}

@@ -38,9 +38,11 @@ fn relative_links_and_anchors_resolve() {
 #[test]
 fn messages_link_to_sections_of_the_manual() {
     let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
-    for folder in ["rancher-topology/src", "rancher-gen/src"] {
+    for folder in ["rancher-topology/src", "rancher-gen/src", "templates/docs"] {
         let code: String = on_disk(&top().join(folder)).into_values().collect();
-        let links: Vec<_> = code.split('"').filter_map(|text| text.strip_prefix("/blob/main/")).collect();
+        let code = code.replace("{{ page.repository }}", "\"");
+        let links: Vec<_> =
+            code.split(['"', ')']).filter_map(|text| text.strip_prefix("/blob/main/")).collect();
         assert!(!links.is_empty(), "{folder}");
         for link in links {
             let (page, anchor) = link.split_once('#').expect(link);

@@ -41,7 +41,11 @@ pub fn markdown_cell(value: &str) -> Result<String, Unquotable> {
 /// # Errors
 /// As [`markdown_cell`].
 pub fn markdown_text(value: &str) -> Result<String, Unquotable> {
-    let cell = markdown_cell(value)?;
+    let mut cell = markdown_cell(value)?;
+    // A heading drops the `#` at its end.
+    if cell.ends_with('#') {
+        cell.replace_range(cell.len() - 1.., "&#35;");
+    }
     if let Some(rest) = cell.strip_prefix('=') {
         return Ok(format!("&#61;{rest}"));
     }

@@ -147,6 +147,20 @@ pub fn stored_data(topology: &Topology, service: ServiceId) -> Vec<&str> {
     all
 }
 
+/// Returns the data folders of a known server that no volume keeps, as the server sees them.
+#[must_use]
+pub fn data_without_volume(topology: &Topology, service: ServiceId) -> Vec<String> {
+    // With any volume, the server can have another layout than its product.
+    if !topology[service].is_container() || writable_volumes(&topology[service]).next().is_some() {
+        return Vec::new();
+    }
+    let folders = data_folders(topology, service).into_iter();
+    folders
+        .filter(|folder| matches!(folder.kept, Kept::Container | Kept::Anonymous) && folder.holds.is_none())
+        .map(|folder| folder.path)
+        .collect()
+}
+
 /// Returns whether the innermost volume around a path on the node is one of the service's `disposable` volumes.
 pub(crate) fn is_disposable(service: &Service, path: &str) -> bool {
     let around = writable_volumes(service).map(|(source, _)| source).filter(|source| contains(source, path));

@@ -40,10 +40,10 @@ pub use answers::Question;
 pub(crate) use answers::question;
 pub(crate) use behind::{behind, long_sessions};
 pub(crate) use configuration::{Configuration, has_secret_settings};
-pub use data::stored_data;
 pub(crate) use data::{
     DataFolder, Kept, contains, data_folders, is_disposable, is_of_system, writable_volumes, written_volumes,
 };
+pub use data::{data_without_volume, stored_data};
 pub use faults::KnownFaults;
 pub(crate) use files::{Given, GivenBy};
 pub use formats::{ImageMismatch, MismatchKind};

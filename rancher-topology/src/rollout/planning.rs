@@ -15,7 +15,8 @@ use crate::scalar::Name;
 use crate::topology::{NodeId, Service, ServiceId, Topology};
 
 pub use crate::product::{
-    KnownFaults, doubt_about_copies, failed_save_script, member_commands, member_scripts, without_replica,
+    KnownFaults, data_without_volume, doubt_about_copies, failed_save_script, member_commands,
+    member_scripts, without_replica,
 };
 
 pub use super::clients::{caching_clients, users_of};

@@ -23,6 +23,7 @@ mod endpoint;
 mod existing;
 pub(crate) mod external;
 pub(crate) mod files;
+mod fronts;
 mod haproxy;
 mod host_names;
 mod instances;

@@ -34,12 +34,12 @@ fn each_edit_changes_its_answer() {
             "d1 takes down club.example.com, web, db.",
             "d1 takes down db.",
         ),
-        (&saved, "README", "[data without a backup](data.md) in db", "takes down"),
+        (&saved, "README", "[data without a backup on another machine](data.md) in db", "takes down"),
         (
             &with_section("load-balancers: {sites: {behind: office}}"),
             "README",
             "| A | 203.0.113.2, 203.0.113.3 |",
-            "the value for office",
+            "office, which forwards to 203.0.113.2",
         ),
         (
             &with_section("mesh: wireguard"),
@@ -57,16 +57,44 @@ fn each_edit_changes_its_answer() {
             &unused_rule,
             "access",
             "5432/tcp",
-            "| everyone, over IPv4 | pool data | 21/tcp | no declared connection uses this rule",
+            "| everyone, over IPv4 | d1 | 21/tcp | no declared connection uses this rule",
         ),
         (&saved, "failures", "db: everything", "db: up to 6 h of writes"),
         (&saved, "data", "**none** | everything", "yes | up to 6 h of writes"),
         (&with_backup("/srv/backups"), "data", "**none**", "on the same machine | everything"),
+        (&saved, "runbook", "by adding `--leave db`", "restore topology.yaml db --secrets secrets.env"),
+        (&with_backup("/mnt/nfs"), "runbook", "by adding `--leave db`", "restore topology.yaml db"),
         (
-            &saved,
-            "runbook",
-            "deploy topology.yaml --leave db",
-            "restore topology.yaml db --secrets secrets.env",
+            &(unused_rule.replace("21/tcp", "5432/tcp") + "mesh: wireguard"),
+            "access",
+            "connects to db | not",
+            "more than that | WireGuard<br>not known",
+        ),
+        (
+            &CLUB.replace(", requires: db", ""),
+            "failures",
+            "club.example.com, web, db.",
+            "Their clients may fail too: web.",
+        ),
+        (
+            &CLUB.replace("listen:", "volumes: 'media:/media', listen:"),
+            "failures",
+            "failed node. | none",
+            "web: its files there",
+        ),
+        (
+            &CLUB
+                .replace("volumes: 'db:/var/lib/postgresql/data', ", "")
+                .replace("product: postgresql", "listen: 5432"),
+            "data",
+            "volume db",
+            "no volume",
+        ),
+        (
+            &saved.replace("'0 */6 * * *'", "{schedule: daily, copy: stopped, exclude: /log}"),
+            "data",
+            "**none**",
+            "and all excluded files",
         ),
         (&alerts, "README", "no `alerts`", "takes down"),
     ] {
@@ -112,7 +140,7 @@ fn each_command_names_the_environment() {
     let printed = project.run("render t.yaml --environment live --only docs --out out");
     let runbook = std::fs::read_to_string(project.0.path().join("out/docs/runbook.md")).expect(&printed);
     let calls: Vec<&str> = runbook.split("rancher-gen ").skip(1).collect();
-    assert!(calls.len() > 20);
+    assert!(calls.len() > 20 && runbook.contains("--secrets live.env") && !runbook.contains("secrets.env"));
     for call in calls {
         assert!(call.split_once(' ').unwrap().1.starts_with("topology.yaml --environment live"), "{call}");
     }

@@ -306,6 +306,7 @@ fn the_docs_of_a_plain_cluster_mention_neither_aws_nor_rancher() {
         "Security group store",
         "Services",
         "Host firewalls",
+        "Diagram",
     ];
     assert_eq!(main.headings, wanted);
     assert_eq!(
@@ -394,6 +395,9 @@ fn all_links_between_pages_resolve() {
         let mut links = 0;
         for path in pages {
             for link in page(&tree, path.to_str().unwrap()).links {
+                if link.starts_with("https:") {
+                    continue;
+                }
                 let target = resolved(path.parent().unwrap(), link.split('#').next().unwrap());
                 assert!(paths.contains(&target), "{}: {link}", path.display());
                 links += 1;

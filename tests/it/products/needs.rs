@@ -534,7 +534,7 @@ fn the_data_of_rancher_and_of_tags_without_a_version() {
         ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql'", ""),
         ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql/data'", ""),
     ] {
-        says(&with(keys, ""), "data-without-volume", expected);
+        says(&with(keys, "").replace("placement: n,", "placement: n-1,"), "data-without-volume", expected);
     }
 }
 

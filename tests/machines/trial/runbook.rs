@@ -76,9 +76,13 @@ fn a_release_a_rollback_a_restore_and_dead_servers() {
 
     laptop.ends_with(0, "trial replace data-1");
     let refusal = laptop.ends_with(1, "deploy topology.yaml --trial --yes").replace(" --trial", "");
-    assert_says(&refusal, commands("Replace data-1").split(" --").next().unwrap());
-    follow("Replace data-1");
+    let of_row = |node: &str| after(&format!("| {node} |")).split('`').skip(1).step_by(2).collect::<Vec<_>>();
+    let (restore, leave) = (of_row("data-1")[0], of_row("data-1")[1]);
+    assert_says(&refusal, restore.split(" --").next().unwrap());
+    assert_says(&refusal, leave);
+    paste(&laptop, &format!("{restore} {leave}"));
     laptop.ends_with(0, "trial replace app-1");
-    follow("Replace app-1");
+    paste(&laptop, of_row("app-1")[0]);
+    laptop.ends_with(0, "status --trial");
     assert_eq!((members().as_str(), laptop.page(&directions).as_str()), ("saved", "version 1.0.0"));
 }

@@ -28,7 +28,7 @@ fn mermaid_draws_every_diagram() {
     for (tree, picture) in trees.iter().zip(&pictures) {
         let is_rancher_1 = picture.contains("mgmt-host");
         let main = page(tree, if is_rancher_1 { "docs/README.md" } else { "docs/configuration.md" });
-        assert_eq!(main.code[0], ("mermaid".to_owned(), (*picture).to_owned()));
+        assert_eq!(*main.code.last().unwrap(), ("mermaid".to_owned(), (*picture).to_owned()));
     }
     let drawn: Vec<Vec<String>> = labels(&pictures).into_iter().map(Result::unwrap).collect();
     for (own, wanted) in drawn.iter().zip([

@@ -63,8 +63,10 @@ pub(crate) fn backup_with<'t>(
     path: &str,
 ) -> Option<&'t Backup> {
     topology.all_backups().iter().find(|backup| {
-        (backup.service == id || topology[backup.service].placement.contains(&node))
-            && backup.folder_with(path).is_some()
+        let Some(position) = backup.folder_with(path) else { return false };
+        // A pattern can leave out the whole folder of a neighbour, if that lies inside the copied one.
+        let may_be_excluded = !backup.exclude.is_empty() && backup.folders[position] != path;
+        backup.service == id || !may_be_excluded && topology[backup.service].placement.contains(&node)
     })
 }
 
@@ -93,7 +95,8 @@ pub(crate) fn extent(
                 && !topology[backup.jobs[0]].traffic_to.iter().any(has_failed) =>
         {
             let hours = backup.schedule.longest_gap().div_ceil(60);
-            (Some(hours), format!("up to {hours} h of writes, those since its last backup"))
+            let excluded = if backup.exclude.is_empty() { "" } else { ", and its excluded files" };
+            (Some(hours), format!("up to {hours} h of writes, those since its last backup{excluded}"))
         }
         _ if has_snapshots => (Some(24), "up to 24 h of writes, those since the last snapshot".to_owned()),
         Some(_) => (None, "that data for good, unless its backups are on another machine".to_owned()),

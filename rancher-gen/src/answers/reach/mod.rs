@@ -36,7 +36,7 @@ pub struct Reached {
     /// The assumptions about routes and rules that another configuration owns. Absent without an existing VPC.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub assumes: Vec<String>,
-    /// For a domain: the responses that come from the load balancer itself, such as a redirect. Absent without any.
+    /// For a site: the way through a CDN or a tunnel, and the responses of the load balancer itself, such as a redirect. Absent without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
     /// A caveat about the rendered firewalls. Unlike `remarks`, it is not part of the JSON.
@@ -245,6 +245,13 @@ fn port_behind_proxy(topology: &Topology, to: &str, asked: Option<Ports>) -> Opt
     inner.filter(|_| asked == outer)
 }
 
+fn front_remark(front: Option<&rancher_topology::scalar::Name>, client: &str) -> Option<String> {
+    let front = front.filter(|front| front.as_str() != client)?;
+    Some(format!(
+        "this answer is about direct connections. Requests of `{client}` can arrive through `{front}`"
+    ))
+}
+
 /// Answers whether the endpoints named `from` can connect to those named `to`, or to the site with that domain.
 pub fn ask(
     analysis: &Analysis<'_>,
@@ -262,6 +269,7 @@ pub fn ask(
                 if topology.has_domain(to) {
                     remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
                 }
+                remarks.extend(front_remark(topology.front_between(&clients, &servers, port), from));
                 let behind_proxy = port_behind_proxy(topology, to, port);
                 remarks.extend(behind_proxy.map(|inner| {
                     format!("this port of `{to}` belongs to its proxies, which lead to {inner}")
@@ -270,7 +278,10 @@ pub fn ask(
             }
             Err(unknown) => {
                 let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
-                (answer, words::responses(&routes))
+                let mut remarks = words::responses(&routes);
+                let front = routes.iter().find_map(|route| topology.front_of_route(&clients, route));
+                remarks.extend(front_remark(front, from));
+                (answer, remarks)
             }
         };
     if answer.alike.is_empty() {

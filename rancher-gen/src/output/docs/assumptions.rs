@@ -18,6 +18,7 @@ use crate::template::Raw;
 #[derive(Serialize)]
 pub(super) struct Assumptions {
     name: Raw,
+    aws: bool,
     sections: Vec<Section>,
     groups: Vec<Group>,
 }
@@ -99,6 +100,7 @@ pub(super) fn assumptions(cx: &Context<'_>) -> Assumptions {
     ];
     Assumptions {
         name: Raw::name(&topology.name),
+        aws,
         sections: all.into_iter().filter(|section| !section.rows.is_empty()).collect(),
         groups: cx.policy.groups.iter().filter_map(|own| group(topology, cx.policy, own)).collect(),
     }

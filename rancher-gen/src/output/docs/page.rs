@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::endpoints;
 use super::groups::{Groups, Printed};
-use super::handbook::{Overview, Pages};
+use super::handbook::{Overview, Pages, cluster_name};
 use super::many::{self, HANDFUL};
 use super::reach::Reach;
 use super::stack::{Stack, stack};
@@ -26,6 +26,7 @@ pub(super) struct Page {
     aws: bool,
     /// The registration URL for hosts, in a Rancher 1.x cluster.
     registration: Option<Setting>,
+    cluster: String,
     pages: Pages,
     overview: Overview,
     diagram: Raw,
@@ -152,6 +153,7 @@ struct Balancer {
     haproxy: Option<(Option<Raw>, String)>,
     /// True if the nodes serve the virtual address themselves.
     is_direct: bool,
+    has_front: bool,
     reached_from: Setting,
     targets: String,
     health: Setting,
@@ -227,6 +229,7 @@ pub(super) fn page(cx: &Context<'_>, reach: &Reach, diagram: Raw, pages: Pages, 
             .rancher_1
             .as_ref()
             .map(|rancher| Setting::new(&rancher.registration_url, ToString::to_string)),
+        cluster: cluster_name(topology),
         pages,
         overview,
         diagram,
@@ -389,6 +392,7 @@ fn balancer(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: LoadBala
             )
         }),
         is_direct: balancer.haproxy.as_ref().is_some_and(|own| own.is_direct),
+        has_front: !balancer.fronts().is_empty(),
         reached_from: Setting::new(&balancer.scheme, |scheme| {
             if !balancer.fronts().is_empty() {
                 return format!(

@@ -51,6 +51,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for assertion in &cx.topology.assertions {
         if let Some(found) = reach.contradicted(assertion) {
             findings.push(finding(cx, assertion, &found));
+        } else if !assertion.can
+            && let Some(front) =
+                cx.topology.front_between(&assertion.subject, &assertion.object, assertion.ports)
+        {
+            let (client, server) = (&assertion.sentence.subject, &assertion.sentence.object);
+            findings.push(
+                LINT.finding(format!("`{client}` may reach `{server}` through `{front}`"), assertion.span)
+                    .why("a CDN or a tunnel passes requests on, although the firewall blocks their senders")
+                    .help("restrict the site with `clients`. To assert that its ports are closed, name the load balancer instead"),
+            );
         }
     }
 }

@@ -13,11 +13,13 @@ use rancher_topology::topology::{ListenerRule, NodeId, Origin};
 use serde::Serialize;
 
 use super::encryption::{self, NodeServer};
+use super::overview::SiteRow;
 use crate::output::Context;
 use crate::output::docs::many;
 
 #[derive(Serialize)]
-pub(super) struct AccessPage {
+pub(super) struct AccessPage<'s> {
+    sites: &'s [SiteRow],
     rows: Vec<AccessRow>,
     is_on_aws: bool,
     /// The ways in that the rows do not show.
@@ -51,7 +53,7 @@ struct Crossing<'t> {
     encryption: &'static str,
 }
 
-pub(super) fn page(cx: &Context<'_>) -> AccessPage {
+pub(super) fn page<'s>(cx: &Context<'_>, sites: &'s [SiteRow]) -> AccessPage<'s> {
     let topology = cx.topology;
     let mut crossings = Vec::new();
     for flow in cx.flows.flows() {
@@ -72,6 +74,7 @@ pub(super) fn page(cx: &Context<'_>) -> AccessPage {
     }
     rows.sort_by_key(|row| row.audience);
     AccessPage {
+        sites,
         rows,
         is_on_aws: *topology.network.provider == Provider::Aws,
         exceptions: exceptions(topology),
@@ -82,32 +85,8 @@ pub(super) fn page(cx: &Context<'_>) -> AccessPage {
 fn rows_of_group(cx: &Context<'_>, group: &EffectiveGroup, arriving: &[&Crossing<'_>]) -> Vec<AccessRow> {
     let mut sources: IndexMap<_, Vec<RulePeer>> = IndexMap::new();
     for rule in &group.inbound {
-        let mut reasons: IndexSet<&str> = IndexSet::new();
-        let mut encryption = IndexSet::new();
-        // A derived rule has only the name of its source as its purpose.
-        if rule.origin == Origin::Stated {
-            reasons.extend(rule.purpose.as_ref().map(rancher_topology::scalar::Text::as_str));
-        }
-        for crossing in arriving.iter().filter(|crossing| is_allowed_by(cx, rule, crossing)) {
-            reasons.insert(&crossing.reason);
-            encryption.insert(crossing.encryption);
-        }
-        if encryption.is_empty() {
-            reasons.insert(match rule.origin {
-                Origin::Assumed(reason) => reason,
-                Origin::Stated => "no declared connection uses this rule",
-            });
-            let has_sshd = |member: &Member| matches!(member, Member::Pool(id) if rule.traffic == Traffic::from(cx.topology[*id].ssh()));
-            encryption.insert(if group.members.iter().all(has_sshd) {
-                encryption::SSH
-            } else {
-                encryption::UNKNOWN
-            });
-        }
-        sources
-            .entry((rule.traffic, Vec::from_iter(reasons), Vec::from_iter(encryption)))
-            .or_default()
-            .push(rule.peer);
+        let (reasons, encryption) = explain(cx, group, rule, arriving);
+        sources.entry((rule.traffic, reasons, encryption)).or_default().push(rule.peer);
     }
     let rows = sources.into_iter().map(|((traffic, reasons, encryption), peers)| AccessRow {
         from: source_names(cx, &peers),
@@ -118,6 +97,47 @@ fn rows_of_group(cx: &Context<'_>, group: &EffectiveGroup, arriving: &[&Crossing
         audience: peers.iter().map(audience).min().unwrap_or(Audience::Cluster),
     });
     rows.collect()
+}
+
+/// Returns the reasons for a rule, and the kinds of encryption. These hold only for the declared connections, so a wider rule adds "not known".
+fn explain<'r>(
+    cx: &Context<'_>,
+    group: &EffectiveGroup,
+    rule: &'r EffectiveRule,
+    arriving: &[&'r Crossing<'_>],
+) -> (Vec<&'r str>, Vec<&'static str>) {
+    let uses: Vec<&Crossing<'_>> =
+        arriving.iter().copied().filter(|crossing| is_allowed_by(cx, rule, crossing)).collect();
+    let mut reasons: IndexSet<&str> = IndexSet::new();
+    // A derived rule has only the name of its source as its purpose.
+    if rule.origin == Origin::Stated {
+        reasons.extend(rule.purpose.as_ref().map(rancher_topology::scalar::Text::as_str));
+    }
+    reasons.extend(uses.iter().map(|crossing| crossing.reason.as_str()));
+    let mut encryption: IndexSet<_> = uses.iter().map(|crossing| crossing.encryption).collect();
+
+    let fills_rule = |crossing: &&Crossing<'_>| {
+        let is_from_outside =
+            matches!(crossing.flow.client, FlowEndpoint::Internet | FlowEndpoint::External(_));
+        rule.traffic == Traffic::from(crossing.wire.ports)
+            && (is_from_outside || matches!(rule.peer, RulePeer::Group(_)))
+    };
+    let doubt = match rule.origin {
+        Origin::Assumed(reason) if uses.is_empty() => Some(reason),
+        Origin::Stated if uses.is_empty() => Some("no declared connection uses this rule"),
+        Origin::Stated if !uses.iter().any(fills_rule) => Some("the rule can allow more than that"),
+        _ => None,
+    };
+    if let Some(doubt) = doubt {
+        reasons.insert(doubt);
+        let is_sshd = |member: &Member| matches!(member, Member::Pool(id) if rule.traffic == Traffic::from(cx.topology[*id].ssh()));
+        encryption.insert(if group.members.iter().all(is_sshd) {
+            encryption::SSH
+        } else {
+            encryption::UNKNOWN
+        });
+    }
+    (Vec::from_iter(reasons), Vec::from_iter(encryption))
 }
 
 fn is_allowed_by(cx: &Context<'_>, rule: &EffectiveRule, Crossing { flow, wire, .. }: &Crossing<'_>) -> bool {
@@ -206,7 +226,7 @@ fn source_names(cx: &Context<'_>, peers: &[RulePeer]) -> Vec<String> {
     ranges.retain(|range| range.prefix_len() > 0);
     for external in cx.topology.externals.iter().filter(|external| !external.addresses.is_empty()) {
         if external.addresses.iter().all(|range| ranges.contains(range)) {
-            names.push(format!("{} ({})", external.name, many::some(&external.addresses)));
+            names.push(format!("{} ({})", external.name, many::listed(&external.addresses)));
             ranges.retain(|range| external.addresses.binary_search(range).is_err());
         }
     }
@@ -219,7 +239,8 @@ fn member_names(topology: &Topology, group: &EffectiveGroup) -> String {
         return format!("security group {}", group.name);
     }
     many::listed(group.members.iter().map(|member| match *member {
-        Member::Pool(id) => format!("pool {}", topology[id].name),
+        Member::Pool(id) if topology[id].nodes.len() <= 3 => super::node_names(topology, &topology[id].nodes),
+        Member::Pool(id) => format!("the nodes of {}", topology[id].name),
         Member::LoadBalancer(id) => format!("load balancer {}", topology[id].name),
         Member::Database(id) => format!("database {}", topology[id].name),
     }))

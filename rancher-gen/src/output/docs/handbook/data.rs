@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
-use rancher_topology::document::Provider;
+use rancher_topology::document::{FolderCopy, Provider};
 use rancher_topology::failure::{Durability, Simulation, Thing, Writes};
-use rancher_topology::rollout::planning::is_on_data_disk;
-use rancher_topology::rollout::{DataNeed, data_need, stored_data};
-use rancher_topology::topology::{Backup, BackupMethod, Database, Kubernetes, ServiceId};
+use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
+use rancher_topology::rollout::stored_data;
+use rancher_topology::topology::{Backup, BackupMethod, Database, Kubernetes, ServiceId, StartedBy};
 use serde::Serialize;
 
 use super::{NodeClass, node_names};
@@ -32,7 +32,7 @@ struct StoreRow {
     places: Vec<String>,
     nodes: String,
     protection: Protection,
-    /// False for data that the cluster builds again.
+    /// False for a cache.
     #[serde(skip)]
     needs_backup: bool,
 }
@@ -50,6 +50,7 @@ struct Protection {
 struct BackupRow {
     service: String,
     method: &'static str,
+    stops_service: bool,
     schedule: String,
     repository: String,
     jobs: String,
@@ -62,8 +63,10 @@ impl DataPage {
     }
 
     pub(super) fn without_backup(&self) -> IndexSet<&str> {
-        let stores =
-            self.stores.iter().filter(|store| store.needs_backup && store.protection.backup.is_none());
+        let stores = self
+            .stores
+            .iter()
+            .filter(|store| store.needs_backup && store.protection.loss_with_all == EVERYTHING);
         stores.map(|store| store.name.as_str()).collect()
     }
 }
@@ -77,7 +80,7 @@ pub(super) fn page(simulation: &Simulation<'_>, classes: &[NodeClass]) -> DataPa
     let worst_writes: BTreeMap<Thing, &Writes> = writes.iter().map(|writes| (writes.thing, writes)).collect();
 
     let mut stores = Vec::new();
-    for id in topology.service_ids().filter(|id| !topology.is_of_kubernetes(*id)) {
+    for id in topology.service_ids().filter(|id| has_own_data(topology, *id)) {
         stores.extend(of_service(topology, id, worst_writes.get(&Thing::Service(id)).copied()));
     }
     stores.extend(topology.kubernetes.as_ref().and_then(|cluster| of_kubernetes(topology, cluster)));
@@ -90,20 +93,52 @@ pub(super) fn page(simulation: &Simulation<'_>, classes: &[NodeClass]) -> DataPa
     }
 }
 
+/// Kubernetes has one row for all its services. Rancher 1.x keeps its data in its database, and its containers only share their settings.
+pub(super) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
+    let service = &topology[id];
+    let is_of_rancher = topology.rancher_1.is_some() && service.started_by != StartedBy::Person;
+    !is_of_rancher && !service.kind.is_tunnel() && !topology.is_of_kubernetes(id)
+}
+
+/// Describes the loss of a folder, given the most hours that its backup lacks.
+pub(super) fn loss_in_words(hours: Option<u32>, backup: Option<&Backup>) -> String {
+    match hours {
+        None => EVERYTHING.to_owned(),
+        Some(hours) if backup.is_some_and(|backup| !backup.exclude.is_empty()) => {
+            format!("up to {hours} h of writes and all excluded files")
+        }
+        Some(hours) => format!("up to {hours} h of writes"),
+    }
+}
+
+pub(super) fn place(path: &str) -> String {
+    if path.starts_with('/') { path.to_owned() } else { format!("volume {path}") }
+}
+
+pub(super) const fn stops_service(backup: &Backup) -> bool {
+    matches!(backup.method, BackupMethod::Copy(FolderCopy::Stopped))
+}
+
 fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Vec<StoreRow> {
     let service = &topology[id];
     let mut folders: IndexMap<Protection, Vec<String>> = IndexMap::new();
     for path in stored_data(topology, id) {
         let Some(protection) = protection(topology, id, path, writes) else { continue };
-        folders.entry(protection).or_default().push(if path.starts_with('/') {
-            path.to_owned()
-        } else {
-            format!("volume {path}")
-        });
+        folders.entry(protection).or_default().push(place(path));
+    }
+    for path in data_without_volume(topology, id) {
+        let protection = Protection {
+            copies: "no volume, so a new container can lose it too".to_owned(),
+            backup: None,
+            loss_with_one: "that container's data".to_owned(),
+            loss_with_all: EVERYTHING.to_owned(),
+        };
+        folders.entry(protection).or_default().push(format!("{} in the container", path.escape_debug()));
     }
     let is_election = topology.database_clusters.iter().any(|cluster| cluster.store == id);
     let rows = folders.into_iter().map(|(mut protection, places)| {
         if is_election {
+            protection.backup = Some("not needed".to_owned());
             "only the state of the election".clone_into(&mut protection.loss_with_all);
         }
         StoreRow {
@@ -111,7 +146,7 @@ fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Ve
             places,
             nodes: node_names(topology, &service.placement),
             protection,
-            needs_backup: !is_election && data_need(topology, id) != DataNeed::None,
+            needs_backup: true,
         }
     });
     rows.collect()
@@ -119,11 +154,14 @@ fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Ve
 
 fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Writes>) -> Option<Protection> {
     let nodes = &topology[id].placement;
-    let node = *nodes.first()?;
+    // The node with the least protection counts.
+    let node = *nodes.iter().min_by_key(|node| {
+        (backup_with(topology, id, **node, path).is_some(), is_on_data_disk(topology, **node, path))
+    })?;
+    let backup = backup_with(topology, id, node, path);
     let (hours, _) = extent(topology, id, node, path, &|lost| nodes.contains(lost));
-    let loss_with_all =
-        hours.map_or_else(|| EVERYTHING.to_owned(), |hours| format!("up to {hours} h of writes"));
-    let backup = match (backup_with(topology, id, node, path), hours) {
+    let loss_with_all = loss_in_words(hours, backup);
+    let backup = match (backup, hours) {
         (Some(backup), _) if backup.service != id => Some(format!("with {}", topology[backup.service].name)),
         (Some(_), Some(_)) => Some("yes".to_owned()),
         (Some(_), None) => Some("yes, but possibly on the same machine".to_owned()),
@@ -139,7 +177,9 @@ fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Wr
         Some(Durability::Kept) => "no confirmed write".to_owned(),
         Some(Durability::AtRisk) => "confirmed writes".to_owned(),
         Some(_) => "not known".to_owned(),
-        None if is_on_data_disk(topology, node, path) => "nothing: the data disk stays".to_owned(),
+        None if nodes.iter().all(|node| is_on_data_disk(topology, *node, path)) => {
+            "nothing: the data disk stays".to_owned()
+        }
         None if nodes.len() == 1 => loss_with_all.clone(),
         None => "that node's files".to_owned(),
     };
@@ -201,6 +241,7 @@ fn backup_row(topology: &Topology, backup: &Backup) -> BackupRow {
     BackupRow {
         service: topology[backup.service].name.to_string(),
         method: if matches!(backup.method, BackupMethod::Copy(_)) { "a copy of the files" } else { "a dump" },
+        stops_service: stops_service(backup),
         schedule: backup.schedule.to_string(),
         repository: backup.repository.clone(),
         jobs: many::listed(backup.jobs.map(|job| &topology[job].name)),

@@ -62,6 +62,7 @@ pub(super) fn of(topology: &Topology, flow: &Flow, wire: &Wire) -> &'static str 
         (FlowEndpoint::LoadBalancer(id), ..) => behind_balancer(&topology[id], flow, wire),
         (_, FlowEndpoint::Database(id), _) if *topology[id].tls => TLS,
         (.., Route::Tunnels(mesh)) if topology[*mesh].key.is_some() => "tunnel with a shared key",
+        (.., Route::Tunnels(_)) => "up to the tunnel's program",
         _ => UNKNOWN,
     }
 }

@@ -1,16 +1,21 @@
 //! What happens when something fails? An effect names no node, so that failures with the same effect share a row.
 
+use std::collections::BTreeSet;
+
 use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
 use rancher_topology::failure::{
     Durability, Failure, Location, Outcome, Partition, Simulation, Thing, ZoneId,
 };
-use rancher_topology::topology::NodeId;
+use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
+use rancher_topology::rollout::stored_data;
+use rancher_topology::topology::{NodeId, ServiceId, TrafficTarget};
 use serde::Serialize;
 
+use super::data::{has_own_data, loss_in_words, place};
 use super::{NodeClass, file_argument, node_names};
 use crate::answers::command::Command;
-use crate::answers::failure::data::losses;
+use crate::answers::failure::data::{backup_with, losses};
 use crate::answers::failure::writes::explanation;
 use crate::output::docs::many;
 
@@ -153,29 +158,44 @@ pub(super) fn any_of(topology: &Topology, nodes: &[NodeId]) -> String {
 }
 
 fn effect(simulation: &Simulation<'_>, outcome: &Outcome) -> Effect {
-    let mut data = Vec::new();
+    Effect {
+        down: lost_names(simulation, outcome, true),
+        disturbances: disturbances(simulation, outcome),
+        data: many::few(data_at_risk(simulation, outcome)),
+    }
+}
+
+fn data_at_risk(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
+    let topology = simulation.topology();
+    let (mut data, mut judged) = (Vec::new(), BTreeSet::new());
     for loss in losses(simulation, outcome) {
-        let extent =
-            loss.hours.map_or_else(|| "everything".to_owned(), |hours| format!("up to {hours} h of writes"));
-        data.push(format!(
-            "{}: {extent} in {}, if the disk is gone",
-            loss.service,
-            many::some(&loss.folders)
-        ));
+        let backup = backup_with(topology, loss.id, topology[loss.id].placement[0], &loss.folders[0]);
+        let places = many::some(loss.folders.iter().map(|path| place(path)));
+        data.push(format!("{}: {} in {places}", loss.service, loss_in_words(loss.hours, backup)));
+        judged.insert(Thing::Service(loss.id));
     }
     for writes in simulation.writes(outcome) {
         let name = simulation.thing_name(writes.thing);
+        judged.insert(writes.thing);
         match writes.durability {
             Durability::Kept => {}
             Durability::AtRisk => data.push(format!("{name}: confirmed writes, because {}", writes.reason)),
             _ => data.push(format!("{name}: not known, because {}", explanation(&writes))),
         }
     }
-    Effect {
-        down: lost_names(simulation, outcome, true),
-        disturbances: disturbances(simulation, outcome),
-        data: many::few(data),
+    // `simulate` leaves these to the findings of `validate`, which a reader of this page does not have.
+    for node in outcome.nodes_down() {
+        for id in topology.instances_on(node).iter().map(|instance| topology[*instance].service) {
+            if judged.insert(Thing::Service(id))
+                && has_own_data(topology, id)
+                && (stored_data(topology, id).iter().any(|path| !is_on_data_disk(topology, node, path))
+                    || !data_without_volume(topology, id).is_empty())
+            {
+                data.push(format!("{}: its files there", topology[id].name));
+            }
+        }
     }
+    data
 }
 
 /// Describes the effects short of a certain outage.
@@ -190,6 +210,7 @@ fn disturbances(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
         simulation.dead_proxies(outcome).into_iter().map(|(id, _)| Thing::LoadBalancer(id));
     let sentences = [
         ("Possibly down: ", lost_names(simulation, outcome, false), "."),
+        ("Their clients may fail too: ", names(&mut loose_clients(simulation, outcome).into_iter()), "."),
         ("Some requests to ", names(&mut failing), " can fail."),
         (
             "Some clients of ",
@@ -201,6 +222,24 @@ fn disturbances(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
     ];
     let applying = sentences.into_iter().filter(|(_, names, _)| !names.is_empty());
     applying.map(|(start, names, end)| format!("{start}{names}{end}")).collect()
+}
+
+/// Returns the services that count as working, although they connect to a lost one.
+fn loose_clients(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Thing> {
+    let topology = simulation.topology();
+    let is_lost = |thing| outcome.losses.contains_key(&thing);
+    let has_lost_server = |id: &ServiceId| {
+        topology[*id].traffic_to.iter().any(|traffic| match &traffic.to {
+            TrafficTarget::Services(servers) => servers.iter().all(|server| is_lost(Thing::Service(*server))),
+            TrafficTarget::Database(database) => is_lost(Thing::Database(*database)),
+            _ => false,
+        })
+    };
+    if outcome.nothing_is_lost() {
+        return Vec::new();
+    }
+    let clients = topology.service_ids().filter(|id| !topology[*id].is_job() && has_lost_server(id));
+    clients.map(Thing::Service).filter(|client| !is_lost(*client)).collect()
 }
 
 /// Lists the certain or the possible losses. The sites come first, because a long list is cut.
@@ -215,7 +254,11 @@ pub(super) fn lost_names(simulation: &Simulation<'_>, outcome: &Outcome, is_cert
 fn name_of(simulation: &Simulation<'_>, thing: Thing) -> String {
     match thing {
         Thing::Entry(id) => match &simulation.entry(id).rule {
-            Some(condition) if !condition.starts_with('/') => condition.clone(),
+            Some(condition) if !condition.starts_with('/') => {
+                let first_path = condition.split(' ').find(|word| word.starts_with('/')).unwrap_or_default();
+                let hosts = condition.split(' ').filter(|word| !word.starts_with('/'));
+                many::listed(hosts.map(|host| format!("{host}{first_path}")))
+            }
             _ => simulation.thing_name(thing),
         },
         Thing::LoadBalancer(_) => format!("the load balancer {}", simulation.thing_name(thing)),

@@ -41,7 +41,8 @@ struct NodeClass {
 }
 
 #[derive(Serialize)]
-struct WithLinks<T> {
+struct WithLinks<'t, T> {
+    cluster: &'t str,
     pages: Pages,
     page: T,
 }
@@ -69,18 +70,26 @@ pub(super) fn render(cx: &Context<'_>, out: &mut Rendering) -> Result<(Pages, Ov
         kubernetes: topology.kubernetes.is_some(),
         configuration: topology.rancher_1.is_none(),
     };
-    let page = access::page(cx);
-    out.template(cx, "docs/access.md", "docs/access.md.j2", &WithLinks { pages, page })?;
+    let (cluster, overview) = (&cluster_name(topology), overview::of(&simulation, &classes, &data));
+    let page = access::page(cx, &overview.sites);
+    out.template(cx, "docs/access.md", "docs/access.md.j2", &WithLinks { cluster, pages, page })?;
     let page = failures::page(&simulation, &classes, &zones);
-    out.template(cx, "docs/failures.md", "docs/failures.md.j2", &WithLinks { pages, page })?;
+    out.template(cx, "docs/failures.md", "docs/failures.md.j2", &WithLinks { cluster, pages, page })?;
     if pages.data {
-        out.template(cx, "docs/data.md", "docs/data.md.j2", &WithLinks { pages, page: &data })?;
+        out.template(cx, "docs/data.md", "docs/data.md.j2", &WithLinks { cluster, pages, page: &data })?;
     }
     let page = runbook::page(topology, &classes)?;
-    out.template(cx, "docs/runbook.md", "docs/runbook.md.j2", &WithLinks { pages, page })?;
-    let page = topology.name.as_str();
-    out.template(cx, "mkdocs/mkdocs.yml", "docs/mkdocs.yml.j2", &WithLinks { pages, page })?;
-    Ok((pages, overview::of(&simulation, &classes, &data)))
+    out.template(cx, "docs/runbook.md", "docs/runbook.md.j2", &WithLinks { cluster, pages, page })?;
+    out.template(cx, "mkdocs/mkdocs.yml", "docs/mkdocs.yml.j2", &WithLinks { cluster, pages, page: () })?;
+    Ok((pages, overview))
+}
+
+/// Each page has this name, so that no reader takes one environment for another.
+pub(super) fn cluster_name(topology: &Topology) -> String {
+    match &topology.environment {
+        Some(environment) => format!("{} ({environment})", topology.name),
+        None => topology.name.to_string(),
+    }
 }
 
 /// Returns the topology file and its environment, as words of a command. Rendered files cannot depend on the file's real name.

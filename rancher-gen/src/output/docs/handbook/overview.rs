@@ -21,14 +21,17 @@ pub(in crate::output::docs) struct Overview {
     outages: Vec<String>,
     without_backup: String,
     has_alerts: bool,
-    sites: Vec<SiteRow>,
+    /// The only reporter of alerts, if no heartbeat notices its failure.
+    unwatched_reporter: Option<String>,
+    environment: Option<String>,
+    pub(super) sites: Vec<SiteRow>,
     services: Vec<ServiceRow>,
     machines: Vec<MachineRow>,
     records: Vec<DnsRecord>,
 }
 
 #[derive(Serialize)]
-struct SiteRow {
+pub(super) struct SiteRow {
     address: String,
     served_by: String,
     visitors: String,
@@ -69,6 +72,13 @@ pub(super) fn of(simulation: &Simulation<'_>, classes: &[NodeClass], data: &Data
         outages: outages(simulation, classes),
         without_backup: many::some(data.without_backup()),
         has_alerts: topology.alerts.is_some(),
+        unwatched_reporter: match &topology.alerts {
+            Some(alerts) if alerts.heartbeat.is_none() && alerts.reporters.len() == 1 => {
+                Some(node_names(topology, &alerts.reporters))
+            }
+            _ => None,
+        },
+        environment: topology.environment.as_ref().map(ToString::to_string),
         sites: routes.iter().filter_map(|route| site(topology, route)).collect(),
         services: services(topology),
         machines: machines(topology),
@@ -85,9 +95,19 @@ fn outages(simulation: &Simulation<'_>, classes: &[NodeClass]) -> Vec<String> {
             nodes_by_loss.entry(lost).or_default().extend(&class.nodes);
         }
     }
-    many::few(nodes_by_loss.iter().map(|(lost, nodes)| {
-        format!("A failure of {} takes down {lost}", failures::any_of(simulation.topology(), nodes))
-    }))
+    let topology = simulation.topology();
+    let mut sentences = many::few(nodes_by_loss.iter().map(|(lost, nodes)| {
+        format!("A failure of {} takes down {lost}", failures::any_of(topology, nodes))
+    }));
+    let proxies = classes.iter().filter(|class| !simulation.dead_proxies(&class.outcome).is_empty());
+    let proxies: Vec<NodeId> = proxies.flat_map(|class| &class.nodes).copied().collect();
+    if !proxies.is_empty() {
+        let nodes = failures::any_of(topology, &proxies);
+        sentences.push(format!(
+            "If {nodes} fails, some clients get no answer until DNS or a balancer in front leaves it out"
+        ));
+    }
+    sentences
 }
 
 fn site(topology: &Topology, route: &DomainRoute) -> Option<SiteRow> {
@@ -112,10 +132,14 @@ fn site(topology: &Topology, route: &DomainRoute) -> Option<SiteRow> {
         (_, port) => format!("{domain}:{port}"),
     };
     let mut visitors = route.settings.restrictions();
+    if route.settings.clients.is_empty() {
+        let is_public = !balancer.fronts().is_empty()
+            || *balancer.scheme == Scheme::InternetFacing && balancer.groups.is_empty();
+        visitors
+            .insert(0, if is_public { "everyone" } else { "the sources in the inbound rules" }.to_owned());
+    }
     if !balancer.fronts().is_empty() {
         visitors.push(format!("through {}", many::listed(balancer.fronts())));
-    } else if *balancer.scheme == Scheme::Internal {
-        visitors.push("internal".to_owned());
     }
     let address = route.address().replacen(domain, &origin, 1);
     Some(SiteRow { address, served_by, visitors: many::listed(visitors) })
@@ -183,7 +207,10 @@ fn version(topology: &Topology, id: ServiceId) -> String {
     if let Some(cluster) = &topology.kubernetes
         && topology.is_of_kubernetes(id)
     {
-        return format!("{} {}", cluster.distribution.title(), cluster.version);
+        return match &cluster.rancher {
+            Some(rancher) if service.is_in_pods() => format!("Rancher {}", rancher.version),
+            _ => format!("{} {}", cluster.distribution.title(), cluster.version),
+        };
     }
     if let Some(cluster) = topology.database_clusters.iter().find(|cluster| cluster.server == id) {
         return format!("PostgreSQL {} with Patroni", cluster.major);
@@ -256,18 +283,23 @@ fn record_values(
         None if is_created => {
             vec![("alias", format!("the load balancer {name}; Terraform creates this record"))]
         }
-        None => vec![("CNAME", format!("the host name of the load balancer {name}"))],
-        Some(haproxy) if !haproxy.fronts.is_empty() => {
-            vec![(
-                "any",
-                format!("the value for {}, and no address of a node", many::listed(&haproxy.fronts)),
-            )]
-        }
+        None => vec![("CNAME or alias", format!("the host name of the load balancer {name}"))],
         Some(haproxy) => {
-            let addresses = topology.record_addresses(haproxy);
+            let (addresses, fronts) = (topology.record_addresses(haproxy), many::listed(&haproxy.fronts));
+            if topology.externals.iter().any(|external| haproxy.fronts.contains(&external.name)) {
+                return vec![(
+                    "by provider",
+                    format!("{fronts}, which forwards to {}", many::listed(addresses)),
+                )];
+            } else if !fronts.is_empty() {
+                return vec![(
+                    "by provider",
+                    format!("the public end of the tunnel that the service {fronts} opens"),
+                )];
+            }
             let families = addresses.chunk_by(|first, second| first.is_ipv4() == second.is_ipv4());
             families
-                .map(|family| (if family[0].is_ipv4() { "A" } else { "AAAA" }, many::some(family)))
+                .map(|family| (if family[0].is_ipv4() { "A" } else { "AAAA" }, many::listed(family)))
                 .collect()
         }
     }

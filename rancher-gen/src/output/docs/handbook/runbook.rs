@@ -2,12 +2,14 @@
 
 use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
-use rancher_topology::document::{Deploy, Provider};
+use rancher_topology::document::{Deploy, Provider, Scheme};
 use rancher_topology::rollout::{DataNeed, data_need};
 use rancher_topology::topology::{NodeId, Service, ServiceKind};
 use serde::Serialize;
 
 use super::alerts::{self, Alerts};
+use super::data::stops_service;
+use super::failures::any_of;
 use super::{NodeClass, file_argument, node_names};
 use crate::answers::command::Command;
 use crate::answers::failure::data::backup_with;
@@ -24,7 +26,16 @@ pub(super) struct Runbook {
     deploy: Raw,
     rollback: Raw,
     rollback_to: Raw,
-    has_secrets_file: bool,
+    restart: Raw,
+    /// The URL before the links to the manual.
+    repository: Raw,
+    /// Two environments can have nodes and secrets of the same names, so these paths have the environment.
+    secrets_file: Option<String>,
+    environment: Option<Raw>,
+    /// The proxies that visitors reach at their own addresses.
+    proxies: String,
+    has_acme: bool,
+    has_placed_database: bool,
     /// The services that the file itself declares, by the source of their versions.
     built: String,
     pulled: String,
@@ -34,31 +45,28 @@ pub(super) struct Runbook {
     dead_servers: Vec<DeadServer>,
     skip: Option<Raw>,
     restores: Vec<Restore>,
+    backup_count: usize,
     restore_all: Option<Raw>,
     alerts: Option<Alerts>,
 }
 
+/// Nodes with the same way back.
 #[derive(Serialize)]
 struct DeadServer {
     nodes: String,
-    /// The node that the commands name.
-    example: Raw,
-    /// On AWS, the name of its pool in Terraform.
+    /// On AWS, the name of their pool in Terraform.
     resource: Option<Raw>,
     recovery: Recovery,
     command: Raw,
 }
 
-/// The steps that depend on a node's services. Nodes share a section if these are equal.
+/// The services with data on a node, by the source of that data for an empty machine.
 #[derive(Serialize, PartialEq, Eq, Hash)]
 struct Recovery {
-    is_listed: bool,
-    is_in_dns: bool,
     restored: Vec<String>,
-    /// The services without a backup, which can only start empty.
-    abandoned: Vec<String>,
-    /// The members that get their data from the others.
     copied: Vec<String>,
+    /// They can only start empty. That is the reader's decision, so the command does not have `--leave`.
+    abandoned: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -68,13 +76,14 @@ struct Restore {
     newest: Raw,
     undo: Raw,
     back_up: Raw,
+    stops_service: bool,
 }
 
 /// Writes commands for a block of code.
 struct Lines {
     file: String,
-    /// The option that brings the secrets to an empty machine, if it needs any.
-    secrets: &'static [&'static str],
+    /// The file with the secrets for an empty machine, if it needs any.
+    secrets_file: Option<String>,
 }
 
 impl Lines {
@@ -87,7 +96,10 @@ impl Lines {
     }
 
     fn with_secrets(&self, subcommand: &str, words: &[&str]) -> Result<Raw, Unquotable> {
-        self.of(subcommand, &[words, self.secrets].concat())
+        match &self.secrets_file {
+            Some(file) => self.of(subcommand, &[words, &["--secrets", file]].concat()),
+            None => self.of(subcommand, words),
+        }
     }
 }
 
@@ -97,10 +109,10 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
     let has_node_secrets = *topology.deploy != Deploy::SystemsManager
         && (topology.alerts.is_some()
             || topology.services.iter().any(|service| service.secrets().next().is_some()));
-    let has_secrets_file = has_build_secrets || has_node_secrets;
+    let secrets_file = format!("{}.env", topology.environment.as_deref().unwrap_or("secrets"));
     let lines = Lines {
         file: file_argument(topology),
-        secrets: if has_secrets_file { &["--secrets", "secrets.env"] } else { &[] },
+        secrets_file: if has_build_secrets || has_node_secrets { Some(secrets_file) } else { None },
     };
 
     let services = written_services(topology);
@@ -109,6 +121,11 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
     };
     let servers = services.iter().filter(|service| !service.is_job()).map(|service| &service.name);
     let databases = topology.database_clusters.iter().map(|cluster| &cluster.name);
+    let balancers = topology
+        .services
+        .iter()
+        .filter(|service| service.kind == ServiceKind::Balancer)
+        .map(|service| &service.name);
     let mut named_commands = Vec::new();
     for service in &services {
         for (name, _) in &service.commands {
@@ -122,7 +139,8 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
         status: lines.of("status", &[])?,
         logs: servers
             .chain(databases)
-            .take(3)
+            .chain(balancers)
+            .take(many::HANDFUL)
             .map(|name| lines.of("logs", &[name]))
             .collect::<Result<_, _>>()?,
         history: lines.of("history", &[])?,
@@ -134,7 +152,13 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
         },
         rollback: lines.of("rollback", &[])?,
         rollback_to: lines.of("rollback", &["--to", "NUMBER"])?,
-        has_secrets_file,
+        restart: lines.of("restart", &["SERVICE"])?,
+        repository: Raw::word(env!("CARGO_PKG_REPOSITORY")),
+        secrets_file: lines.secrets_file.clone(),
+        environment: topology.environment.as_ref().map(Raw::name),
+        proxies: node_names(topology, &proxies(topology)),
+        has_acme: topology.acme.is_some(),
+        has_placed_database: !topology.database_clusters.is_empty(),
         built: names(|service| service.build.is_some()),
         pulled: names(|service| service.is_container() && service.build.is_none()),
         installed: names(|service| !service.is_container()),
@@ -143,6 +167,7 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
         dead_servers: dead_servers(topology, classes, &lines)?,
         skip: if has_several_nodes { Some(lines.of("deploy", &["--skip", "NODE"])?) } else { None },
         restores: restores(topology, &lines)?,
+        backup_count: saved.len(),
         restore_all: if has_several_nodes && !saved.is_empty() {
             Some(lines.with_secrets("restore", &saved)?)
         } else {
@@ -163,6 +188,19 @@ fn written_services(topology: &Topology) -> Vec<&Service> {
     services.filter(|service| service.kind == ServiceKind::Declared).collect()
 }
 
+/// A tunnel connects outwards, so nothing leads to the addresses of its proxies.
+fn proxies(topology: &Topology) -> Vec<NodeId> {
+    let mut nodes = Vec::new();
+    for balancer in &topology.load_balancers {
+        let is_behind_cdn =
+            topology.externals.iter().any(|external| balancer.fronts().contains(&external.name));
+        if is_behind_cdn || *balancer.scheme == Scheme::InternetFacing {
+            nodes.extend(balancer.listening_nodes());
+        }
+    }
+    nodes
+}
+
 fn dead_servers(
     topology: &Topology,
     classes: &[NodeClass],
@@ -180,11 +218,9 @@ fn dead_servers(
     }
     let mut sections = Vec::new();
     for ((recovery, pool), nodes) in groups {
-        let mut words: Vec<&str> = recovery.restored.iter().map(String::as_str).collect();
-        words.extend(recovery.abandoned.iter().flat_map(|service| ["--leave", service]));
+        let words: Vec<&str> = recovery.restored.iter().map(String::as_str).collect();
         sections.push(DeadServer {
-            nodes: node_names(topology, &nodes),
-            example: Raw::name(&topology[nodes[0]].name),
+            nodes: any_of(topology, &nodes),
             resource: pool.map(|pool| label(&topology[pool].name)),
             command: lines
                 .with_secrets(if recovery.restored.is_empty() { "deploy" } else { "restore" }, &words)?,
@@ -199,24 +235,15 @@ fn recovery(topology: &Topology, class: &NodeClass) -> Recovery {
     let (mut restored, mut abandoned) = (IndexSet::new(), IndexSet::new());
     for loss in &class.lost_data {
         for path in &loss.folders {
-            match (backup_with(topology, loss.id, node, path), loss.hours) {
-                (Some(backup), Some(_)) => restored.insert(topology[backup.service].name.to_string()),
-                _ => abandoned.insert(loss.service.clone()),
+            match backup_with(topology, loss.id, node, path) {
+                Some(backup) => restored.insert(topology[backup.service].name.to_string()),
+                None => abandoned.insert(loss.service.clone()),
             };
         }
     }
     let services = topology.instances_on(node).iter().map(|instance| topology[*instance].service);
     let members = services.filter(|id| data_need(topology, *id) == DataNeed::AnyMember);
-    let mut balancers =
-        topology.load_balancers.iter().filter(|balancer| balancer.listening_nodes().contains(&node));
     Recovery {
-        is_listed: topology.pool_of(node).is_listed,
-        is_in_dns: balancers.any(|balancer| {
-            balancer
-                .listeners
-                .iter()
-                .any(|listener| !listener.domains.is_empty() || !listener.rules.is_empty())
-        }),
         restored: restored.into_iter().collect(),
         abandoned: abandoned.into_iter().collect(),
         copied: members.map(|id| topology[id].name.to_string()).collect(),
@@ -225,13 +252,14 @@ fn recovery(topology: &Topology, class: &NodeClass) -> Recovery {
 
 fn restores(topology: &Topology, lines: &Lines) -> Result<Vec<Restore>, Unquotable> {
     let mut restores = Vec::new();
-    for backup in topology.all_backups() {
+    for backup in topology.all_backups().iter().take(many::HANDFUL) {
         let service = topology[backup.service].name.as_str();
         restores.push(Restore {
             service: service.to_owned(),
             list: lines.of("restore", &[service, "--dry-run"])?,
             newest: lines.of("restore", &[service])?,
             undo: lines.of("restore", &[service, "--undo"])?,
+            stops_service: stops_service(backup),
             back_up: lines.of("run", &[&topology[backup.jobs[0]].name])?,
         });
     }

@@ -50,12 +50,20 @@ impl Page<'_> {
             blocks.push(Block::new(Form::Text, "The files of the other nodes", [vec![Cell::List(links)]]));
         }
         let mut folders = self.tree().folders();
-        folders.retain(|folder| !["docs/", "nodes/"].contains(folder));
+        folders.retain(|folder| !["docs/", "mkdocs/", "nodes/"].contains(folder));
         // `deploy` does not use the playbook.
         folders.order_by_key(|folder| *folder == "ansible/");
         blocks.extend(folders.into_iter().map(|folder| self.folder(folder, |_, _| true)));
-        let documents =
-            ["README.md", "assumptions.md", "map.svg", "topology.mmd"].map(|name| vec![name.into()]);
+        let documents = [
+            "README.md",
+            "access.md",
+            "failures.md",
+            "runbook.md",
+            "assumptions.md",
+            "map.svg",
+            "topology.mmd",
+        ]
+        .map(|name| vec![name.into()]);
         blocks.push(Block::new(Form::Files, "docs/", documents));
         Panel::new("Files", blocks)
     }
