@@ -95,7 +95,7 @@ fn takes_a_new_image(shop: &mut Shop) {
     terminal.envs([("PROGRAM", env!("CARGO_BIN_EXE_rancher-gen")), ("TERM", "xterm"), ("SHELL", "/bin/sh")]);
     let printed = feed(&mut terminal, "y\n");
     assert_says(&printed, "Run these steps? [y/N]");
-    assert!(printed.contains("\rn-3, 0 s: "), "{printed}");
+    assert_says(&printed, "n-3 0 s replaces app (1 -> 2)");
     assert_says(&printed, "all services stay available");
     assert_says(&printed, "n-3 replaces app (1 -> 2): done");
     let file = fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();

@@ -68,7 +68,7 @@ fn each_edit_changes_its_answer() {
             &(unused_rule.replace("21/tcp", "5432/tcp") + "mesh: wireguard"),
             "access",
             "connects to db | not",
-            "more than that | WireGuard<br>not known",
+            "more than that | • WireGuard<br>• not known",
         ),
         (
             &CLUB.replace(", requires: db", ""),
