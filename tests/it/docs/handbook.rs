@@ -50,7 +50,7 @@ fn each_edit_changes_its_answer() {
         (
             &CLUB.replace("listen:", "protocol: https, listen:"),
             "access",
-            "sites checks web | no",
+            "sites checks web | no |",
             "TLS, certificate not verified",
         ),
         (

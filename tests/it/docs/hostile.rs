@@ -40,7 +40,12 @@ fn reads_back(text: &str) {
     let main = page(&tree, "docs/configuration.md");
     let overview = page(&tree, "docs/README.md");
     assert_eq!([&overview.headings[0], &overview.table("Services")[1][1]], [text, text]);
-    assert!(page(&tree, "docs/access.md").tables[0].1.iter().any(|row| row[3].lines().next() == Some(&format!("• {text}"))));
+    assert!(
+        page(&tree, "docs/access.md").tables[0]
+            .1
+            .iter()
+            .any(|row| row[3].lines().next() == Some(&format!("• {text}")))
+    );
     for heading in [2, 4, 5] {
         assert_eq!(main.headings[heading], text, "heading {heading} of {:?}", main.headings);
     }

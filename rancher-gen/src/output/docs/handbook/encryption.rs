@@ -97,9 +97,15 @@ fn of_database(cluster: &DatabaseCluster, flow: &Flow) -> Option<&'static str> {
 fn behind_balancer(balancer: &LoadBalancer, flow: &Flow, wire: &Wire) -> &'static str {
     let mut groups = balancer.target_groups();
     let protocol = if flow.reason == Reason::HealthCheck {
-        groups
-            .find(|group| wire.ports.range.contains(group.health_check.port))
-            .map(|group| group.health_check.protocol)
+        groups.find(|group| wire.ports.range.contains(group.health_check.port)).map(|group| {
+            match group.health_check.protocol {
+                // Such a check sends nothing, so it adds no doubt about the port of the requests.
+                ListenerProtocol::Tcp if group.health_check.port == group.forward.port => {
+                    group.forward.protocol
+                }
+                protocol => protocol,
+            }
+        })
     } else {
         groups.find(|group| group.span == flow.span).map(|group| group.forward.protocol)
     };
