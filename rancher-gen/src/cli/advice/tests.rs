@@ -117,7 +117,7 @@ fn advised_commands() -> Vec<String> {
 
     let mut commands = Vec::new();
     for pattern in
-        [r#"rancher-gen ([a-z][a-z -]*) FILE([^`"'\\\n,]*)"#, r#"\(operator_command ([a-z-]+) ?"?([^")]*)"#]
+        [r#"rancher-gen ([a-z][a-z -]*) FILE([^`"'\\\n,|]*)"#, r#"\(operator_command ([a-z-]+) ?"?([^")]*)"#]
     {
         for found in regex(pattern).captures_iter(&code).filter(|found| !found[1].contains("--")) {
             // A program of awk joins its operand to the text.
