@@ -34,6 +34,7 @@ pub struct Earlier {
     pub(super) notes: Vec<String>,
     serial: u64,
     cluster: Option<String>,
+    last_success: Option<u64>,
 }
 
 impl Earlier {
@@ -120,6 +121,7 @@ impl Earlier {
         Request::Rollback(Rollback {
             serial: self.serial,
             cluster: self.cluster.clone(),
+            last_success: self.last_success,
             notes: self.notes.clone(),
         })
     }
@@ -164,7 +166,13 @@ impl Earlier {
             let note = "the builds of this version were not recorded, so its tags count as they are now";
             notes.push(note.to_owned());
         }
-        Ok(Self { version, notes, serial: history.serial, cluster: history.cluster.clone() })
+        Ok(Self {
+            version,
+            notes,
+            serial: history.serial,
+            cluster: history.cluster.clone(),
+            last_success: history.last_success_of(record),
+        })
     }
 }
 

@@ -371,7 +371,11 @@ impl<'a> Records<'a> {
                 texts.insert(digest, text);
             }
         }
-        let mut history = History { machine: machine.state.machine.clone(), ..self.history.clone() };
+        let mut history = History {
+            machine: machine.state.machine.clone(),
+            joined_after: machine.joined_after(&self.survey.history),
+            ..self.history.clone()
+        };
         for record in history.versions.iter_mut().chain(&mut history.others) {
             // The first version that uses a text takes it.
             *record = record.with_texts(|digest| texts.remove(digest));

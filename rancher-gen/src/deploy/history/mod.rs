@@ -46,6 +46,9 @@ pub(super) struct History {
     pub(super) cluster: Option<String>,
     /// The id of the machine for which this copy was written.
     pub(super) machine: Option<String>,
+    /// The number of the last deployment before that machine joined the cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) joined_after: Option<u64>,
     /// The builds of the last deployment, also if it has not finished.
     pub(super) builds: Vec<Build>,
     /// The folders in the cluster's record whose services have not started yet, so that they have no data to lose.
@@ -247,6 +250,12 @@ impl History {
     pub(super) fn version_of(&self, number: u64) -> Option<&Record> {
         let first = self.deployment(number)?.version?;
         self.healthy().find(|record| record.number == first)
+    }
+
+    /// Returns the number of the last deployment that made a version healthy on all nodes.
+    pub(super) fn last_success_of(&self, version: &Record) -> Option<u64> {
+        let mut newest_first = self.deployments.iter();
+        Some(newest_first.find(|deployment| deployment.version == Some(version.number))?.number)
     }
 
     /// Returns the version to go back to, if the nodes run these. `None` is an installation without a record.

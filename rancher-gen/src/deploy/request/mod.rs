@@ -39,6 +39,8 @@ pub(super) struct Rollback {
     pub(super) serial: u64,
     /// The id of the cluster. Nodes of the earlier version can belong to another one by now.
     pub(super) cluster: Option<String>,
+    /// The number of the last deployment that made the version healthy on all nodes.
+    pub(super) last_success: Option<u64>,
     /// Sentences for the plan about the chosen version.
     pub(super) notes: Vec<String>,
 }

@@ -13,6 +13,7 @@ use super::{Change, Errors, ServiceChange, Step, StepContext, at_once};
 use crate::answers::failure::words::listed;
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
+use crate::deploy::request::Request;
 use crate::deploy::survey::Survey;
 use crate::output::second_ports::proxies_of;
 use crate::remote::protocol::balancer::FollowSwitches;
@@ -208,9 +209,14 @@ fn starts_text(containers: &[String]) -> String {
     format!("starts the new {} first", listed(containers))
 }
 
-/// A version that was healthy on a node is observed only once it serves. A node keeps the images of such versions.
+/// A version that was healthy on a machine is observed only once it serves.
 fn starting_steps(context: &StepContext<'_>, node: NodeId) -> Vec<BesideStep> {
-    if context.request.is_rollback() && !context.survey.of(node).pending.pull {
+    let joined_after = context.survey.of(node).joined_after(&context.survey.history).unwrap_or(0);
+    if let Request::Rollback(rollback) = context.request
+        && rollback.last_success.is_some_and(|number| number > joined_after)
+        // Histories of 0.1.4 do not tell when a machine joined, but a node keeps the images that it has run.
+        && !context.survey.of(node).pending.pull
+    {
         return vec![BesideStep::Start];
     }
     vec![BesideStep::Start, BesideStep::Observe]

@@ -104,6 +104,14 @@ impl Machine {
         self.record.as_ref().is_some_and(|record| record.is_same(version))
     }
 
+    /// Returns the number of the cluster's last deployment before this machine joined, if there was one.
+    pub(in crate::deploy) fn joined_after(&self, of_cluster: &History) -> Option<u64> {
+        if !self.history.deployments.is_empty() && self.history.machine == self.state.machine {
+            return self.history.joined_after;
+        }
+        of_cluster.deployments.first().map(|last| last.number)
+    }
+
     /// Returns the address with which it was installed, if that is another one.
     pub(in crate::deploy) fn former_address(&self) -> Option<Ipv4Addr> {
         self.state.installed_address.filter(|address| *address != self.host.address)

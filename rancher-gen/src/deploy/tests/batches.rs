@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
+use super::identity::address;
+use super::transcript::run_request_with_scripts;
 use super::{deploy, options, run, text, version_of};
+use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::{Cluster, Options, Plan, Secrets, SimulatedNodes, Version, plan};
 use crate::remote::protocol::failure::Problem;
@@ -79,6 +82,29 @@ fn a_rollback_switches_all_nodes_of_a_site_at_once() {
     let earlier = cluster.earlier(None, None, &versions[0].templates).unwrap();
     let report = cluster.roll_back(&earlier, &options(), |_| Ok(true)).unwrap();
     assert_eq!((sizes(&report.plan, "stand-in"), sizes(&report.plan, "install")), (vec![3], vec![3]));
+}
+
+#[test]
+fn a_rollback_is_observed_first_where_its_version_has_never_run() {
+    // The image stays the same, so a new machine has it too.
+    let [old, new] =
+        [1, 2].map(|number| version(3, 1, &format!("{SITE}, environment: {{SETTING: '{number}'}}")));
+    let nodes = Simulation::default();
+    deploy(&nodes, &old, &options());
+    locked(&nodes.0).nodes.remove(&address(12));
+    for expected in ["n-2", ""] {
+        deploy(&nodes, &new, &options());
+        let survey = deploy(&nodes, &new, &options()).0.survey;
+        let earlier =
+            Earlier::choose(&new.topology, &survey.machines, &survey.history, None, None, &new.templates)
+                .unwrap();
+        let (outcome, _, scripts) =
+            run_request_with_scripts(&nodes, &earlier.version, &earlier.request(), &options());
+        assert_eq!(outcome.result, Some(Ok(())));
+        let observers: String =
+            scripts.lines().filter(|line| line.contains("observe")).map(|line| &line[..3]).collect();
+        assert_eq!(observers, expected, "{scripts}");
+    }
 }
 
 #[test]
