@@ -3,16 +3,14 @@
 //! Clients still reach that node, so each proxy is asked separately.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
 
-use rancher_gen::deploy::Status;
 use rancher_topology::Topology;
 use rancher_topology::failure::{Location, Outcome, Partition, Simulation, Thing};
 use rancher_topology::topology::{Haproxy, NodeId, ServiceId};
 
-use super::losses::{self, PAUSE, ROUNDS_IN_A_ROW, TIME_TO_NOTICE, TIME_TO_RECOVER};
+use super::rounds::{self, Round, TIME_TO_RECOVER, TimeLimits};
 use super::visits::{self, Visit};
-use super::{CheckResult, Context, Finding};
+use super::{Context, Finding, losses};
 use crate::cli::Failure;
 use crate::cli::remote::on_all;
 use crate::cli::simulate::words::listed;
@@ -44,59 +42,32 @@ struct Entrance {
     prediction: Prediction,
 }
 
-struct Round {
-    /// The visit of each entrance.
-    visits: Vec<Visit>,
-    status: Status,
-}
-
 pub(super) fn outcome(simulation: &Simulation<'_>, isolated: NodeId) -> Outcome {
     simulation.partitioned(&[], &[Partition::Isolate(vec![Location::Node(isolated)])])
 }
 
-/// Watches the cluster until it has settled. Only the last rounds count, because a failover takes time.
+/// Watches the cluster until it has settled.
 pub(super) fn observe(context: &Context<'_>, isolated: NodeId) -> Result<Vec<Finding>, Failure> {
     let Context { topology, trial, .. } = *context;
     let simulation = Simulation::of(topology);
     let outcome = outcome(&simulation, isolated);
     let entrances = entrances(context, &simulation, &outcome);
-    let cluster = context.cluster()?;
-    let start = Instant::now();
-    let mut rounds = VecDeque::new();
-    let mut last_failure = Duration::ZERO;
-    loop {
-        let elapsed = start.elapsed();
-        let visits = on_all(&entrances, |entrance| {
+    let should_work: Vec<bool> =
+        entrances.iter().map(|entrance| entrance.prediction == Prediction::Works).collect();
+    let visit_all = || {
+        on_all(&entrances, |entrance| {
             visits::request(context, trial, entrance.site, &context.sites[entrance.site].url, entrance.proxy)
-        });
-        if visits
-            .iter()
-            .zip(&entrances)
-            .any(|(visit, entrance)| entrance.prediction == Prediction::Works && !visit.works)
-        {
-            last_failure = elapsed;
-        }
-        rounds.push_back(Round { visits, status: losses::without_jobs(topology, cluster.status()) });
-        if rounds.len() == ROUNDS_IN_A_ROW {
-            let mut findings = of_entrances(context, &entrances, &rounds);
-            findings.extend(of_services(topology, &outcome, &rounds));
-            let has = |result| findings.iter().any(|finding| finding.result == result);
-            let limit = if has(CheckResult::Differs) {
-                losses::time_limit(topology, isolated)
-            } else if has(CheckResult::Unconfirmed) {
-                // A health check needs several attempts to fail.
-                TIME_TO_RECOVER
-            } else {
-                TIME_TO_NOTICE
-            };
-            if start.elapsed() > limit {
-                findings.extend(losses::of_slow_recovery(&findings, last_failure));
-                return Ok(findings);
-            }
-            rounds.pop_front();
-        }
-        std::thread::sleep(PAUSE);
-    }
+        })
+    };
+    let judge = |rounds: &VecDeque<Round>| {
+        let mut findings = of_entrances(context, &entrances, rounds);
+        findings.extend(of_services(topology, &outcome, rounds));
+        findings
+    };
+    // A health check needs several attempts to fail.
+    let limits =
+        TimeLimits { if_differs: losses::time_limit(topology, isolated), if_unconfirmed: TIME_TO_RECOVER };
+    rounds::until_settled(context, &limits, &should_work, &visit_all, &judge)
 }
 
 fn entrances(context: &Context<'_>, simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Entrance> {

@@ -3,69 +3,30 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use rancher_gen::deploy::{Drill, Status};
+use rancher_gen::deploy::Drill;
 use rancher_topology::Topology;
 use rancher_topology::failure::{EntryState, Failure as Loss, Outcome, Simulation};
 use rancher_topology::topology::NodeId;
 
+use super::rounds::{
+    self, PATIENCE, PAUSE, ROUNDS_IN_A_ROW, Round, TIME_TO_NOTICE, TIME_TO_RECOVER, TimeLimits, without_jobs,
+};
 use super::visits::{self, Visit};
-use super::{CheckResult, Context, Finding};
+use super::{Context, Finding};
 use crate::cli::Failure;
 use crate::cli::trial::sites::Site;
 
-/// The time in which the proxies and the applications notice a loss. Before its end, a site can work by chance.
-pub(super) const TIME_TO_NOTICE: Duration = Duration::from_secs(15);
-pub(super) const TIME_TO_RECOVER: Duration = Duration::from_secs(45);
-/// The time that a failover or a boot may take.
-pub(super) const PATIENCE: Duration = Duration::from_secs(150);
-/// A proxy takes turns among its targets, so one answer proves little.
-pub(super) const ROUNDS_IN_A_ROW: usize = 3;
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
-
-/// One look at the sites and the other nodes.
-struct Round {
-    visits: Vec<Visit>,
-    status: Status,
-}
-
-/// Watches the cluster until it has settled without a node. Only the last rounds count, because a failover takes time.
+/// Watches the cluster until it has settled without a node.
 pub(super) fn observe(context: &Context<'_>, away: NodeId) -> Result<Vec<Finding>, Failure> {
     let topology = context.topology;
-    let limit = time_limit(topology, away);
-    let (predicted, cluster) = (predictions(context, away), context.cluster()?);
-    let start = Instant::now();
-    let mut rounds = VecDeque::new();
-    let mut last_failure = Duration::ZERO;
-    loop {
-        let elapsed = start.elapsed();
-        let visits = visits::all(context, context.trial);
-        if visits.iter().zip(&predicted).any(|(visit, should_work)| *should_work && !visit.works) {
-            last_failure = elapsed;
-        }
-        rounds.push_back(Round { visits, status: without_jobs(topology, cluster.status()) });
-        if rounds.len() == ROUNDS_IN_A_ROW {
-            let mut findings = of_sites(&rounds, &predicted, &topology[away].name);
-            findings.extend(of_services(&rounds, topology, away));
-            let differs = findings.iter().any(|finding| finding.result == CheckResult::Differs);
-            if elapsed > limit || (elapsed > TIME_TO_NOTICE && !differs) {
-                findings.extend(of_slow_recovery(&findings, last_failure));
-                return Ok(findings);
-            }
-            rounds.pop_front();
-        }
-        std::thread::sleep(PAUSE);
-    }
-}
-
-/// The last rounds hide how long a site took to recover, for example from a worker that waited for the lost node.
-pub(super) fn of_slow_recovery(findings: &[Finding], last_failure: Duration) -> Option<Finding> {
-    let has_recovered = findings.iter().all(|finding| finding.result != CheckResult::Differs);
-    (has_recovered && last_failure > TIME_TO_RECOVER).then(|| {
-        Finding::unconfirmed(format!(
-            "a site still failed after {} s. If that also happens on an idle machine, check the application's timeouts",
-            last_failure.as_secs()
-        ))
-    })
+    let predicted = predictions(context, away);
+    let judge = |rounds: &VecDeque<Round>| {
+        let mut findings = of_sites(rounds, &predicted, &topology[away].name);
+        findings.extend(of_services(rounds, topology, away));
+        findings
+    };
+    let limits = TimeLimits { if_differs: time_limit(topology, away), if_unconfirmed: TIME_TO_NOTICE };
+    rounds::until_settled(context, &limits, &predicted, &|| visits::all(context, context.trial), &judge)
 }
 
 pub(super) fn time_limit(topology: &Topology, away: NodeId) -> Duration {
@@ -192,30 +153,5 @@ pub(super) fn await_health(context: &Context<'_>) -> Result<Vec<String>, Failure
             return Ok(problems);
         }
         std::thread::sleep(PAUSE);
-    }
-}
-
-/// A job that has failed once stays so until its next run, which says nothing about the present.
-pub(super) fn without_jobs(topology: &Topology, mut status: Status) -> Status {
-    let is_job = |name: &str| {
-        topology.services.iter().any(|service| service.is_job() && service.name.as_str() == name)
-    };
-    status.services.retain(|instance| !is_job(&instance.name));
-    status
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Duration, Finding, of_slow_recovery};
-
-    #[test]
-    fn only_a_late_recovery_is_reported() {
-        for (finding, seconds, is_reported) in [
-            (Finding::ok("answers"), 29, false),
-            (Finding::ok("answers"), 120, true),
-            (Finding::differs("fails"), 150, false),
-        ] {
-            assert_eq!(of_slow_recovery(&[finding], Duration::from_secs(seconds)).is_some(), is_reported);
-        }
     }
 }

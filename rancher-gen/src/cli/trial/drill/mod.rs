@@ -6,6 +6,7 @@ mod guards;
 mod isolation;
 mod losses;
 mod ports;
+mod rounds;
 mod visits;
 mod writes;
 

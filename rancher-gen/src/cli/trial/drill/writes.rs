@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use rancher_topology::failure::{Durability, Outcome, Simulation, Thing};
 use rancher_topology::topology::{DatabaseCluster, DatabaseUser, NodeId};
 
-use super::losses::PATIENCE;
+use super::rounds::PATIENCE;
 use super::{Context, Finding};
 use crate::cli::Failure;
 use crate::cli::trial::docker;
