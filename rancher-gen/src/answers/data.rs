@@ -115,7 +115,7 @@ fn effect_of_image(mismatch: &ImageMismatch, old_image: &str, stored: &str) -> S
 }
 
 /// Describes a folder of the node, or a path that starts with the name of a volume.
-fn place(path: &str) -> String {
+pub(crate) fn place(path: &str) -> String {
     match path.split_once('/') {
         Some(("", _)) => path.to_owned(),
         Some((volume, folder)) => format!("{folder} of the volume {volume}"),

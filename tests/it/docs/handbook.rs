@@ -112,6 +112,37 @@ fn each_edit_changes_its_answer() {
 }
 
 #[test]
+fn a_rule_that_is_wider_than_its_endpoint_says_so() {
+    for (range, is_wider) in
+        [("10.9.0.0/25", false), ("10.9.0.0/24", false), ("10.9.0.0/16", true), ("0.0.0.0/0", true)]
+    {
+        let text = format!("{CLUB}security-groups: {{own: {{inbound: [{{port: 22/tcp, from: {range}}}]}}}}");
+        let tree = docs(&text.replace("data: {", "data: {groups: own, "));
+        assert_eq!(file(&tree, "docs/access.md").contains("can allow more than that"), is_wider, "{range}");
+    }
+}
+
+#[test]
+fn the_data_disk_of_a_replica_outlasts_its_node_and_not_its_zone() {
+    let tree = docs("name: club
+network: {name: vpc, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}, b: {cidr: 10.0.2.0/24, zone: eu-west-1b}}}
+nodes:
+  app: {count: 2, first-address: {a: 10.0.1.10, b: 10.0.2.10}, os: debian-13, engine: docker-29, data-disk: {size: 20, mount: /srv}}
+services:
+  web: {image: 'web:1.0.0', placement: app, volumes: '/srv/media:/media'}
+");
+    let failures = page(&tree, "docs/failures.md");
+    assert_eq!(failures.table("A node fails")[1][2], "none");
+    assert_eq!(failures.table("A zone fails")[1][2], "web: its files there");
+}
+
+#[test]
+fn no_block_to_paste_has_the_named_commands() {
+    let tree = docs(&CLUB.replace("listen:", "commands: {console: sh, reset: wipe}, listen:"));
+    has(file(&tree, "docs/runbook.md"), "- `rancher-gen run topology.yaml web reset`");
+}
+
+#[test]
 fn each_node_is_in_one_row_that_agrees_with_simulate() {
     for text in [CLUB, HARDENED, include_str!("../../../examples/three-servers/topology.yaml")] {
         let (failures, project) = (page(&docs(text), "docs/failures.md"), Project::new(text));

@@ -29,7 +29,6 @@ pub(crate) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Data
     let instances = outcome.nodes_down().flat_map(|node| topology.instances_on(node));
     let affected: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect();
     let is_lost = |node: &NodeId| outcome.losses.contains_key(&Thing::Node(*node));
-    let keeps_disks = !outcome.failures.iter().any(|one| matches!(one, Failure::Zone(_)));
     let mut all = Vec::new();
     for id in affected.into_iter().filter(|id| !topology.is_of_kubernetes(*id)) {
         let (service, mut folders) = (&topology[id], stored_data(topology, id));
@@ -41,7 +40,7 @@ pub(crate) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Data
         {
             continue;
         }
-        folders.retain(|path| !keeps_disks || !is_on_data_disk(topology, *node, path));
+        folders.retain(|path| goes_with_node(topology, outcome, *node, path));
         let fates: Vec<_> =
             folders.into_iter().map(|path| (path, extent(topology, id, *node, path, &is_lost))).collect();
         for same in fates.chunk_by(|one, other| one.1 == other.1) {
@@ -53,6 +52,12 @@ pub(crate) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Data
         }
     }
     all
+}
+
+/// True if a folder of a failed node is lost too. A data disk outlasts its machine, but not its zone.
+pub(crate) fn goes_with_node(topology: &Topology, outcome: &Outcome, node: NodeId, path: &str) -> bool {
+    !is_on_data_disk(topology, node, path)
+        || outcome.failures.iter().any(|failure| matches!(failure, Failure::Zone(_)))
 }
 
 /// Returns the backup that has a folder of a service. Services can share a folder, so it can belong to a neighbour.

@@ -116,16 +116,12 @@ fn explain<'r>(
     reasons.extend(uses.iter().map(|crossing| crossing.reason.as_str()));
     let mut encryption: IndexSet<_> = uses.iter().map(|crossing| crossing.encryption).collect();
 
-    let fills_rule = |crossing: &&Crossing<'_>| {
-        let is_from_outside =
-            matches!(crossing.flow.client, FlowEndpoint::Internet | FlowEndpoint::External(_));
-        rule.traffic == Traffic::from(crossing.wire.ports)
-            && (is_from_outside || matches!(rule.peer, RulePeer::Group(_)))
-    };
     let doubt = match rule.origin {
         Origin::Assumed(reason) if uses.is_empty() => Some(reason),
         Origin::Stated if uses.is_empty() => Some("no declared connection uses this rule"),
-        Origin::Stated if !uses.iter().any(fills_rule) => Some("the rule can allow more than that"),
+        Origin::Stated if !uses.iter().any(|crossing| fills_rule(cx.topology, rule, crossing)) => {
+            Some("the rule can allow more than that")
+        }
         _ => None,
     };
     if let Some(doubt) = doubt {
@@ -138,6 +134,18 @@ fn explain<'r>(
         });
     }
     (Vec::from_iter(reasons), Vec::from_iter(encryption))
+}
+
+/// True if a connection needs all ports and all sources of a rule that allows it.
+fn fills_rule(topology: &Topology, rule: &EffectiveRule, crossing: &Crossing<'_>) -> bool {
+    let has_all_sources = match (rule.peer, crossing.flow.client) {
+        (RulePeer::Group(_), _) | (_, FlowEndpoint::Internet) => true,
+        (RulePeer::Network(range), FlowEndpoint::External(id)) => {
+            topology[id].networks().iter().any(|network| network.contains(&range))
+        }
+        _ => false,
+    };
+    has_all_sources && rule.traffic == Traffic::from(crossing.wire.ports)
 }
 
 fn is_allowed_by(cx: &Context<'_>, rule: &EffectiveRule, Crossing { flow, wire, .. }: &Crossing<'_>) -> bool {

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
 use rancher_topology::document::{FolderCopy, Provider};
-use rancher_topology::failure::{Durability, Simulation, Thing, Writes};
+use rancher_topology::failure::{Durability, Thing, Writes};
 use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
 use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{Backup, BackupMethod, Database, Kubernetes, ServiceId, StartedBy};
 use serde::Serialize;
 
 use super::{NodeClass, node_names};
+use crate::answers::data::place;
 use crate::answers::failure::data::{backup_with, extent};
 use crate::answers::failure::writes::explanation;
 use crate::output::docs::many;
@@ -32,9 +33,6 @@ struct StoreRow {
     places: Vec<String>,
     nodes: String,
     protection: Protection,
-    /// False for a cache.
-    #[serde(skip)]
-    needs_backup: bool,
 }
 
 /// The folders of a service share a row if this is equal.
@@ -44,6 +42,9 @@ struct Protection {
     backup: Option<String>,
     loss_with_one: String,
     loss_with_all: String,
+    /// True if it needs a backup on another machine, and has none.
+    #[serde(skip)]
+    lacks_backup: bool,
 }
 
 #[derive(Serialize)]
@@ -63,21 +64,17 @@ impl DataPage {
     }
 
     pub(super) fn without_backup(&self) -> IndexSet<&str> {
-        let stores = self
-            .stores
-            .iter()
-            .filter(|store| store.needs_backup && store.protection.loss_with_all == EVERYTHING);
+        let stores = self.stores.iter().filter(|store| store.protection.lacks_backup);
         stores.map(|store| store.name.as_str()).collect()
     }
 }
 
-pub(super) fn page(simulation: &Simulation<'_>, classes: &[NodeClass]) -> DataPage {
-    let topology = simulation.topology();
-    let mut writes: Vec<Writes> =
-        classes.iter().flat_map(|class| simulation.writes(&class.outcome)).collect();
+pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> DataPage {
+    let mut writes: Vec<&Writes> = classes.iter().flat_map(|class| &class.damage.writes).collect();
     // The last entry for a service stays, which is the worst one.
     writes.sort_by_key(|writes| writes.durability);
-    let worst_writes: BTreeMap<Thing, &Writes> = writes.iter().map(|writes| (writes.thing, writes)).collect();
+    let worst_writes: BTreeMap<Thing, &Writes> =
+        writes.into_iter().map(|writes| (writes.thing, writes)).collect();
 
     let mut stores = Vec::new();
     for id in topology.service_ids().filter(|id| has_own_data(topology, *id)) {
@@ -111,10 +108,6 @@ pub(super) fn loss_in_words(hours: Option<u32>, backup: Option<&Backup>) -> Stri
     }
 }
 
-pub(super) fn place(path: &str) -> String {
-    if path.starts_with('/') { path.to_owned() } else { format!("volume {path}") }
-}
-
 pub(super) const fn stops_service(backup: &Backup) -> bool {
     matches!(backup.method, BackupMethod::Copy(FolderCopy::Stopped))
 }
@@ -132,12 +125,14 @@ fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Ve
             backup: None,
             loss_with_one: "that container's data".to_owned(),
             loss_with_all: EVERYTHING.to_owned(),
+            lacks_backup: true,
         };
         folders.entry(protection).or_default().push(format!("{} in the container", path.escape_debug()));
     }
     let is_election = topology.database_clusters.iter().any(|cluster| cluster.store == id);
     let rows = folders.into_iter().map(|(mut protection, places)| {
         if is_election {
+            protection.lacks_backup = false;
             protection.backup = Some("not needed".to_owned());
             "only the state of the election".clone_into(&mut protection.loss_with_all);
         }
@@ -146,7 +141,6 @@ fn of_service(topology: &Topology, id: ServiceId, writes: Option<&Writes>) -> Ve
             places,
             nodes: node_names(topology, &service.placement),
             protection,
-            needs_backup: true,
         }
     });
     rows.collect()
@@ -183,7 +177,7 @@ fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Wr
         None if nodes.len() == 1 => loss_with_all.clone(),
         None => "that node's files".to_owned(),
     };
-    Some(Protection { copies, backup, loss_with_one, loss_with_all })
+    Some(Protection { copies, backup, loss_with_one, loss_with_all, lacks_backup: hours.is_none() })
 }
 
 /// Returns `None` if a database stores the cluster.
@@ -203,8 +197,8 @@ fn of_kubernetes(topology: &Topology, cluster: &Kubernetes) -> Option<StoreRow> 
             loss_with_one: if cluster.servers.len() > 1 { "no confirmed write" } else { loss_with_all }
                 .to_owned(),
             loss_with_all: loss_with_all.to_owned(),
+            lacks_backup: snapshots.bucket.is_none(),
         },
-        needs_backup: true,
     })
 }
 
@@ -232,8 +226,8 @@ fn of_database(topology: &Topology, database: &Database) -> StoreRow {
             backup,
             loss_with_one: loss_with_one.to_owned(),
             loss_with_all: loss_with_all.to_owned(),
+            lacks_backup: is_on_aws && days == 0 && !is_cache,
         },
-        needs_backup: !is_cache,
     }
 }
 

@@ -7,15 +7,16 @@ use rancher_topology::Topology;
 use rancher_topology::failure::{
     Durability, Failure, Location, Outcome, Partition, Simulation, Thing, ZoneId,
 };
-use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
+use rancher_topology::rollout::planning::data_without_volume;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{NodeId, ServiceId, TrafficTarget};
 use serde::Serialize;
 
-use super::data::{has_own_data, loss_in_words, place};
-use super::{NodeClass, file_argument, node_names};
+use super::data::{has_own_data, loss_in_words};
+use super::{Damage, NodeClass, file_argument, node_names};
 use crate::answers::command::Command;
-use crate::answers::failure::data::{backup_with, losses};
+use crate::answers::data::place;
+use crate::answers::failure::data::{backup_with, goes_with_node};
 use crate::answers::failure::writes::explanation;
 use crate::output::docs::many;
 
@@ -51,15 +52,16 @@ struct Effect {
 pub(super) fn page(
     simulation: &Simulation<'_>,
     classes: &[NodeClass],
-    zones: &[(ZoneId, Outcome)],
+    zones: &[(ZoneId, Damage)],
 ) -> FailuresPage {
     let topology = simulation.topology();
     let zone_name = |zone: ZoneId| format!("zone {}", simulation.failure_name(Failure::Zone(zone)));
-    let of_partition = |partition| effect(simulation, &simulation.partitioned(&[], &[partition]));
+    let of_partition =
+        |partition| effect(simulation, &Damage::of(simulation, simulation.partitioned(&[], &[partition])));
     let of_isolation = |location| of_partition(Partition::Isolate(vec![location]));
     let mut page = FailuresPage {
-        nodes: node_rows(topology, classes, |class| effect(simulation, &class.outcome)),
-        zones: grouped(zones.iter().map(|(zone, outcome)| (zone_name(*zone), effect(simulation, outcome)))),
+        nodes: node_rows(topology, classes, |class| effect(simulation, &class.damage)),
+        zones: grouped(zones.iter().map(|(zone, damage)| (zone_name(*zone), effect(simulation, damage)))),
         isolations: Vec::new(),
         cuts: Vec::new(),
         lacks_partitions: false,
@@ -157,38 +159,40 @@ pub(super) fn any_of(topology: &Topology, nodes: &[NodeId]) -> String {
     if nodes.len() == 1 { names } else { format!("one of {names}") }
 }
 
-fn effect(simulation: &Simulation<'_>, outcome: &Outcome) -> Effect {
+fn effect(simulation: &Simulation<'_>, damage: &Damage) -> Effect {
     Effect {
-        down: lost_names(simulation, outcome, true),
-        disturbances: disturbances(simulation, outcome),
-        data: many::few(data_at_risk(simulation, outcome)),
+        down: lost_names(simulation, &damage.outcome, true),
+        disturbances: disturbances(simulation, &damage.outcome),
+        data: many::few(data_at_risk(simulation, damage)),
     }
 }
 
-fn data_at_risk(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
+fn data_at_risk(simulation: &Simulation<'_>, damage: &Damage) -> Vec<String> {
     let topology = simulation.topology();
     let (mut data, mut judged) = (Vec::new(), BTreeSet::new());
-    for loss in losses(simulation, outcome) {
+    for loss in &damage.lost_data {
         let backup = backup_with(topology, loss.id, topology[loss.id].placement[0], &loss.folders[0]);
         let places = many::some(loss.folders.iter().map(|path| place(path)));
         data.push(format!("{}: {} in {places}", loss.service, loss_in_words(loss.hours, backup)));
         judged.insert(Thing::Service(loss.id));
     }
-    for writes in simulation.writes(outcome) {
+    for writes in &damage.writes {
         let name = simulation.thing_name(writes.thing);
         judged.insert(writes.thing);
         match writes.durability {
             Durability::Kept => {}
             Durability::AtRisk => data.push(format!("{name}: confirmed writes, because {}", writes.reason)),
-            _ => data.push(format!("{name}: not known, because {}", explanation(&writes))),
+            _ => data.push(format!("{name}: not known, because {}", explanation(writes))),
         }
     }
     // `simulate` leaves these to the findings of `validate`, which a reader of this page does not have.
-    for node in outcome.nodes_down() {
+    for node in damage.outcome.nodes_down() {
         for id in topology.instances_on(node).iter().map(|instance| topology[*instance].service) {
             if judged.insert(Thing::Service(id))
                 && has_own_data(topology, id)
-                && (stored_data(topology, id).iter().any(|path| !is_on_data_disk(topology, node, path))
+                && (stored_data(topology, id)
+                    .iter()
+                    .any(|path| goes_with_node(topology, &damage.outcome, node, path))
                     || !data_without_volume(topology, id).is_empty())
             {
                 data.push(format!("{}: its files there", topology[id].name));

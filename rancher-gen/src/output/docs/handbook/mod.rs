@@ -1,4 +1,4 @@
-//! The pages for whoever is on call. Each module answers one question, and leaves out what does not apply.
+//! The pages for the engineer on call. Each module answers one question, and leaves out what does not apply.
 //!
 //! They decide nothing: rules come from the policy, and outages and lost data from the answers of `simulate`.
 
@@ -14,8 +14,8 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 use rancher_topology::Topology;
-use rancher_topology::failure::{Failure, Outcome, Simulation, Single};
-use rancher_topology::topology::NodeId;
+use rancher_topology::failure::{Failure, Outcome, Simulation, Single, Writes};
+use rancher_topology::topology::{LoadBalancer, NodeId};
 use serde::Serialize;
 
 pub(super) use self::overview::Overview;
@@ -36,8 +36,20 @@ pub(super) struct Pages {
 struct NodeClass {
     nodes: Vec<NodeId>,
     /// The result of the first node's failure.
+    damage: Damage,
+}
+
+/// What a failure does to the services and to their data.
+struct Damage {
     outcome: Outcome,
     lost_data: Vec<DataLoss>,
+    writes: Vec<Writes>,
+}
+
+impl Damage {
+    fn of(simulation: &Simulation<'_>, outcome: Outcome) -> Self {
+        Self { lost_data: losses(simulation, &outcome), writes: simulation.writes(&outcome), outcome }
+    }
 }
 
 #[derive(Serialize)]
@@ -53,18 +65,19 @@ pub(super) fn render(cx: &Context<'_>, out: &mut Rendering) -> Result<(Pages, Ov
     let simulation = Simulation::with_flows(topology, cx.flows);
     let (mut classes, mut zones) = (Vec::new(), Vec::new());
     for Single { failures, outcome, .. } in simulation.single_losses() {
+        let damage = Damage::of(&simulation, outcome);
         if let [Failure::Zone(zone)] = failures[..] {
-            zones.push((zone, outcome));
+            zones.push((zone, damage));
             continue;
         }
         let nodes = failures.iter().filter_map(|failure| match failure {
             Failure::Node(node) => Some(*node),
             _ => None,
         });
-        classes.push(NodeClass { nodes: nodes.collect(), lost_data: losses(&simulation, &outcome), outcome });
+        classes.push(NodeClass { nodes: nodes.collect(), damage });
     }
 
-    let data = data::page(&simulation, &classes);
+    let data = data::page(topology, &classes);
     let pages = Pages {
         data: !data.is_empty(),
         kubernetes: topology.kubernetes.is_some(),
@@ -110,4 +123,9 @@ fn node_names(topology: &Topology, nodes: &[NodeId]) -> String {
         return format!("the {} nodes of {names}", many::count(nodes.len()));
     }
     many::some(nodes.iter().map(|node| &topology[*node].name))
+}
+
+/// True if `behind` names an endpoint, which connects to the proxies. A tunnel is a service, and connects outwards.
+fn is_behind_cdn(topology: &Topology, balancer: &LoadBalancer) -> bool {
+    topology.externals.iter().any(|external| balancer.fronts().contains(&external.name))
 }

@@ -11,7 +11,7 @@ use rancher_topology::topology::{
 use serde::Serialize;
 
 use super::data::DataPage;
-use super::{NodeClass, failures, node_names};
+use super::{NodeClass, failures, is_behind_cdn, node_names};
 use crate::output::docs::many::{self, HANDFUL};
 use crate::output::docs::page::product;
 use crate::template::Raw;
@@ -90,7 +90,7 @@ pub(super) fn of(simulation: &Simulation<'_>, classes: &[NodeClass], data: &Data
 fn outages(simulation: &Simulation<'_>, classes: &[NodeClass]) -> Vec<String> {
     let mut nodes_by_loss: IndexMap<String, Vec<NodeId>> = IndexMap::new();
     for class in classes {
-        let lost = failures::lost_names(simulation, &class.outcome, true);
+        let lost = failures::lost_names(simulation, &class.damage.outcome, true);
         if !lost.is_empty() {
             nodes_by_loss.entry(lost).or_default().extend(&class.nodes);
         }
@@ -99,7 +99,7 @@ fn outages(simulation: &Simulation<'_>, classes: &[NodeClass]) -> Vec<String> {
     let mut sentences = many::few(nodes_by_loss.iter().map(|(lost, nodes)| {
         format!("A failure of {} takes down {lost}", failures::any_of(topology, nodes))
     }));
-    let proxies = classes.iter().filter(|class| !simulation.dead_proxies(&class.outcome).is_empty());
+    let proxies = classes.iter().filter(|class| !simulation.dead_proxies(&class.damage.outcome).is_empty());
     let proxies: Vec<NodeId> = proxies.flat_map(|class| &class.nodes).copied().collect();
     if !proxies.is_empty() {
         let nodes = failures::any_of(topology, &proxies);
@@ -286,7 +286,7 @@ fn record_values(
         None => vec![("CNAME or alias", format!("the host name of the load balancer {name}"))],
         Some(haproxy) => {
             let (addresses, fronts) = (topology.record_addresses(haproxy), many::listed(&haproxy.fronts));
-            if topology.externals.iter().any(|external| haproxy.fronts.contains(&external.name)) {
+            if is_behind_cdn(topology, balancer) {
                 return vec![(
                     "by provider",
                     format!("{fronts}, which forwards to {}", many::listed(addresses)),

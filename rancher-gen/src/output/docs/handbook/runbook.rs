@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::alerts::{self, Alerts};
 use super::data::stops_service;
 use super::failures::any_of;
-use super::{NodeClass, file_argument, node_names};
+use super::{NodeClass, file_argument, is_behind_cdn, node_names};
 use crate::answers::command::Command;
 use crate::answers::failure::data::backup_with;
 use crate::output::docs::many;
@@ -192,9 +192,7 @@ fn written_services(topology: &Topology) -> Vec<&Service> {
 fn proxies(topology: &Topology) -> Vec<NodeId> {
     let mut nodes = Vec::new();
     for balancer in &topology.load_balancers {
-        let is_behind_cdn =
-            topology.externals.iter().any(|external| balancer.fronts().contains(&external.name));
-        if is_behind_cdn || *balancer.scheme == Scheme::InternetFacing {
+        if is_behind_cdn(topology, balancer) || *balancer.scheme == Scheme::InternetFacing {
             nodes.extend(balancer.listening_nodes());
         }
     }
@@ -233,7 +231,7 @@ fn dead_servers(
 fn recovery(topology: &Topology, class: &NodeClass) -> Recovery {
     let node = class.nodes[0];
     let (mut restored, mut abandoned) = (IndexSet::new(), IndexSet::new());
-    for loss in &class.lost_data {
+    for loss in &class.damage.lost_data {
         for path in &loss.folders {
             match backup_with(topology, loss.id, node, path) {
                 Some(backup) => restored.insert(topology[backup.service].name.to_string()),
