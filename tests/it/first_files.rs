@@ -68,9 +68,16 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             "`listen: [81, 22]`",
         ),
         (
-            with_services("web: {image: 'web:1.0.0', env: {clear: {A: b}, secret: [KEY]}}"),
-            "`environment: {A: b, KEY: {secret: KEY}}`",
+            with_services("web: {image: 'web:1.0.0', env: {clear: {A: b}, secret: [KEY, 'PASS:DB']}}"),
+            "`environment: {A: b, KEY: {secret: KEY}, PASS: {secret: DB}}`",
         ),
+        (with_services("web: {image: 'web:1.0.0', host: app-1}"), "`placement`"),
+        (with_services("web: {image: 'web:1.0.0', on: [app]}"), "`placement`"),
+        (
+            with_services("web: {image: 'web:1.0.0', files: ['web.ini:/etc/web.ini:ro']}"),
+            "source: web.ini}]`",
+        ),
+        (with_services("web: {image: 'web:1.0.0', files: {./web.ini: /etc/web.ini}}"), "source: web.ini}]`"),
         (with_services("web: {image: 'web:1.0.0', volumes: './data:/data'}"), "`web-data:/data`"),
         (
             with_services("web: {image: 'web:1.0.0', domain: 'https://shop.example.com/', listen: 80}"),
@@ -119,6 +126,26 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
         ),
     ] {
         assert_says(&only_finding(&text).help.unwrap(), help);
+    }
+}
+
+#[test]
+fn the_first_run_has_all_that_a_service_needs_and_each_thing_once() {
+    for (keys, expected) in [
+        (
+            "volumes: 'data:/data', backup: true",
+            &["the section `backups`", "needs `copy`", "not a schedule"][..],
+        ),
+        ("node: app-1, environment: {A: {secret: a-b}}", &["unknown key `node`", "the name of a secret"]),
+        ("volumes: 'data:/data', backup: daily, restart: sometimes", &["the section `backups`"]),
+        ("publish: 81:81, public: true, health: {command: alive}", &["no rule allows"]),
+        ("env: {PASSWORD: $PASSWORD}", &["stays literal"]),
+    ] {
+        let findings = validate(&with_services(&format!("web: {{image: 'web:1.0.0', {keys}}}"))).findings;
+        for part in expected {
+            let count = findings.iter().filter(|finding| finding.message.contains(part)).count();
+            assert_eq!(count, 1, "{part}: {findings:#?}");
+        }
     }
 }
 

@@ -6,12 +6,13 @@
 use super::place;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::Document;
+use crate::document::decode::stands_for;
 use crate::document::source::{self, Kind, Tree};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::{Resolved, Topology, resolved_without};
 
 /// A gap can cause an error in its entry, and a missing entry one in each entry that names it.
-const MOST_ROUNDS: usize = 6;
+const MOST_ROUNDS: usize = 10;
 
 /// Each round reads the whole file. A larger file is no first attempt, and its errors should come at once.
 const MOST_BYTES: usize = 100_000;
@@ -30,13 +31,15 @@ const OF_ONE_VALUE: [&str; 9] = [
 ];
 
 /// The lints that need only the nodes, the ports and the connections.
-const OF_CONNECTIONS: [&str; 6] = [
+const OF_CONNECTIONS: [&str; 8] = [
     "container-address-unknown",
+    "ephemeral-port",
     "port-conflict",
     "public-node-traffic",
     "publish-closed",
     "undeclared-connection",
     "undeclared-dependency",
+    "unheard-traffic",
 ];
 
 /// The sections and the keys of a service whose gaps leave the nodes, the ports and the connections between services intact.
@@ -73,8 +76,18 @@ pub(super) fn findings(
         }
     }
 
-    let gaps: Vec<Vec<&str>> = gaps.into_iter().flat_map(|gap| uses_of(&tree, gap)).collect();
-    findings.found.retain(|finding| is_independent(finding, &tree, &gaps));
+    // Unknown keys do not hold back the lints in a file without other errors either.
+    let ignored_keys = errors.iter().filter(|error| error.id == "unknown-key" && error.fix.is_none());
+    let ignored_keys: Vec<Span> = ignored_keys.filter_map(place).collect();
+    let mut gap_keys = Vec::new();
+    for gap in gaps {
+        let mut uses = uses_of(&tree, gap);
+        if ignored_keys.contains(&gap) {
+            uses.retain(|keys| gets_wrong_default(keys));
+        }
+        gap_keys.extend(uses);
+    }
+    findings.found.retain(|finding| is_independent(finding, &tree, &gap_keys));
     // An edit that rewrites a list would drop the wrong value from it.
     for finding in &mut findings.found {
         finding.fix = None;
@@ -82,12 +95,24 @@ pub(super) fn findings(
     findings.found
 }
 
+/// True if a service would get all nodes without an unknown key that was meant to choose some.
+fn gets_wrong_default(keys: &[&str]) -> bool {
+    matches!(keys, ["services", _, key] if stands_for("Service", key, "placement"))
+}
+
 /// Returns true if no gap can have caused a finding. Each gap is given by its keys.
 fn is_independent(finding: &Diagnostic, tree: &Tree, gaps: &[Vec<&str>]) -> bool {
     let places: Vec<Vec<&str>> = finding.labels.iter().flat_map(|label| uses_of(tree, label.span)).collect();
-    let has_gap_in = |keys: &[&str]| gaps.iter().any(|gap| gap.get(2).is_some_and(|key| keys.contains(key)));
+    let has_gap_in = |keys: &[&str]| {
+        gaps.iter().any(|gap| {
+            gap.get(2).is_some_and(|written| keys.iter().any(|key| stands_for("Service", written, key)))
+        })
+    };
     let is_whole_service = |place: &Vec<&str>| match place[..] {
-        ["services", name, ..] => gaps.iter().all(|gap| !gap.starts_with(&["services", name])),
+        ["services", name, ..] => gaps.iter().all(|gap| {
+            !gap.starts_with(&["services", name])
+                || gap.get(2) == Some(&"backup") && !finding.id.contains("backup")
+        }),
         _ => false,
     };
     let is_about_whole_services = places.iter().all(is_whole_service);
@@ -99,6 +124,9 @@ fn is_independent(finding: &Diagnostic, tree: &Tree, gaps: &[Vec<&str>]) -> bool
                 || !has_gap_in(&["command", "entrypoint", "env-file", "environment"])
         }
         "mounted-file" if has_gap_in(&["files", "volumes"]) => false,
+        // These keys can set the port of a product.
+        "unheard-traffic" if has_gap_in(&["command", "entrypoint"]) => false,
+        "unpinned-image" => !has_gap_in(&["allow", "build"]),
         id if OF_ONE_VALUE.contains(&id) => true,
         id => {
             gaps.iter().all(|gap| is_separate(gap))
@@ -166,12 +194,14 @@ fn remainder(
 
 /// The reader understands unknown keys and many values with a fix. So those values go only if nothing else is left.
 fn next_gaps_for(errors: &[Diagnostic], gaps: &[Span]) -> Option<Vec<Span>> {
-    let places = |has_fix: bool| -> Vec<Span> {
-        let chosen =
-            errors.iter().filter(|error| error.id != "unknown-key" && error.fix.is_some() == has_fix);
+    let places = |(is_unknown_key, has_fix): (bool, bool)| -> Vec<Span> {
+        let chosen = errors
+            .iter()
+            .filter(|error| (error.id == "unknown-key") == is_unknown_key && error.fix.is_some() == has_fix);
         chosen.filter_map(place).filter(|span| !gaps.contains(span)).collect()
     };
-    [places(false), places(true)].into_iter().find(|places| !places.is_empty())
+    // An unknown key can stand in the place of a required one, whose error appears only without it.
+    [(false, false), (false, true), (true, false)].into_iter().map(places).find(|places| !places.is_empty())
 }
 
 fn is_separate(keys: &[&str]) -> bool {

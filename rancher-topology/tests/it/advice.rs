@@ -125,6 +125,10 @@ fn a_help_keeps_the_intention() {
     for (old, new, expected) in [
         ("listen: 80", "listen: 80, allow: office", "`clients: ENDPOINT`"),
         ("listen: 80", "listen: 80, allow: [10.0.9.0/24]", "`clients: ENDPOINT`"),
+        ("listen: 80", "listen: 80, pre-deploy: bin/migrate", "job: true"),
+        ("listen: 80", "listen: 80, public: true", "addresses: internet"),
+        ("services:", "cdn: cloudflare\nservices:", "all ranges"),
+        ("services:", "jobs: {report: daily}\nservices:", "`schedule`"),
         ("count: 3", "count: 3, ssh-user: admin", "`--user NAME`"),
         ("services:", "load-balancers: {sites: {trusted-proxies: fastly}}\nservices:", "write its ranges"),
     ] {
@@ -142,9 +146,11 @@ fn an_error_hides_only_the_findings_that_it_could_cause() {
             "placement: n-1, volumes: ./data:/data",
             &["literal-placeholder", "publish-closed", "unpinned-image"],
         ),
+        ("health: {command: alive}", &["literal-placeholder", "publish-closed", "unpinned-image"]),
+        ("host: 10.0.1.10", &["literal-placeholder", "unpinned-image"]),
         // This entry was meant to open the port.
-        ("traffic-to: 'wbe:80'", &["literal-placeholder"]),
-        ("placement: nowhere", &["literal-placeholder"]),
+        ("traffic-to: 'wbe:80'", &["literal-placeholder", "unpinned-image"]),
+        ("placement: nowhere", &["literal-placeholder", "unpinned-image"]),
     ] {
         let text = format!(
             "{SITE}services:
@@ -165,6 +171,6 @@ fn an_error_in_the_only_pool_hides_no_placeholder() {
         let text = SITE.replace(old, new)
             + "services: {web: {image: web, placement: n, environment: {URL: '${URL}'}}}";
         let ids: Vec<&str> = validate(&text).findings.iter().map(|finding| finding.id).collect();
-        assert_eq!(ids[1..], ["literal-placeholder"], "{new}: {ids:?}");
+        assert_eq!(ids[1..], ["unpinned-image", "literal-placeholder"], "{new}: {ids:?}");
     }
 }

@@ -46,7 +46,7 @@ pub(super) struct History {
     pub(super) cluster: Option<String>,
     /// The id of the machine for which this copy was written.
     pub(super) machine: Option<String>,
-    /// The number of the last deployment before that machine joined the cluster.
+    /// The number of the last deployment that the cluster completed without that machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) joined_after: Option<u64>,
     /// The builds of the last deployment, also if it has not finished.

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::deploy::history::{History, Record};
+use crate::deploy::history::{DeploymentResult, History, Record};
 use crate::remote::protocol::changes::PendingChanges;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::reports::Inspection;
@@ -104,12 +104,15 @@ impl Machine {
         self.record.as_ref().is_some_and(|record| record.is_same(version))
     }
 
-    /// Returns the number of the cluster's last deployment before this machine joined, if there was one.
+    /// Returns the number of the last deployment that the cluster completed without this machine.
     pub(in crate::deploy) fn joined_after(&self, of_cluster: &History) -> Option<u64> {
-        if !self.history.deployments.is_empty() && self.history.machine == self.state.machine {
-            return self.history.joined_after;
-        }
-        of_cluster.deployments.first().map(|last| last.number)
+        let last_known = match self.history.deployments.first() {
+            Some(last) if self.history.machine == self.state.machine => last.number,
+            _ => 0,
+        };
+        let mut missed = of_cluster.deployments.iter().filter(|deployment| deployment.number > last_known);
+        let completed = missed.find(|deployment| deployment.result == DeploymentResult::Done);
+        completed.map(|deployment| deployment.number).or(self.history.joined_after)
     }
 
     /// Returns the address with which it was installed, if that is another one.

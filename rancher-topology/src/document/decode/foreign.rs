@@ -60,15 +60,7 @@ const TYPES: &[(&str, Rows)] = &[
     ("SecretFile", SECRET_FILE),
     ("Registry", &[("username", Key("user")), ("token", Key("password"))]),
     ("Health", HEALTH),
-    (
-        "Backup",
-        &[(
-            "to destination repository keep retention",
-            Help(
-                "write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`",
-            ),
-        )],
-    ),
+    ("Backup", BACKUP),
     (
         "Backups",
         &[
@@ -136,7 +128,35 @@ const DOMAIN: Foreign = Help(
     "write it in a service, or in a listener: `{listen: 443/https, forward: 80/http, domain: shop.example.com}`",
 );
 
+const CDN: Foreign = Help(
+    "list all ranges of the CDN under `endpoints`, as `cdn: {addresses: [RANGE, …]}`, and name it for all sites: \
+     `load-balancers: {sites: {behind: cdn}}`. For a tunnel, name its service",
+);
+const JOBS: (&str, Foreign) = (
+    "jobs crons cron_jobs tasks",
+    Help(
+        "write each job as an entry of `services`, with its image, its `command`, and `job: true` or a `schedule` such as `daily`",
+    ),
+);
+const MIGRATION: (&str, Foreign) = (
+    "migrate migration migrations pre_deploy before_deploy release release_command hooks",
+    Help(
+        "for a migration, add the service `migrate: {image: …, command: …, job: true}`, and name it under `after` in the application",
+    ),
+);
+const TIME_ZONE: (&str, Foreign) = (
+    "timezone time_zone tz cron_tz",
+    Help(
+        "write the zone into the schedule: `schedule: \"CRON_TZ=Europe/Berlin 30 2 * * *\"`. Most images take theirs from the variable `TZ`",
+    ),
+);
+
 const DOCUMENT: Rows = &[
+    JOBS,
+    MIGRATION,
+    TIME_ZONE,
+    ("cdn cloudflare behind trusted_proxies", CDN),
+    ("tls ssl lets_encrypt", ACME),
     MESH,
     ("envs stages overrides", Key("environments")),
     ACCOUNT,
@@ -224,6 +244,7 @@ const MESH: (&str, Foreign) = (
 );
 
 const NETWORK: Rows = &[
+    ("mesh", MESH.1),
     MESH,
     ("vpc_id vpc", Key("id")),
     ACCOUNT,
@@ -441,9 +462,14 @@ const SERVICE: Rows = &[
     ("image_pull_secrets", Help("write the login under the top-level key `registries`")),
     ("config_files write_files", Help(CONFIGS)),
     ("log_driver log_opt log_opts", Help("write `logging: {driver: json-file, options: {max-size: 10m}}`")),
+    TIME_ZONE,
+    JOBS,
+    MIGRATION,
     (
-        "timezone time_zone tz cron_tz",
-        Help("write the zone into the schedule: `schedule: \"CRON_TZ=Europe/Berlin 30 2 * * *\"`"),
+        "public",
+        Help(
+            "a `domain` is public already. For another port, write it under `publish`, and add an endpoint: `clients: {addresses: internet, traffic-to: SERVICE}`",
+        ),
     ),
     ("image_pull_policy", NOT_SUPPORTED),
     ("description", Key("title")),
@@ -458,7 +484,8 @@ const SERVICE: Rows = &[
     (
         "failover ha high_availability replication standby",
         Help(
-            "for PostgreSQL, replace the service with `databases: {db: {engine: postgres-17, placement: POOL}}`. \
+            "for PostgreSQL, replace the service with `databases: {db: {engine: postgres-17, placement: POOL, users: {NAME: {password: {secret: DB_PASSWORD}}}}}`, \
+             which also takes `backup`. \
              Other servers replicate through their own settings: see `rancher-gen products`",
         ),
     ),
@@ -470,12 +497,7 @@ const SERVICE: Rows = &[
         "idle_timeout drain_timeout response_timeout request_timeout proxy_timeout",
         Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),
     ),
-    (
-        "behind trusted_proxies forward_headers cdn",
-        Help(
-            "name the endpoint or the service in front, for all sites: `load-balancers: {sites: {behind: cloudflare}}`",
-        ),
-    ),
+    ("behind trusted_proxies forward_headers cdn", CDN),
     ("strip_path_prefix strip_prefix", Key("strip-path")),
     ("grpc h2c http2", Help("write `protocol: grpc`")),
     ("memory_swap", Key("memswap-limit")),
@@ -489,6 +511,27 @@ const SERVICE: Rows = &[
     ("allow_from allowed_ips allowlist whitelist", Help("name entries of `endpoints`: `clients: office`")),
     ("auth password", Help("to protect a site, write `basic-auth: {USER: {secret: NAME}}`")),
     ("path path_prefix", Help("write the path into the domain: `domain: example.com/api`")),
+];
+
+const BACKUP: Rows = &[
+    (
+        "to destination repository bucket s3 keep retention",
+        Help(
+            "write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`. Outside AWS, a bucket is `s3:https://HOST/BUCKET`",
+        ),
+    ),
+    (
+        "at time every interval frequency cron",
+        Help(
+            "write `schedule: daily`, or a time such as `\"0 3 * * *\"`. Other data than a database's also needs `copy: stopped`",
+        ),
+    ),
+    (
+        "volume volumes path paths command type",
+        Help(
+            "remove the key: a known database gets a dump, and `copy: stopped` saves all volumes of another service",
+        ),
+    ),
 ];
 
 const BRIDGE: Rows = &[

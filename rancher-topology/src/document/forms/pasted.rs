@@ -125,7 +125,7 @@ impl Forms<'_> {
         Some(correction)
     }
 
-    /// Converts Kamal's `env: {clear: {NAME: VALUE}, secret: [NAME]}`.
+    /// Converts Kamal's `env: {clear: {NAME: VALUE}, secret: [NAME, NAME:SECRET]}`.
     fn variables_of_kamal(&self, variables: NodeId) -> Option<Correction> {
         let mut pairs = Vec::new();
         for (key, part) in self.tree.entries(variables).filter(|parts| !parts.is_empty())? {
@@ -136,9 +136,10 @@ impl Forms<'_> {
                     }
                 }
                 ("secret", Kind::Sequence(_)) => {
-                    pairs.extend(
-                        self.texts(*part)?.iter().map(|name| format!("{0}: {{secret: {0}}}", word(name))),
-                    );
+                    for entry in self.texts(*part)? {
+                        let (variable, secret) = entry.split_once(':').unwrap_or((entry, entry));
+                        pairs.push(format!("{}: {{secret: {}}}", word(variable), word(secret)));
+                    }
                 }
                 _ => return None,
             }

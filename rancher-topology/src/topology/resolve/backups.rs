@@ -7,6 +7,7 @@
 use super::Resolver;
 use super::kubernetes::at;
 use crate::diagnostic::{Diagnostic, Span};
+use crate::document::decode::stands_for;
 use crate::document::{
     self, Document, Environment, FolderCopy, FromModel, Lost, OneOrMany, Provider, Scope, Spanned, TrafficTo,
 };
@@ -26,12 +27,20 @@ const ENDPOINT: &str = "backup-storage";
 pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     let services =
         || document.services.iter().filter_map(|(name, own)| Some((name, own, own.backup.as_ref()?)));
+    // A section with an error is missing from the document, but not from the file.
+    let has_written_section = || {
+        document
+            .written_keys
+            .iter()
+            .any(|key| matches!(&key.path[..], [name] if stands_for("Document", name, "backups")))
+    };
     let section = match (&document.backups, services().next()) {
         (Some(section), Some(_)) => section,
-        (None, Some((.., backup))) if !lost.values => {
+        (None, Some((.., backup))) if !has_written_section() || !lost.values => {
             errors.push(
                 Diagnostic::error("missing-key", "`backup` needs the section `backups`", backup.span)
-                    .help("name the place at the top level of the file: `backups: {to: s3://BUCKET}`"),
+                    .help("name the place at the top level of the file: `backups: {to: s3://BUCKET}`. \
+                         A service that is not a known database also needs `backup: {schedule: …, copy: stopped}`"),
             );
             return None;
         }
@@ -133,7 +142,7 @@ type Refusal = (String, String);
 impl Resolver<'_> {
     pub(super) fn backups(&mut self, topology: &mut Topology) {
         let document = self.document;
-        let Some(section) = &document.backups else { return };
+        let Some(section) = &document.backups else { return self.check_backup_methods(topology) };
         // A renamed cluster keeps its backups.
         let cluster = document.renamed_from.first().unwrap_or(&document.name).as_str();
         let environment = topology.environment.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
@@ -180,6 +189,17 @@ impl Resolver<'_> {
         let keep = Known::or(section.keep, || Days(30), "a mistake can go unnoticed for weeks");
         topology.backups =
             Some(Backups { to: section.to.value.clone(), keep, region, services, span: section.to.span });
+    }
+
+    /// Without the section `backups`, these errors would otherwise need a run of their own.
+    fn check_backup_methods(&mut self, topology: &Topology) {
+        for (service, spec) in topology.service_ids().zip(self.document.services.values()) {
+            if let Some(backup) = &spec.backup
+                && let Err((message, help)) = method(topology, service, backup.copy)
+            {
+                self.contradiction(backup.span, message, &help);
+            }
+        }
     }
 
     fn check_exclusions(&mut self, backup: &document::Backup) {
@@ -277,7 +297,10 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
     let settings = variables.chain(service.arguments()).chain([service.image.clone()]).collect::<Vec<_>>();
     let settings = settings.join(" ").to_lowercase().replace('-', "_");
     if let Some(word) = scripts.iter().flat_map(|own| &own.unless).find(|word| settings.contains(*word)) {
-        return refuse(&format!("uses `{word}`, so its dump would not restore completely"), STOPPED);
+        return refuse(
+            &format!("uses `{word}`, so its dump would not restore completely"),
+            &format!("do without `{word}`, or {STOPPED}"),
+        );
     }
     match (copy, scripts, in_place) {
         (.., Some(method)) if replicates || !service.is_container() && service.placement.len() == 1 => {

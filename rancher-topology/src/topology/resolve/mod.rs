@@ -58,6 +58,7 @@ mod traffic;
 mod tunnels;
 mod units;
 mod update;
+mod variables;
 mod volumes;
 mod vpc;
 mod wireguard;

@@ -1,0 +1,114 @@
+//! The keys and values that people guess for a service, where the value shows what they mean.
+
+use std::collections::HashSet;
+
+use super::Forms;
+use super::correction::Correction;
+use crate::diagnostic::{Diagnostic, Edit};
+use crate::document::source::NodeId;
+use crate::document::words::{list, word};
+
+/// With other values, these keys can mean a domain or a number of replicas.
+const PLACEMENT: &[&str] = &["host", "hosts", "node", "nodes", "on", "pool", "runs-on", "server", "servers"];
+
+impl Forms<'_> {
+    pub(super) fn correct_guesses(&mut self) {
+        let places = self.names_of_pools_and_nodes();
+        for service in self.values("services") {
+            self.correct_placement(service, &places);
+            self.correct_mounts_in_files(service);
+            self.correct_backup_without_schedule(service);
+        }
+    }
+
+    fn names_of_pools_and_nodes(&self) -> HashSet<String> {
+        let hosts = self.values("nodes").into_iter().filter_map(|pool| self.find(pool, &["hosts"]));
+        let mut names = HashSet::new();
+        for (_, mapping) in hosts.chain(self.section("nodes")) {
+            for (name, _) in self.tree.entries(mapping).unwrap_or_default() {
+                names.extend(self.text(*name).map(str::to_owned));
+            }
+        }
+        names
+    }
+
+    /// The fix renames only the key, so a list keeps its comments.
+    fn correct_placement(&mut self, service: NodeId, places: &HashSet<String>) {
+        let guesses: Vec<_> = PLACEMENT.iter().filter_map(|key| self.find(service, &[key])).collect();
+        let ([(position, value)], None) = (&guesses[..], self.find(service, &["placement"])) else { return };
+        let names = self.texts(*value).unwrap_or_default();
+        if names.is_empty() || !names.iter().all(|name| places.contains(*name)) {
+            return;
+        }
+        let entry = format!("placement: {}", list(names));
+        let key = self.span(self.entry(service, *position).0);
+        let error = self.unknown_key(service, *position).help("write `placement`");
+        self.corrected
+            .insert(key, error.fix(vec![Edit::Replace { span: key, text: "placement".to_owned() }]));
+        self.replace_entry(service, *position, &[entry]);
+    }
+
+    fn correct_mounts_in_files(&mut self, service: NodeId) {
+        let Some((position, value)) = self.find(service, &["files"]) else { return };
+        let Some(mounts) = self.mounts(value).filter(|mounts| !mounts.is_empty()) else { return };
+        let mut files = Vec::new();
+        for (source, path) in mounts {
+            let source = source.trim_start_matches("./");
+            let is_path =
+                path.starts_with('/') && !path.starts_with("//") && !path.contains([':', '*', '\n']);
+            if source.is_empty() || source.starts_with('/') || !is_path {
+                return;
+            }
+            files.push(format!("{{path: {}, source: {}}}", word(path), word(source)));
+        }
+        let key = self.span(self.entry(service, position).0);
+        let error =
+            Diagnostic::error("wrong-value", "each of the `files` needs a `path` and a `source`", key);
+        self.correct(
+            service,
+            position,
+            error,
+            Correction::to([("files", format!("[{}]", files.join(", ")))]).for_review(),
+        );
+    }
+
+    /// Returns the pairs in Kamal's `[SOURCE:PATH]`, or in `{SOURCE: PATH}`.
+    fn mounts(&self, files: NodeId) -> Option<Vec<(&str, &str)>> {
+        let Some(entries) = self.tree.entries(files) else {
+            return self
+                .texts(files)?
+                .into_iter()
+                .map(|text| text.trim_end_matches(":ro").split_once(':'))
+                .collect();
+        };
+        let mut pairs = Vec::new();
+        for (source, path) in entries {
+            // A plain word is a key of a single file, such as `path`.
+            let source = self.text(*source).filter(|source| source.contains(['.', '/']))?;
+            pairs.push((source, self.text(*path)?));
+        }
+        Some(pairs)
+    }
+
+    fn correct_backup_without_schedule(&mut self, service: NodeId) {
+        let Some((position, value)) = self.find(service, &["backup"]) else { return };
+        if let Some(written @ ("true" | "yes" | "nightly")) = self.text(value) {
+            let error =
+                Diagnostic::error("wrong-value", format!("`{written}` is not a schedule"), self.span(value));
+            self.correct(
+                service,
+                position,
+                error,
+                Correction::to([("backup", "daily".to_owned())]).for_review(),
+            );
+        }
+    }
+}
+
+#[test]
+fn no_guess_is_a_key_of_a_service() {
+    let schema = crate::document::schema().to_value();
+    let keys = &schema["$defs"]["Service"]["properties"];
+    assert!(keys.get("placement").is_some());
+    assert_eq!(PLACEMENT.iter().find(|guess| keys.get(**guess).is_some()), None);
+}
