@@ -77,12 +77,16 @@ pub fn validate_in(text: &str, environment: Option<&str>, sources: Option<&dyn S
 /// Checks one environment. `all` has the topologies of all environments.
 fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>, all: &[Topology]) -> Report {
     let Resolved { document, mut topology, mut refused, accepted } = resolved(text, environment);
-    let Some(document) = document else { return unreadable(refused) };
+    let Some(document) = document else {
+        refused.extend(once_for_each_cause(&refused, remainder::findings(text, environment, &refused)));
+        refused.order_by_key(place);
+        return unreadable(refused);
+    };
     if let Some((topology, sources)) = topology.as_mut().zip(sources).filter(|_| refused.is_empty()) {
         refused = topology.read_from(sources);
     }
     let mut findings = Findings { found: accepted, ..Findings::default() };
-    let active = || lints_of(sets().filter(|set| (set.applies)(&document)));
+    let active = || lints_for(&document);
     let known = if let Some(topology) = &mut topology {
         topology.without_outside_texts(|topology| {
             let context = Context::new(&document, topology);
@@ -93,7 +97,7 @@ fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>,
         run(active(), &document, None, &mut findings);
         // Nearly every first file lacks this rule, so it should not wait for another round.
         crate::lint::rules::check_administrators(&document, &mut findings);
-        findings.found.extend(remainder::findings(text, environment, &refused, active()));
+        findings.found.extend(remainder::findings(text, environment, &refused));
         mark_unchecked(&mut findings, active(), false);
         None
     };
@@ -106,6 +110,10 @@ fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>,
         (report.text, report.definitions) = (text.to_owned(), definitions(&document));
     }
     report
+}
+
+fn lints_for(document: &Document) -> impl Iterator<Item = &'static Lint> {
+    lints_of(sets().filter(move |set| (set.applies)(document)))
 }
 
 fn definitions(document: &Document) -> Vec<Span> {

@@ -3,12 +3,12 @@
 //! The wrong values are left out until the rest resolves. A finding counts only if it cannot follow from such a gap.
 //! So the lints still count as unchecked.
 
-use super::place;
+use super::{lints_for, place, silences};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::Document;
 use crate::document::decode::stands_for;
 use crate::document::source::{self, Kind, Tree};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found};
 use crate::{Resolved, Topology, resolved_without};
 
 /// A gap can cause an error in its entry, and a missing entry one in each entry that names it.
@@ -31,11 +31,10 @@ const OF_ONE_VALUE: [&str; 9] = [
 ];
 
 /// The lints that need only the nodes, the ports and the connections.
-const OF_CONNECTIONS: [&str; 8] = [
+const OF_CONNECTIONS: [&str; 7] = [
     "container-address-unknown",
     "ephemeral-port",
     "port-conflict",
-    "public-node-traffic",
     "publish-closed",
     "undeclared-connection",
     "undeclared-dependency",
@@ -49,12 +48,7 @@ const SEPARATE_KEYS: &str = "assets backup build cap-add cap-drop command comman
     shm-size stop-grace-period stop-signal time-limit title tmpfs ulimits user volume-owner volumes working-dir";
 
 /// Returns the findings of the lints that need a whole topology.
-pub(super) fn findings(
-    text: &str,
-    environment: Option<&str>,
-    errors: &[Diagnostic],
-    lints: impl Iterator<Item = &'static Lint>,
-) -> Vec<Diagnostic> {
+pub(super) fn findings(text: &str, environment: Option<&str>, errors: &[Diagnostic]) -> Vec<Diagnostic> {
     if text.len() > MOST_BYTES {
         return Vec::new();
     }
@@ -70,8 +64,8 @@ pub(super) fn findings(
     let context = Context::new(&document, &topology);
     let mut findings = Findings::default();
     // The caller has its own check for the administrators' access.
-    for lint in lints.filter(|lint| lint.id != "administrators-blocked") {
-        if let Found::Whole(check) = lint.found {
+    for lint in lints_for(&document).filter(|lint| lint.id != "administrators-blocked") {
+        if let Found::Whole(check) | Found::WholeOrParts(check, _) = lint.found {
             check(&context, &mut findings);
         }
     }
@@ -88,6 +82,9 @@ pub(super) fn findings(
         gap_keys.extend(uses);
     }
     findings.found.retain(|finding| is_independent(finding, &tree, &gap_keys));
+    // The caller has no entries of `allow` if the file is unreadable.
+    let allowances = document.allowances();
+    findings.found.retain(|finding| !allowances.iter().any(|allow| silences(allow, finding)));
     // An edit that rewrites a list would drop the wrong value from it.
     for finding in &mut findings.found {
         finding.fix = None;
@@ -116,6 +113,8 @@ fn is_independent(finding: &Diagnostic, tree: &Tree, gaps: &[Vec<&str>]) -> bool
         _ => false,
     };
     let is_about_whole_services = places.iter().all(is_whole_service);
+    let has_only_gaps_in_services =
+        gaps.iter().all(|gap| gap.first() == Some(&"services") || is_separate(gap));
     match finding.id {
         // Outside of `environment`, a program can expand a variable that the gap has defined.
         "literal-placeholder" => {
@@ -126,7 +125,14 @@ fn is_independent(finding: &Diagnostic, tree: &Tree, gaps: &[Vec<&str>]) -> bool
         "mounted-file" if has_gap_in(&["files", "volumes"]) => false,
         // These keys can set the port of a product.
         "unheard-traffic" if has_gap_in(&["command", "entrypoint"]) => false,
-        "unpinned-image" => !has_gap_in(&["allow", "build"]),
+        "unpinned-image" => is_about_whole_services || !has_gap_in(&["allow", "build"]),
+        "data-without-volume" => is_about_whole_services && has_only_gaps_in_services,
+        // A gap can remove a connection, but only these keys can lead it to other nodes.
+        "public-node-traffic" => has_only_gaps_in_services && !has_gap_in(&["allow", "placement", "scale"]),
+        // The caller has the findings about written rules.
+        "world-open" => {
+            has_only_gaps_in_services && places.iter().all(|place| place.first() == Some(&"endpoints"))
+        }
         id if OF_ONE_VALUE.contains(&id) => true,
         id => {
             gaps.iter().all(|gap| is_separate(gap))

@@ -174,3 +174,25 @@ fn an_error_in_the_only_pool_hides_no_placeholder() {
         assert_eq!(ids[1..], ["unpinned-image", "literal-placeholder"], "{new}: {ids:?}");
     }
 }
+
+#[test]
+fn an_error_elsewhere_hides_no_exposure_and_no_missing_volume() {
+    let text = "name: shop
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 203.0.113.1, b: 203.0.113.2}}}
+endpoints: {admins: {addresses: internet, traffic-to: 'app:22'}}
+services:
+  web: {image: 'web:1.0.0', placement: a, traffic-to: cache, domain: '?'}
+  cache: {image: redis, placement: b}
+";
+    let warnings = |text: &str| -> Vec<&str> {
+        let ids = validate(text).findings.into_iter().map(|finding| finding.id);
+        ids.filter(|id| !matches!(*id, "wrong-value" | "missing-key")).collect()
+    };
+    let mut found = warnings(text);
+    found.sort_unstable();
+    assert_eq!(found, ["data-without-volume", "public-node-traffic", "unpinned-image", "world-open"]);
+
+    let unreadable = format!("{text}network: {{name: lan}}\n");
+    assert_eq!(warnings(&unreadable), ["unpinned-image"]);
+    assert!(warnings(&(unreadable + "allow: {unpinned-image: a test}")).is_empty());
+}

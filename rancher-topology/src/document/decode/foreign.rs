@@ -141,7 +141,7 @@ const JOBS: (&str, Foreign) = (
 const MIGRATION: (&str, Foreign) = (
     "migrate migration migrations pre_deploy before_deploy release release_command hooks",
     Help(
-        "for a migration, add the service `migrate: {image: …, command: …, job: true}`, and name it under `after` in the application",
+        "for a migration, add the service `migrate: {image: …, command: …, job: true, scale: 1}`, and name it under `after` in the application",
     ),
 );
 const TIME_ZONE: (&str, Foreign) = (
@@ -194,7 +194,8 @@ const DOCUMENT: Rows = &[
     (
         "registry",
         Help(
-            "write `registries: {ghcr.io: {user: NAME, password: {secret: REGISTRY_TOKEN}}}`, with your registry's host",
+            "write `registries: {ghcr.io: {user: NAME, password: {secret: REGISTRY_TOKEN}}}`, with your registry's host. \
+             Images from `build` need no registry",
         ),
     ),
     (
@@ -485,7 +486,7 @@ const SERVICE: Rows = &[
         "failover ha high_availability replication standby",
         Help(
             "for PostgreSQL, replace the service with `databases: {db: {engine: postgres-17, placement: POOL, users: {NAME: {password: {secret: DB_PASSWORD}}}}}`, \
-             which also takes `backup`. \
+             which also takes `backup`, and give its clients `traffic-to: db`. \
              Other servers replicate through their own settings: see `rancher-gen products`",
         ),
     ),

@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 
 use serde::de;
 
-use self::mistake::{Key, Mistaken};
 pub(super) use self::mistake::needed_keys;
 pub(crate) use self::mistake::stands_for;
+use self::mistake::{Key, Mistaken};
 use self::reader::Reader;
 pub(super) use self::reader::truth;
 use super::Lost;

@@ -90,8 +90,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 fn advice(near: &str) -> String {
     match near {
         "secret" => "did you mean `${{ secret NAME }}`?".to_owned(),
-        "host-of" => "set a whole variable to `{host-of: DATABASE}`. Within a text, write `DATABASE.NETWORK.internal`, \
-                      or `${{ secret HOST_OF_DATABASE }}` for a database on AWS with TLS"
+        "host-of" => "set a whole variable to `{host-of: DATABASE}`. Within a text, a container reaches a database with `placement` \
+                      by its name. Otherwise write `DATABASE.NETWORK.internal`, or `${{ secret HOST_OF_DATABASE }}` for a database on AWS with TLS"
             .to_owned(),
         _ if VARIABLE_KEYS.contains(&near) => format!("set a whole variable to `{{{near}: NAME}}`"),
         _ => format!("did you mean `{near}`?"),

@@ -186,7 +186,8 @@ pub(crate) fn database_help(topology: &crate::Topology, client: &str, server: Se
     let database = topology.database_with_server(server)?;
     let (name, port) = (&database.name, database.port);
     Some(format!(
-        "`traffic-to` of `{client}` needs `{name}`; `{{host-of: {name}}}` then leads to the leader, on port {port}"
+        "`traffic-to` of `{client}` needs `{name}`; `{{host-of: {name}}}` then leads to the leader, on port {port}. \
+         In a container's URL, write `{name}:{port}`"
     ))
 }
 
