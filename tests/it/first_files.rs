@@ -71,6 +71,11 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             with_services("web: {image: 'web:1.0.0', env: {clear: {A: b}, secret: [KEY, 'PASS:DB']}}"),
             "`environment: {A: b, KEY: {secret: KEY}, PASS: {secret: DB}}`",
         ),
+        (with_pool("hosts: {a: 203.0.113.1, b: 203.0.113.2}") + "network: wireguard", "`mesh: wireguard`"),
+        (
+            with_pool("hosts: {a: 203.0.113.1, b: 203.0.113.2}") + "network: {mesh: wireguard}",
+            "`mesh: wireguard`",
+        ),
         (with_services("web: {image: 'web:1.0.0', host: app-1}"), "`placement`"),
         (with_services("web: {image: 'web:1.0.0', on: [app]}"), "`placement`"),
         (

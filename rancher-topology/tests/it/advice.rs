@@ -126,6 +126,8 @@ fn a_help_keeps_the_intention() {
         ("listen: 80", "listen: 80, allow: office", "`clients: ENDPOINT`"),
         ("listen: 80", "listen: 80, allow: [10.0.9.0/24]", "`clients: ENDPOINT`"),
         ("listen: 80", "listen: 80, pre-deploy: bin/migrate", "job: true"),
+        ("listen: 80", "listen: 80, cron: [{schedule: daily, command: tidy}]", "a service of its own"),
+        ("listen: 80", "listen: 80, cron: daily", "a service of its own"),
         ("listen: 80", "listen: 80, public: true", "addresses: internet"),
         ("services:", "cdn: cloudflare\nservices:", "all ranges"),
         ("services:", "jobs: {report: daily}\nservices:", "`schedule`"),

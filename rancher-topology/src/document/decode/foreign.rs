@@ -438,7 +438,8 @@ const SERVICE: Rows = &[
         "proxy",
         Help(
             "write `domain: example.com`, `listen: 3000` and `health: /up`, with the values of `host`, `app_port` and `healthcheck`. \
-             For `forward_headers`, name the CDN: `load-balancers: {sites: {behind: ENDPOINT}}`",
+             For `forward_headers`, name the CDN: `load-balancers: {sites: {behind: ENDPOINT}}`. \
+             `response_timeout` is `idle-timeout` there, and uploads have no limit",
         ),
     ),
     ("args", Key("command")),

@@ -1,4 +1,4 @@
-//! The keys and values that people guess for a service, where the value shows what they mean.
+//! The keys and values that people guess, where the value shows what they mean.
 
 use std::collections::HashSet;
 
@@ -13,12 +13,46 @@ const PLACEMENT: &[&str] = &["host", "hosts", "node", "nodes", "on", "pool", "ru
 
 impl Forms<'_> {
     pub(super) fn correct_guesses(&mut self) {
+        self.correct_mesh_as_network();
         let places = self.names_of_pools_and_nodes();
         for service in self.values("services") {
             self.correct_placement(service, &places);
             self.correct_mounts_in_files(service);
+            self.refuse_jobs_within(service);
             self.correct_backup_without_schedule(service);
         }
+    }
+
+    fn correct_mesh_as_network(&mut self) {
+        let root = self.tree.root;
+        let Some((position, network)) = self.find(root, &["network"]) else { return };
+        let kind = match self.tree.entries(network) {
+            Some([(_, only_value)]) => self.text(*only_value),
+            _ => self.text(network),
+        };
+        if kind == Some("wireguard") && self.find(root, &["mesh"]).is_none() {
+            let key = self.span(self.entry(root, position).0);
+            let error = Diagnostic::error("wrong-value", "`network` does not set up WireGuard", key);
+            self.correct(
+                root,
+                position,
+                error,
+                Correction::to([("mesh", "wireguard".to_owned())]).for_review(),
+            );
+        }
+    }
+
+    /// `cron` usually means `schedule`, but that would turn the server itself into a job.
+    fn refuse_jobs_within(&mut self, service: NodeId) {
+        let Some((position, value)) = self.find(service, &["cron", "crontab"]) else { return };
+        if self.text(value).is_some() && self.find(service, &["domain"]).is_none() {
+            return;
+        }
+        let error = self.unknown_key(service, position).help(
+            "each job is a service of its own: add `NAME: {image: …, command: …, schedule: …, scale: 1}` under `services`",
+        );
+        self.corrected.insert(self.span(self.entry(service, position).0), error);
+        self.replace_entry(service, position, &[]);
     }
 
     fn names_of_pools_and_nodes(&self) -> HashSet<String> {

@@ -80,7 +80,7 @@ fn relative_folder(error: Diagnostic, service: &Name, volume: &Spanned<String>) 
     let named = format!("{service}-{name}:{rest}");
     error
         .help(format!(
-            "for data that the service writes, write `{named}`, which starts empty. For files of your project, write `files: {{{target}: {{source: {source}}}}}`"
+            "for data that the service writes, write `{named}`, which starts empty, or an absolute path on the node. For files of your project, write `files: {{{target}: {{source: {source}}}}}`"
         ))
         .suggest(vec![Edit::replace(volume.span, named)])
 }
