@@ -86,19 +86,18 @@ fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>,
         refused = topology.read_from(sources);
     }
     let mut findings = Findings { found: accepted, ..Findings::default() };
-    let active = || lints_for(&document);
     let known = if let Some(topology) = &mut topology {
         topology.without_outside_texts(|topology| {
             let context = Context::new(&document, topology);
-            run(active(), &document, Some(&context), &mut findings);
+            run(lints_for(&document), &document, Some(&context), &mut findings);
             refused.is_empty().then_some((context.flows, context.policy))
         })
     } else {
-        run(active(), &document, None, &mut findings);
+        run(lints_for(&document), &document, None, &mut findings);
         // Nearly every first file lacks this rule, so it should not wait for another round.
         crate::lint::rules::check_administrators(&document, &mut findings);
         findings.found.extend(remainder::findings(text, environment, &refused));
-        mark_unchecked(&mut findings, active(), false);
+        mark_unchecked(&mut findings, lints_for(&document), false);
         None
     };
     findings.found.extend(crate::lint::environments::overlaps(&document, all));

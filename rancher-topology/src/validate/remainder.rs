@@ -71,8 +71,8 @@ pub(super) fn findings(text: &str, environment: Option<&str>, errors: &[Diagnost
     }
 
     // Unknown keys do not hold back the lints in a file without other errors either.
-    let ignored_keys = errors.iter().filter(|error| error.id == "unknown-key" && error.fix.is_none());
-    let ignored_keys: Vec<Span> = ignored_keys.filter_map(place).collect();
+    let ignored_keys: Vec<Span> =
+        errors.iter().filter(|error| is_ignored_key(error)).filter_map(place).collect();
     let mut gap_keys = Vec::new();
     for gap in gaps {
         let mut uses = uses_of(&tree, gap);
@@ -200,14 +200,24 @@ fn remainder(
 
 /// The reader understands unknown keys and many values with a fix. So those values go only if nothing else is left.
 fn next_gaps_for(errors: &[Diagnostic], gaps: &[Span]) -> Option<Vec<Span>> {
-    let places = |(is_unknown_key, has_fix): (bool, bool)| -> Vec<Span> {
-        let chosen = errors
-            .iter()
-            .filter(|error| (error.id == "unknown-key") == is_unknown_key && error.fix.is_some() == has_fix);
-        chosen.filter_map(place).filter(|span| !gaps.contains(span)).collect()
-    };
-    // An unknown key can stand in the place of a required one, whose error appears only without it.
-    [(false, false), (false, true), (true, false)].into_iter().map(places).find(|places| !places.is_empty())
+    let kinds: [fn(&Diagnostic) -> bool; 3] = [
+        |error| error.id != "unknown-key" && error.fix.is_none(),
+        |error| error.id != "unknown-key" && error.fix.is_some(),
+        // Such a key can hide the error about a missing one.
+        is_ignored_key,
+    ];
+    for is_chosen in kinds {
+        let chosen = errors.iter().filter(|error| is_chosen(error));
+        let places: Vec<Span> = chosen.filter_map(place).filter(|span| !gaps.contains(span)).collect();
+        if !places.is_empty() {
+            return Some(places);
+        }
+    }
+    None
+}
+
+fn is_ignored_key(error: &Diagnostic) -> bool {
+    error.id == "unknown-key" && error.fix.is_none()
 }
 
 fn is_separate(keys: &[&str]) -> bool {

@@ -49,7 +49,7 @@ impl Forms<'_> {
             return;
         }
         let error = self.unknown_key(service, position).help(
-            "each job is a service of its own: add `NAME: {image: …, command: …, schedule: …, scale: 1}` under `services`",
+            "each job is a separate service: add `NAME: {image: …, command: …, schedule: …, scale: 1}` under `services`",
         );
         self.corrected.insert(self.span(self.entry(service, position).0), error);
         self.replace_entry(service, position, &[]);
@@ -77,8 +77,7 @@ impl Forms<'_> {
         let entry = format!("placement: {}", list(names));
         let key = self.span(self.entry(service, *position).0);
         let error = self.unknown_key(service, *position).help("write `placement`");
-        self.corrected
-            .insert(key, error.fix(vec![Edit::Replace { span: key, text: "placement".to_owned() }]));
+        self.corrected.insert(key, error.fix(vec![Edit::replace(key, "placement")]));
         self.replace_entry(service, *position, &[entry]);
     }
 

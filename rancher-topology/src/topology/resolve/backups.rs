@@ -191,7 +191,7 @@ impl Resolver<'_> {
             Some(Backups { to: section.to.value.clone(), keep, region, services, span: section.to.span });
     }
 
-    /// Without the section `backups`, these errors would otherwise need a run of their own.
+    /// Without the section `backups`, these errors would otherwise need another run.
     fn check_backup_methods(&mut self, topology: &Topology) {
         for (service, spec) in topology.service_ids().zip(self.document.services.values()) {
             if let Some(backup) = &spec.backup

@@ -39,7 +39,7 @@ struct NodeClass {
     damage: Damage,
 }
 
-/// What a failure does to the services and to their data.
+/// The effects of a failure on the services and on their data.
 struct Damage {
     outcome: Outcome,
     lost_data: Vec<DataLoss>,
