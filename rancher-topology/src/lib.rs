@@ -169,6 +169,8 @@ struct Resolved {
     /// Present even after errors, provided that no value was lost, so that lints can still run.
     topology: Option<Topology>,
     refused: Vec<Diagnostic>,
+    /// The errors to remove first on the way to a topology: the reader's while it loses values, and then the resolver's.
+    obstacles: Vec<Diagnostic>,
     /// The errors that `allow` accepts.
     accepted: Vec<Diagnostic>,
 }
@@ -179,20 +181,25 @@ fn resolved(text: &str, environment: Option<&str>) -> Resolved {
 
 /// Resolves a file as if it lacked the keys and values at the `omitted` locations.
 fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic::Span]) -> Resolved {
-    let read = document::read_with_products(text, environment, foreign::client_port, omitted);
+    let (read, mut obstacles) =
+        document::read_with_products(text, environment, foreign::client_port, omitted);
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();
     let mut document = read.document;
     let resolution = document.as_ref().map(|document| topology::resolve(document, &read.lost));
     let topology = resolution.and_then(|resolution| {
+        if !read.lost.values {
+            obstacles.clone_from(&resolution.refused);
+        }
         refused.extend(resolution.refused);
         accepted = resolution.accepted;
         document = resolution.expanded.or(document.take());
         resolution.topology.filter(|_| !read.lost.values)
     });
     topology::references::locate(text, &mut refused);
+    topology::references::locate(text, &mut obstacles);
     refused.order_by_key(|d| d.labels.first().map(|label| label.span));
-    Resolved { document, topology, refused, accepted }
+    Resolved { document, topology, refused, obstacles, accepted }
 }
 
 #[cfg(test)]

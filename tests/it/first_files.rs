@@ -30,6 +30,9 @@ fn a_clear_form_is_accepted() {
         with_pool(
             "hosts: {a: 10.0.0.2/24, b: {address: 10.0.0.3/24, public: [203.0.113.17/32, '2001:db8::1/64']}}",
         ),
+        with_services(
+            "web: {image: 'web:1.0.0', files: {/database.yml: 'password: <%= ENV[\"DB_PASSWORD\"] %>'}}",
+        ),
         with_services("report: {image: 'report:1.0.0', schedule: Daily}"),
         with_services("worker: {image: 'worker:1.0.0', scale: 2}"),
         with_services(
@@ -76,6 +79,30 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             with_pool("hosts: {a: 203.0.113.1, b: 203.0.113.2}") + "network: {mesh: wireguard}",
             "`mesh: wireguard`",
         ),
+        (
+            with_pool("hosts: {a: 10.0.0.2}") + "network: {name: lan, cidr: 10.0.0.0/24}",
+            "{main: {cidr: 10.0.0.0/24}}",
+        ),
+        (with_pool("hosts: {a: {private: 10.0.0.2, public: 203.0.113.1}}"), "`address`"),
+        (with_pool("hosts: {a: 10.0.0.2}").replace("docker-29", "docker"), "`engine: docker-29`"),
+        (with_services(&format!("web: {{{site}, listen: 80, health: {{path: /ping}}}}")), "/ping"),
+        (
+            with_services(&format!("web: {{{site}, listen: 80, health: /up, allow: admins}}")),
+            "`clients: [admins]`",
+        ),
+        (
+            with_services("web: {image: 'web:1.0.0', resources: {memory: 2G, cpus: 1}}"),
+            "`mem-limit: 2G` and `cpus: 1`",
+        ),
+        (with_services("web: {image: 'web:1.0.0', resources: {limits: {memory: 2G}}}"), "`mem-limit: 2G`"),
+        (with_services("web: {image: 'web:1.0.0', nodes: all}"), "`placement: [app]`"),
+        (with_services("tidy: {image: 'web:1.0.0', every: 5m}"), "*/5 * * * *"),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', proxy: {host: a.example.com, ssl: true, app_port: 3000}}",
+            ),
+            "`domain: [a.example.com]` and `listen: 3000`",
+        ),
         (with_services("web: {image: 'web:1.0.0', host: app-1}"), "`placement`"),
         (with_services("web: {image: 'web:1.0.0', on: [app]}"), "`placement`"),
         (
@@ -120,6 +147,42 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
             with_services("web: {image: 'web:1.0.0', volumes: './public:/html:ro'}"),
             "`files: [{path: \"/html\", source: public}]`",
         ),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', domain: a.example.com, listen: 80, health: /up, basic-auth: {bob: {secret: BOB}, ann: $PW}}",
+            ),
+            "`ann: {secret: ",
+        ),
+        (with_pool("hosts: {a: {address: shop.example.com}}"), "the IPv4 address of the server"),
+        (
+            with_services("web: {image: 'ghcr.io/a/web:1.0.0'}")
+                + "registries: {ghcr.io: {user: {secret: U}, password: {secret: P}}}",
+            "`user: NAME`",
+        ),
+        (with_services("web: {build: ., image: '127.0.0.1:5555/shop/web'}"), "`image: web`"),
+        (
+            with_services("web: {build: {args: {RUBY: '<%= File.read(\".ruby-version\") %>'}}}"),
+            "the value itself",
+        ),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', environment: {UPSTREAM: '<%= ENV.fetch(\"TOKEN\", \"x\") %>'}}",
+            ),
+            "{secret: TOKEN}",
+        ),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', domain: a.example.com, listen: 80, health: /up, basic-auth: {user: ann, pass: x}}",
+            ),
+            "{USER: {secret: ",
+        ),
+        (with_services("web: {image: 'web:1.0.0', health: image, every: 5m}"), "`interval`"),
+        (
+            with_services(
+                "web: &web {image: 'web:1.0.0', domain: a.example.com, listen: 80, health: /up}\n  api: {<<: *web, path_prefix: /api}",
+            ),
+            "`domain: a.example.com/api`",
+        ),
         (with_services("job: {image: 'job:1.0.0', schedule: every night}"), "`daily`"),
         (
             with_services("web: {image: 'web:1.0.0', domain: 'a.example.com, b.example.com', listen: 80}"),
@@ -150,6 +213,26 @@ fn the_first_run_has_all_that_a_service_needs_and_each_thing_once() {
         for part in expected {
             let count = findings.iter().filter(|finding| finding.message.contains(part)).count();
             assert_eq!(count, 1, "{part}: {findings:#?}");
+        }
+    }
+}
+
+#[test]
+fn an_error_in_one_service_hides_nothing_of_another() {
+    let servers = with_pool("hosts: [10.0.0.2, 10.0.0.3]");
+    for wrong in ["restart: sometimes", "memory: lots", "backups: {every: 7h}", "volumes: './data:/data'"] {
+        for (keys, expected) in [
+            ("volumes: 'data:/data', backup: {at: '03:00'}", "`copy: running` avoids the stop"),
+            ("environment: {URL: 'http://search:7700'}", "`listen: PORT` in `search`"),
+        ] {
+            let text = format!(
+                "{servers}services:
+  web: {{image: 'web:1.0.0', placement: app-1, {keys}}}
+  search: {{image: 'search:1.0.0', placement: app-2, {wrong}}}"
+            );
+            let helps: String =
+                validate(&text).findings.into_iter().filter_map(|finding| finding.help).collect();
+            assert_eq!(helps.matches(expected).count(), 1, "{text}\n{helps}");
         }
     }
 }

@@ -79,4 +79,11 @@ fn an_old_version_from_git_has_its_own_folders() {
     assert_eq!(plan(), "nothing to do\n");
     fs::write(project.join("conf/main.conf"), "new").unwrap();
     assert!(plan().contains("replaces proxy"), "{}", plan());
+
+    // A folder beyond the limit counts as unknown, and never as unchanged.
+    fs::File::create(project.join("conf/main.conf")).unwrap().set_len(70 << 20).unwrap();
+    let commit = "-c user.name=a -c user.email=a@example.com commit -qam large";
+    run(program("git").args(commit.split(' ')).current_dir(&top));
+    fs::write(project.join("conf/main.conf"), "new").unwrap();
+    assert!(plan().contains("the earlier contents of conf are unknown"), "{}", plan());
 }

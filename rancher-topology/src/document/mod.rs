@@ -276,7 +276,7 @@ pub fn read(text: &str) -> Read {
 /// Like [`read`], with the keys of one environment. A file with `environments` cannot be read without one.
 #[must_use]
 pub fn read_in(text: &str, environment: Option<&str>) -> Read {
-    read_with_products(text, environment, |_| None, &[])
+    read_with_products(text, environment, |_| None, &[]).0
 }
 
 /// Returns the port for clients of the product in an image.
@@ -284,14 +284,17 @@ type ClientPort = fn(&str) -> Option<crate::scalar::Ports>;
 
 /// Like [`read_in`]. With the ports of known images, the fix for `depends_on` can name more connections.
 ///
-/// It reads the file as if it lacked the keys and values at the `omitted` locations.
+/// It reads the file as if it lacked the keys and values at the `omitted` locations. The second result repeats the
+/// errors, apart from the entries that were read in their right form.
 pub(crate) fn read_with_products(
     text: &str,
     environment: Option<&str>,
     client_port: ClientPort,
     omitted: &[crate::diagnostic::Span],
-) -> Read {
-    let refused = |diagnostic| Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() };
+) -> (Read, Vec<Diagnostic>) {
+    let refused = |diagnostic| {
+        (Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() }, Vec::new())
+    };
     let mut tree = match source::parse(text) {
         Ok(tree) => tree,
         Err(diagnostic) => return refused(diagnostic),
@@ -308,7 +311,9 @@ pub(crate) fn read_with_products(
     lost.values |= !errors.is_empty();
     lost.names.extend(value.iter().flat_map(|own: &Document| own.lost_with_kubernetes(&tree)));
     diagnostics.extend(errors);
+    let uncorrected = diagnostics.clone();
     diagnostics.extend(unfolded.corrected);
     diagnostics.order_by_key(|d| d.labels.first().map(|label| label.span));
-    Read { document: value.map(|own| Document { chosen, ..own }.with_details(tree)), diagnostics, lost }
+    let document = value.map(|own| Document { chosen, ..own }.with_details(tree));
+    (Read { document, diagnostics, lost }, uncorrected)
 }

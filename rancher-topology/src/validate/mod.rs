@@ -76,7 +76,7 @@ pub fn validate_in(text: &str, environment: Option<&str>, sources: Option<&dyn S
 
 /// Checks one environment. `all` has the topologies of all environments.
 fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>, all: &[Topology]) -> Report {
-    let Resolved { document, mut topology, mut refused, accepted } = resolved(text, environment);
+    let Resolved { document, mut topology, mut refused, accepted, .. } = resolved(text, environment);
     let Some(document) = document else {
         refused.extend(once_for_each_cause(&refused, remainder::findings(text, environment, &refused)));
         refused.order_by_key(place);

@@ -123,7 +123,7 @@ fn galera_has_its_check_and_its_start_and_no_probe_of_transfers() {
 fn a_help_keeps_the_intention() {
     let site = format!("{SITE}services: {{a: {{image: 'a:1', domain: a.example.com, listen: 80}}}}\n");
     for (old, new, expected) in [
-        ("listen: 80", "listen: 80, allow: office", "`clients: ENDPOINT`"),
+        ("listen: 80", "listen: 80, allow: office", "`clients: [office]`"),
         ("listen: 80", "listen: 80, allow: [10.0.9.0/24]", "`clients: ENDPOINT`"),
         ("listen: 80", "listen: 80, pre-deploy: bin/migrate", "job: true"),
         (
@@ -132,6 +132,7 @@ fn a_help_keeps_the_intention() {
             "each job is a separate service",
         ),
         ("listen: 80", "listen: 80, cron: daily", "each job is a separate service"),
+        ("listen: 80", "listen: 80, paths: {/admin: {allow: office}}", "cannot protect one path"),
         ("listen: 80", "listen: 80, public: true", "addresses: internet"),
         ("services:", "cdn: cloudflare\nservices:", "all ranges"),
         ("services:", "jobs: {report: daily}\nservices:", "`schedule`"),
@@ -201,4 +202,60 @@ services:
     let unreadable = format!("{text}network: {{name: lan}}\n");
     assert_eq!(warnings(&unreadable), ["unpinned-image"]);
     assert!(warnings(&(unreadable + "allow: {unpinned-image: a test}")).is_empty());
+}
+
+#[test]
+fn a_wrong_value_causes_no_finding_in_another_line() {
+    let text = "name: shop
+mesh: wireguard
+nodes:
+  app:
+    os: debian-13
+    engine: docker-29
+    hosts: {a: 203.0.113.1, b: 203.0.113.2}
+endpoints:
+  admins: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}
+backups:
+  to: s3://shop
+services:
+  web:
+    image: web:1.0.0
+    placement: a
+    listen: 80
+    health: /up
+    environment: {DB_HOST: db}
+    command: sh -c 'serve ${DB_HOST}'
+    traffic-to: db
+    volumes: uploads:/uploads
+    backup:
+      schedule: daily
+      copy: stopped
+  db:
+    image: postgres:17.6
+    placement: b
+    environment: {POSTGRES_PASSWORD: {secret: DB}}
+    volumes: data:/var/lib/postgresql/data
+    backup: daily
+";
+    let usual: Vec<String> = validate(text).findings.into_iter().map(|finding| finding.message).collect();
+    assert!(load(text).is_ok(), "{usual:?}");
+    for line in text.lines() {
+        let Some((key, _)) = line.split_once(": ") else { continue };
+        let mut findings = validate(&text.replace(line, &format!("{key}: [[wrong]]"))).findings;
+        findings.retain(|finding| !usual.contains(&finding.message));
+        assert_eq!(findings.len(), 1, "{line}: {findings:#?}");
+    }
+}
+
+#[test]
+fn a_database_on_the_nodes_has_no_name_in_dns() {
+    for (host, expected) in
+        [("db.lan.internal", "`web` cannot resolve `db.lan.internal`"), ("db", ""), ("db.example.com", "")]
+    {
+        let text = format!(
+            "{SITE}databases: {{db: {{engine: postgres-17, placement: n}}}}
+services: {{web: {{image: 'web:1.0.0', traffic-to: db, environment: {{URL: 'postgres://{host}:5432/shop'}}}}}}"
+        );
+        assert_eq!(messages(&text, "misdirected-address"), expected);
+    }
 }

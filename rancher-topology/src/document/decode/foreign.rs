@@ -46,6 +46,7 @@ const TYPES: &[(&str, Rows)] = &[
     ("Subnet", SUBNET),
     ("Bridge", BRIDGE),
     ("Pool", POOL),
+    ("Host", HOST),
     ("External", EXTERNAL),
     ("SecurityGroup", SECURITY_GROUP),
     ("InboundRule", INBOUND_RULE),
@@ -184,7 +185,8 @@ const DOCUMENT: Rows = &[
     (
         "accessories",
         Help(
-            "move these entries under `services`; an accessory's `host` is its `placement`, `env` its `environment`, and `directories` its `volumes`",
+            "move these entries under `services`; an accessory's `host` is its `placement`, the container's `port` its `listen`, and `directories` its `volumes`. \
+             Write `env` as `environment: {NAME: VALUE, OTHER: {secret: OTHER}}`, and name the accessory under `traffic-to` in its clients",
         ),
     ),
     (
@@ -328,6 +330,21 @@ const POOL: Rows = &[
     ),
 ];
 
+const HOST: Rows = &[
+    ("private private_ip private_address internal", Key("address")),
+    (
+        "ip ipv4",
+        Help(
+            "write `address: …` for the address that the other nodes connect to. If that is a private one, add `public`",
+        ),
+    ),
+    ("public_ip public_address external", Key("public")),
+    (
+        "user username ssh_user port ssh_port",
+        Help("write the whole destination: `ssh: \"ssh://USER@ADDRESS:PORT\"`"),
+    ),
+];
+
 const EXTERNAL: Rows = &[
     ("address cidr cidrs cidr_blocks ip ips range ranges networks", Key("addresses")),
     ("hostname dns domain fqdn", Key("host")),
@@ -431,6 +448,12 @@ const NOT_SUPPORTED: Foreign = Help(NO_EQUIVALENT);
 /// The keys of other tools than Compose, whose keys are in [`SERVICE_KEYS`].
 const SERVICE: Rows = &[
     ("cron crontab timer on_calendar", Key("schedule")),
+    (
+        "at every",
+        Help(
+            "a job takes a `schedule`, such as `daily` or `\"*/5 * * * *\"`. A health check takes an `interval` under `health`",
+        ),
+    ),
     ("env", Key("environment")),
     ("port app_port container_port", Key("listen")),
     ("cmd", Key("command")),
@@ -512,6 +535,13 @@ const SERVICE: Rows = &[
     ("asset_path", Key("assets")),
     ("allow_from allowed_ips allowlist whitelist", Help("name entries of `endpoints`: `clients: office`")),
     ("auth password", Help("to protect a site, write `basic-auth: {USER: {secret: NAME}}`")),
+    (
+        "paths routes locations rules restrict admin",
+        Help(
+            "each path is a service with a `domain` such as `example.com/api`. `clients: ENDPOINT` makes a whole service private. \
+             It cannot protect one path of a public application, so the application has to do that",
+        ),
+    ),
     ("path path_prefix", Help("write the path into the domain: `domain: example.com/api`")),
 ];
 
@@ -519,7 +549,7 @@ const BACKUP: Rows = &[
     (
         "to destination repository bucket s3 keep retention",
         Help(
-            "write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`. Outside AWS, a bucket is `s3:https://HOST/BUCKET`",
+            "write it at the top of the file, for all services: `backups: {to: s3://BUCKET, keep: 14d}`. Another provider's bucket is `s3:https://HOST/BUCKET`",
         ),
     ),
     (

@@ -147,15 +147,16 @@ impl Cut {
     }
 
     /// Returns the top-level section that loses a name if `node` is cut out. That happens if the node is the section,
-    /// one of its entries, or a subnet of the network. Deeper cuts do not remove names.
+    /// one of its entries, a subnet of the network, or a host of a pool. Deeper cuts do not remove names.
     fn section_that_loses_a_name(&self, mut node: NodeId, tree: &Tree) -> Option<String> {
-        let mut depth = 1;
+        let (mut depth, mut is_host) = (1, false);
         while let Some(parent) = self.parents[node] {
+            is_host |= depth <= 2 && self.is_value_of("hosts", node, tree);
             if parent == tree.root {
                 let key = self.key_of(node, tree).unwrap_or(node);
                 let Kind::Scalar { text, .. } = &tree.nodes[key].kind else { return None };
                 let names_at = if text == "network" { 3 } else { 2 };
-                return (depth <= names_at).then(|| text.clone());
+                return (depth <= names_at || text == "nodes" && is_host).then(|| text.clone());
             }
             node = parent;
             depth += 1;

@@ -93,7 +93,7 @@ impl Forms<'_> {
         Some(Kind::Mapping(vec![(self.part(value, None, "probe"), value)]))
     }
 
-    fn path(&self, value: NodeId) -> Option<&str> {
+    pub(super) fn path(&self, value: NodeId) -> Option<&str> {
         self.text(value).map(str::trim).filter(|text| text.starts_with('/'))
     }
 
@@ -101,8 +101,14 @@ impl Forms<'_> {
     fn probe_path(&mut self, service: NodeId, value: NodeId) -> Option<Kind> {
         let path = self.path(value)?.to_owned();
         let Some(port) = self.first_port(service) else {
-            // A misspelt key has its own error.
-            if self.find(service, &["listen"]).is_some() || !self.has(service, "Service", "listen") {
+            // A misspelt key and a wrong port have their own errors.
+            let is_port =
+                |item: &NodeId| self.text(*item).is_some_and(|text| text.trim().parse::<Ports>().is_ok());
+            let has_other_error = match self.find(service, &["listen"]) {
+                Some((_, ports)) => !self.kind(ports).is_null() && !self.items(ports).iter().all(is_port),
+                None => self.has(service, "Service", "listen"),
+            };
+            if !has_other_error {
                 self.refuse(
                     value,
                     "this health check has no port",

@@ -14,12 +14,14 @@ const PLACEMENT: &[&str] = &["host", "hosts", "node", "nodes", "on", "pool", "ru
 impl Forms<'_> {
     pub(super) fn correct_guesses(&mut self) {
         self.correct_mesh_as_network();
+        self.correct_network_without_subnets();
         let places = self.names_of_pools_and_nodes();
         for service in self.values("services") {
             self.correct_placement(service, &places);
             self.correct_mounts_in_files(service);
             self.refuse_jobs_within(service);
-            self.correct_backup_without_schedule(service);
+            self.correct_schedules(service);
+            self.correct_allowed_clients(service);
         }
     }
 
@@ -39,6 +41,41 @@ impl Forms<'_> {
                 error,
                 Correction::to([("mesh", "wireguard".to_owned())]).for_review(),
             );
+        }
+    }
+
+    /// A provider's private network is one range. On AWS, the subnets are the user's choice.
+    fn correct_network_without_subnets(&mut self) -> Option<()> {
+        let network = self.at(&["network"])?;
+        let (position, range) = self.find(network, &["cidr"])?;
+        let range: ipnet::Ipv4Net = self.text(range)?.trim().parse().ok()?;
+        if self.has(network, "Network", "subnets") || self.has(network, "Network", "provider") {
+            return None;
+        }
+        let key = self.span(self.entry(network, position).0);
+        let subnets = format!("{{main: {{cidr: {}}}}}", range.trunc());
+        let value = self.value_from(&subnets, key)?;
+        self.supply(network, "subnets", self.kind(value).clone());
+        let error = Diagnostic::error("missing-key", "`subnets` is missing", key)
+            .help(format!("write `subnets: {subnets}`"))
+            .suggest(vec![Edit::set(None, ["network", "subnets"], subnets)]);
+        self.corrected.insert(key, error);
+        Some(())
+    }
+
+    /// In nginx and other proxies, `allow` names the clients.
+    fn correct_allowed_clients(&mut self, service: NodeId) {
+        let Some((position, value)) = self.find(service, &["allow"]) else { return };
+        let Some(names) = self.texts(value).filter(|names| !names.is_empty()) else { return };
+        if names.iter().all(|name| self.at(&["endpoints", name]).is_some())
+            && self.find(service, &["domain"]).is_some()
+            && self.find(service, &["clients"]).is_none()
+        {
+            let correction = Correction::to([("clients", list(names))]).for_review();
+            let key = self.span(self.entry(service, position).0);
+            let error =
+                Diagnostic::error("wrong-value", "`allow` accepts findings, and limits no visitors", key);
+            self.correct(service, position, error, correction);
         }
     }
 
@@ -71,6 +108,18 @@ impl Forms<'_> {
         let guesses: Vec<_> = PLACEMENT.iter().filter_map(|key| self.find(service, &[key])).collect();
         let ([(position, value)], None) = (&guesses[..], self.find(service, &["placement"])) else { return };
         let names = self.texts(*value).unwrap_or_default();
+        if names == ["all"] && !places.contains("all") {
+            let pools =
+                self.section("nodes").and_then(|(_, pools)| self.tree.entries(pools)).unwrap_or_default();
+            let pools = list(pools.iter().filter_map(|(name, _)| self.text(*name)));
+            let error = self.unknown_key(service, *position);
+            return self.correct(
+                service,
+                *position,
+                error,
+                Correction::to([("placement", pools)]).for_review(),
+            );
+        }
         if names.is_empty() || !names.iter().all(|name| places.contains(*name)) {
             return;
         }
@@ -121,20 +170,6 @@ impl Forms<'_> {
             pairs.push((source, self.text(*path)?));
         }
         Some(pairs)
-    }
-
-    fn correct_backup_without_schedule(&mut self, service: NodeId) {
-        let Some((position, value)) = self.find(service, &["backup"]) else { return };
-        if let Some(written @ ("true" | "yes" | "nightly")) = self.text(value) {
-            let error =
-                Diagnostic::error("wrong-value", format!("`{written}` is not a schedule"), self.span(value));
-            self.correct(
-                service,
-                position,
-                error,
-                Correction::to([("backup", "daily".to_owned())]).for_review(),
-            );
-        }
     }
 }
 

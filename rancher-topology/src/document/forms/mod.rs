@@ -13,18 +13,20 @@
 //! | `acme: URL` | `acme: {directory: URL}` |
 //! | `health: /up`, `health: {probe: /up}` | `health: {probe: {http: {port: PORT, path: /up}}}` |
 //!
-//! `omitted` adds the keys that follow from the rest of the file. `nodes`, `guessed`, `pasted` and `dependencies` find entries that are errors, but
-//! whose right form is clear. `correction` reports those, and reads on with that form.
+//! `omitted` adds the keys that follow from the rest of the file. `nodes`, `kamal`, `guessed`, `schedules`, `pasted` and `dependencies`
+//! find entries that are errors, but whose right form is clear. `correction` reports those, and reads on with that form.
 
 mod containers;
 mod correction;
 mod dependencies;
 mod guessed;
+mod kamal;
 mod long;
 mod nodes;
 mod omitted;
 mod pasted;
 mod restrictions;
+mod schedules;
 mod words;
 
 use std::collections::{BTreeMap, HashMap};
@@ -54,6 +56,7 @@ pub(super) struct Unfolded {
 pub(super) fn unfold(tree: &mut Tree, client_port: super::ClientPort) -> Unfolded {
     let mut forms = Forms::new(tree);
     forms.correct_nodes();
+    forms.convert_kamal_keys();
     forms.correct_guesses();
     forms.convert_compose_keys(client_port);
     for thing in forms.values("services").into_iter().chain(forms.values("tunnels")) {

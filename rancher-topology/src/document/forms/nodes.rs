@@ -54,6 +54,7 @@ impl Forms<'_> {
 
     fn correct_pool(&mut self, name: &str, pool: NodeId) {
         self.correct_first_address(pool);
+        self.correct_engine_without_version(pool);
         if let Some((position, hosts)) = self.find(pool, &["hosts"]) {
             if let Some(line) = self.as_hosts(name, hosts) {
                 let error = self.not_a_mapping(pool, position);
@@ -73,6 +74,20 @@ impl Forms<'_> {
         {
             let error = self.unknown_key(pool, position);
             self.correct_hosts(pool, position, error, Correction::to([("hosts", line)]));
+        }
+    }
+
+    fn correct_engine_without_version(&mut self, pool: NodeId) {
+        let Some((position, engine)) = self.find(pool, &["engine"]) else { return };
+        if self.text(engine) == Some("docker") {
+            let error = Diagnostic::error("wrong-value", "`docker` has no version", self.span(engine))
+                .help(", or the version that `docker --version` prints on your servers");
+            self.correct(
+                pool,
+                position,
+                error,
+                Correction::to([("engine", "docker-29".to_owned())]).for_review(),
+            );
         }
     }
 
@@ -119,6 +134,7 @@ impl Forms<'_> {
     fn correct_host(&mut self, hosts: NodeId, position: usize) {
         let (name, host) = self.entry(hosts, position);
         let Some(text) = self.text(host).map(str::trim) else {
+            self.correct_name_as_address(host);
             self.each(host, &["address"], Self::without_prefix);
             self.each(host, &["public"], Self::public_addresses);
             return;
@@ -132,6 +148,14 @@ impl Forms<'_> {
             let correction = Correction::to([(self.text(name).unwrap_or_default(), line)]);
             self.correct_hosts(hosts, position, error, correction);
         }
+    }
+
+    fn correct_name_as_address(&mut self, host: NodeId) {
+        let Some((position, address)) = self.find(host, &["address"]) else { return };
+        let Some(name) = self.text(address).filter(|text| is_host_name(text)) else { return };
+        let message = format!("`{name}` is not an address: a name for the login belongs in `ssh`");
+        let error = Diagnostic::error("wrong-value", message, self.span(address));
+        self.correct_hosts(host, position, error, Correction::to([("address", UNKNOWN_ADDRESS.to_owned())]));
     }
 
     /// Reads `10.0.0.2/24`, as `ip address` prints it.

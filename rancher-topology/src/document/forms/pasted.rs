@@ -11,7 +11,7 @@ use crate::document::ClientPort;
 use crate::document::compose::{SERVICE_KEYS, Support};
 use crate::document::conversion::{HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command};
 use crate::document::decode::truth;
-use crate::document::source::{Kind, NodeId};
+use crate::document::source::NodeId;
 use crate::document::words::{list, word};
 
 impl Forms<'_> {
@@ -24,8 +24,15 @@ impl Forms<'_> {
         }
         for service in services.values() {
             self.convert(*service, &["healthcheck"], Self::health);
-            self.convert(*service, &["deploy"], Self::limits);
-            self.convert(*service, &["env"], Self::variables_of_kamal);
+            self.convert(*service, &["deploy"], |forms, value| forms.limits("", value));
+            self.convert(*service, &["resources"], |forms, value| {
+                let limits =
+                    forms.limits("resources.", value).or_else(|| forms.limits("resources.limits.", value));
+                // Kubernetes counts processors in other units, such as `500m`.
+                let is_valid =
+                    |(key, value): &(String, String)| key != "cpus" || value.parse::<f64>().is_ok();
+                limits.filter(|limits| limits.entries.iter().all(is_valid)).map(Correction::for_review)
+            });
             self.convert(*service, &["networks"], |forms, value| {
                 Some(Correction::to([("network", list(forms.texts(value)?))]))
             });
@@ -44,7 +51,7 @@ impl Forms<'_> {
     }
 
     /// Corrects a key, unless `conversion` cannot do so completely or the mapping has one of the new keys.
-    fn convert(
+    pub(super) fn convert(
         &mut self,
         mapping: NodeId,
         keys: &[&str],
@@ -106,10 +113,10 @@ impl Forms<'_> {
         Some(Correction::to([("health", format!("{{{}}}", keys.join(", ")))]))
     }
 
-    /// Converts `deploy`, if it has only limits and `replicas`.
-    fn limits(&self, deploy: NodeId) -> Option<Correction> {
+    /// Converts `deploy`, or its part at `path`, if it has only limits and `replicas`.
+    fn limits(&self, path: &str, part: NodeId) -> Option<Correction> {
         let mut correction = Correction::to([]);
-        let mut sections = vec![(String::new(), deploy)];
+        let mut sections = vec![(path.to_owned(), part)];
         while let Some((prefix, section)) = sections.pop() {
             for (key, value) in self.tree.entries(section)? {
                 let path = format!("{prefix}{}", self.text(*key)?);
@@ -123,28 +130,6 @@ impl Forms<'_> {
             }
         }
         Some(correction)
-    }
-
-    /// Converts Kamal's `env: {clear: {NAME: VALUE}, secret: [NAME, NAME:SECRET]}`.
-    fn variables_of_kamal(&self, variables: NodeId) -> Option<Correction> {
-        let mut pairs = Vec::new();
-        for (key, part) in self.tree.entries(variables).filter(|parts| !parts.is_empty())? {
-            match (self.text(*key)?, self.kind(*part)) {
-                ("clear", Kind::Mapping(entries)) => {
-                    for (name, value) in entries {
-                        pairs.push(format!("{}: {}", word(self.text(*name)?), word(self.text(*value)?)));
-                    }
-                }
-                ("secret", Kind::Sequence(_)) => {
-                    for entry in self.texts(*part)? {
-                        let (variable, secret) = entry.split_once(':').unwrap_or((entry, entry));
-                        pairs.push(format!("{}: {{secret: {}}}", word(variable), word(secret)));
-                    }
-                }
-                _ => return None,
-            }
-        }
-        Some(Correction::to([("environment", format!("{{{}}}", pairs.join(", ")))]))
     }
 }
 

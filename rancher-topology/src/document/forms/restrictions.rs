@@ -1,7 +1,9 @@
 //! Refuses wrong forms of `clients` and `basic-auth`. An empty value would be decoded like a missing key, and open the site.
 
 use super::Forms;
+use crate::diagnostic::Diagnostic;
 use crate::document::source::{Kind, NodeId};
+use crate::document::words::word;
 
 impl Forms<'_> {
     pub(super) fn check_restrictions(&mut self) {
@@ -12,9 +14,7 @@ impl Forms<'_> {
             }
         }
         for site in sites {
-            if let Some((_, users)) = self.find(site, &["basic-auth"]) {
-                self.refuse_passwords_as_text(users);
-            }
+            self.refuse_passwords_as_text(site);
             for key in ["clients", "basic-auth"] {
                 let Some((position, value)) = self.find(site, &[key]) else { continue };
                 let is_empty = match self.kind(value) {
@@ -36,14 +36,24 @@ impl Forms<'_> {
     }
 
     /// Names the whole form for a mapping whose values are texts. The decoder would only ask for `{secret: …}` again.
-    fn refuse_passwords_as_text(&mut self, users: NodeId) {
-        let mut entries = self.tree.entries(users).into_iter().flatten();
-        let Some(&(user, _)) = entries.find(|(_, password)| self.text(*password).is_some()) else { return };
-        self.refuse(
-            user,
-            "`basic-auth` maps each user to a secret",
-            "write `basic-auth: {team: {secret: STAGING_PASSWORD}}`, and put the password into your secrets",
-        );
+    fn refuse_passwords_as_text(&mut self, site: NodeId) {
+        const FIELDS: [&str; 8] = ["file", "name", "pass", "password", "secret", "user", "username", "users"];
+        let Some((position, users)) = self.find(site, &["basic-auth"]) else { return };
+        let entries = self.tree.entries(users).unwrap_or_default().to_vec();
+        for (index, (key, password)) in entries.into_iter().enumerate() {
+            let (Some(name), Some(_)) = (self.text(key), self.text(password)) else { continue };
+            let error =
+                Diagnostic::error("wrong-value", "`basic-auth` maps each user to a secret", self.span(key));
+            let help = |line: &str| format!("write `{line}`, and put the password into your secrets");
+            if FIELDS.contains(&name) {
+                let line = "basic-auth: {USER: {secret: SITE_PASSWORD}}".to_owned();
+                self.corrected.insert(self.span(key), error.help(help(&line)));
+                return self.replace_entry(site, position, &[line]);
+            }
+            let line = format!("{}: {{secret: SITE_PASSWORD_{}}}", word(name), index + 1);
+            self.corrected.insert(self.span(key), error.help(help(&line)));
+            self.replace_entry(users, index, &[line]);
+        }
     }
 
     /// Returns the items of a key that has a list or a single item.

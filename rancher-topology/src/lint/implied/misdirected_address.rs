@@ -96,8 +96,24 @@ impl<'c> Listeners<'c> {
             (None, Some(Host::Address(ip))) => self.former_node(client, ip, mention),
             (None, None) if has_own_network && address.is_loopback() => self.localhost(client, mention),
             (None, None) if address.host == DESKTOP_HOST => self.desktop_host(client, mention),
+            (None, Some(Host::Name(_))) => self.managed_database_name(client, mention),
             _ => None,
         }
+    }
+
+    /// A database loses its name in DNS when it gets a `placement`.
+    fn managed_database_name(&self, client: ServiceId, mention: &Mention<'_>) -> Option<Diagnostic> {
+        let (topology, host) = (self.gaps.cx.topology, &mention.address.host);
+        let (name, domain) = host.split_once('.')?;
+        let database = topology.database_clusters.iter().find(|database| database.name.as_str() == name)?;
+        if domain != topology.network.domain() {
+            return None;
+        }
+        Some(
+            LINT.finding(format!("`{}` cannot resolve `{host}`", topology[client].name), mention.span)
+                .why("a database with `placement` has no name in DNS")
+                .help(self.help(client, database.server, &mention.address)),
+        )
     }
 
     fn desktop_host(&self, client: ServiceId, mention: &Mention<'_>) -> Option<Diagnostic> {

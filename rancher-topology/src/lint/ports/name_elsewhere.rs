@@ -9,7 +9,7 @@ use crate::flow::{FlowEndpoint, Route};
 use crate::lint::Context;
 use crate::lint::implied::{Gaps, declare_named};
 use crate::lint::mentions::mentions;
-use crate::product::{Place, is_host, settings, with_address};
+use crate::product::{Place, is_host, named_or_recognised, settings, with_address};
 use crate::topology::{DatabaseId, EnvironmentValue, NodeId, ServiceId, ServiceNetwork};
 
 /// The server that a setting names.
@@ -45,12 +45,15 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
             if !cx.flows.from(FlowEndpoint::Service(client)).any(|flow| flow.server == server) {
                 let [client, server] = [client, id].map(|own| topology[own].name.as_str());
                 let edit = Edit::append(None, ["services", client, "traffic-to"], [crate::fix::word(server)]);
-                let more = if is_public { format!(", and {encryption}") } else { String::new() };
-                return Some(
-                    finding
-                        .help(format!("write `traffic-to: {server}` in `{client}`{more}"))
-                        .suggest(vec![edit]),
-                );
+                let mut additions = vec![format!("`traffic-to: {server}` in `{client}`")];
+                if topology[id].client_ports().next().is_none() && named_or_recognised(topology, id).is_none()
+                {
+                    additions.push(format!("`listen: PORT` in `{server}`"));
+                }
+                if is_public {
+                    additions.push(encryption.to_owned());
+                }
+                return Some(finding.help(format!("write {}", additions.join(", and "))).suggest(vec![edit]));
             }
             if is_public && topology[id].publish.is_empty() {
                 return Some(finding.help(format!("write {encryption}")));

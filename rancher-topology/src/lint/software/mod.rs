@@ -4,6 +4,7 @@ mod dangerous_capability;
 mod docker_socket;
 mod engine_package;
 mod engine_version;
+mod loopback_registry;
 mod mixed_image_versions;
 mod unpinned_image;
 mod unsupported_software;
@@ -18,6 +19,7 @@ pub const FAMILY: Family = Family {
     lints: &[
         &unpinned_image::LINT,
         &mixed_image_versions::LINT,
+        &loopback_registry::LINT,
         &docker_socket::LINT,
         &dangerous_capability::LINT,
         &engine_version::LINT,

@@ -14,7 +14,7 @@ pub(super) const LINT: Lint = Lint {
     id: "literal-placeholder",
     severity: Severity::Warning,
     summary: "A placeholder of Compose, a shell or a template reaches the program as literal text.",
-    reason: "Nothing replaces `${NAME}`, `$NAME`, `$(command)` or `{{ name }}` in a topology file, and a command runs \
+    reason: "Nothing replaces `${NAME}`, `$NAME`, `$(command)`, `{{ name }}` or ERB in a topology file, and a command runs \
              without a shell unless it starts one. A password then is the name of its variable, and nothing fails. \
              In a configuration file, only the values of secrets are checked. If the program expands the text \
              itself, accept the finding with `allow`.",
@@ -88,7 +88,7 @@ fn first_in_other_key<'t>(key: &WrittenKey, text: &'t str) -> Option<&'t str> {
     let stays = |at: &Placeholder<'_>| match at.form {
         Form::Variable { name, .. } => is_upper_case(name),
         Form::Template(inner) => is_template(inner),
-        Form::Command(_) | Form::Expression(_) => true,
+        Form::Command(_) | Form::Expression(_) | Form::Erb(_) => true,
     };
     placeholders(text).into_iter().find(stays).map(|at| &text[at.range])
 }
@@ -102,7 +102,8 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
             Kind::Command => position.checked_sub(1).map_or("", |before| place.texts[before].0),
             _ => place.name,
         };
-        let passes_on = ["envsubst", "eval", "sed", "grep", "<<"].iter().any(|word| text.contains(word));
+        let passes_on =
+            ["envsubst", "| erb", "eval", "sed", "grep", "<<"].iter().any(|word| text.contains(word));
         for at in found {
             let site = Site { place, text, key, at: &at };
             let stays = match reader {
@@ -130,7 +131,7 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
     let (text, reader) = place.texts[first.position];
     let message = format!("`{}` stays literal text in {}", first.written.replace('`', "'"), place.title());
     let why = match (first.at.form, place.kind, reader) {
-        (Form::Template(_) | Form::Expression(_), ..) => "a topology file is not a template",
+        (Form::Template(_) | Form::Expression(_) | Form::Erb(_), ..) => "a topology file is not a template",
         (_, _, Reader::Shell) => "a shell expands nothing between single quotes",
         (_, Kind::Command, _) => "no shell reads this argument, and Compose does not replace variables in it",
         (_, Kind::File, _) => "the program gets the file as it is written",
@@ -269,7 +270,7 @@ impl Site<'_> {
                         || (is_likely && !is_topic && (!follows_word || self.before() == "-p"))
                 }
             }
-            Form::Command(_) => true,
+            Form::Command(_) | Form::Erb(_) => true,
             Form::Template(inner) => is_template(inner),
             // `reference-not-expanded` has the misspelt ones. Others can be meant for a CI system.
             Form::Expression(_) => {
@@ -289,7 +290,7 @@ impl Site<'_> {
                     && !passes_on
             }
             Form::Command(_) => false,
-            Form::Template(_) | Form::Expression(_) => !passes_on && self.stays_in_value(),
+            Form::Template(_) | Form::Expression(_) | Form::Erb(_) => !passes_on && self.stays_in_value(),
         }
     }
 
@@ -307,6 +308,8 @@ impl Site<'_> {
                     let can_be_set = owner.has_other_variables || owner.variable(name).is_some();
                     is_upper_case(name) && self.stays_in_value() && (never_expands || !can_be_set)
                 }
+                // Rails evaluates its own settings, such as `database.yml`.
+                Form::Erb(_) => false,
                 _ => self.stays_in_value(),
             }
     }
@@ -331,6 +334,10 @@ impl Site<'_> {
                 ("node", "")
             }
             Form::Variable { name, modifier } => (name, modifier),
+            Form::Erb(code) => match code.split(['"', '\'']).nth(1) {
+                Some(variable) if code.starts_with("ENV") => (variable, ""),
+                _ => return Meant::Unknown,
+            },
             Form::Command("hostname") => ("node", ""),
             Form::Command(command) => match command.split_once("/run/secrets/") {
                 Some((_, file)) if identifier(file).is_some() => return secret(file),

@@ -1,6 +1,6 @@
-//! The placeholders of other tools: `${NAME}`, `$NAME`, `$(command)` and `{{ name }}`.
+//! The placeholders of other tools: `${NAME}`, `$NAME`, `$(command)`, `{{ name }}` and `<%= code %>`.
 //!
-//! Source: Compose Specification, "Interpolation"; POSIX, "Word Expansions"; Jinja, "Variables".
+//! Source: Compose Specification, "Interpolation"; POSIX, "Word Expansions"; Jinja, "Variables"; Ruby, class ERB.
 
 use std::ops::Range;
 
@@ -24,6 +24,8 @@ pub(super) enum Form<'t> {
     Template(&'t str),
     /// `${{ env.NAME }}`, where the word is not one of this program. Contains the text between the braces.
     Expression(&'t str),
+    /// `<%= code %>`, which Kamal evaluates. Contains the code.
+    Erb(&'t str),
 }
 
 /// The longest placeholder. The limit keeps the search linear in texts with brackets that are never closed.
@@ -38,7 +40,7 @@ pub(super) fn placeholders(text: &str) -> Vec<Placeholder<'_>> {
     }
     let (mut all, mut start, mut free) = (Vec::new(), 0, 0);
     for (written, part) in parts(text) {
-        let signs = written.match_indices(['$', '{']).filter(|_| matches!(part, Part::Literal));
+        let signs = written.match_indices(['$', '{', '<']).filter(|_| matches!(part, Part::Literal));
         for at in signs.map(|(at, _)| start + at) {
             if at < free {
                 continue;
@@ -69,6 +71,8 @@ fn read(text: &str) -> Option<(usize, Form<'_>)> {
         Some((length, Form::Expression(inner.trim())))
     } else if let Some((length, inner)) = between("{{", "}}") {
         Some((length, Form::Template(inner.trim_matches([' ', '-']))))
+    } else if let Some((length, code)) = between("<%=", "%>") {
+        Some((length, Form::Erb(code.trim())))
     } else if let Some((length, _)) = between("{secret: ", "}") {
         Some((length, Form::Template(&text[1..length - 1])))
     } else if let Some((length, inner)) = between("${", "}") {

@@ -139,19 +139,21 @@ fn traffic(document: &mut Document, section: &document::Backups) -> OneOrMany<Sp
 /// A message and its help.
 type Refusal = (String, String);
 
-impl Resolver<'_> {
+impl<'d> Resolver<'d> {
     pub(super) fn backups(&mut self, topology: &mut Topology) {
         let document = self.document;
-        let Some(section) = &document.backups else { return self.check_backup_methods(topology) };
+        // The errors of the methods do not wait for a missing section.
+        let methods = self.backup_methods(topology);
+        let Some(section) = &document.backups else { return };
         // A renamed cluster keeps its backups.
         let cluster = document.renamed_from.first().unwrap_or(&document.name).as_str();
         let environment = topology.environment.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
         let folder = format!("{}/{cluster}{environment}", section.to.for_restic(topology.region()));
         let mut services = Vec::new();
-        for (service, (name, spec)) in topology.service_ids().zip(&document.services) {
-            let Some(backup) = &spec.backup else { continue };
+        for (service, backup, method) in methods {
+            let name = topology[service].name.clone();
             let job = |[prefix, _]: [&str; 2]| {
-                document.services.keys().position(|own| own.strip_prefix(prefix) == Some(name))
+                document.services.keys().position(|own| own.strip_prefix(prefix) == Some(&name))
             };
             let [Some(save), Some(check)] = JOBS.map(job) else { continue };
             // `scale` can choose among the nodes.
@@ -159,19 +161,15 @@ impl Resolver<'_> {
             for job in [save, check] {
                 topology.services[job].placement.clone_from(&nodes);
             }
-            match method(topology, service, backup.copy) {
-                Ok(method) => services.push(Backup {
-                    service,
-                    jobs: [save, check].map(ServiceId),
-                    schedule: backup.schedule.value.clone(),
-                    repository: format!("{folder}/{}", name.value),
-                    folders: folders(topology, service, backup.copy.is_none()),
-                    exclude: backup.exclude.iter().map(|pattern| pattern.value.to_string()).collect(),
-                    method,
-                }),
-                Err((message, help)) => self.contradiction(backup.span, message, &help),
-            }
-            self.check_exclusions(backup);
+            services.push(Backup {
+                service,
+                jobs: [save, check].map(ServiceId),
+                schedule: backup.schedule.value.clone(),
+                repository: format!("{folder}/{name}"),
+                folders: folders(topology, service, backup.copy.is_none()),
+                exclude: backup.exclude.iter().map(|pattern| pattern.value.to_string()).collect(),
+                method,
+            });
         }
         if let Some(inner) = services.iter().flat_map(|own| &own.folders).find(|own| contains(own, &folder)) {
             self.contradiction(
@@ -191,15 +189,21 @@ impl Resolver<'_> {
             Some(Backups { to: section.to.value.clone(), keep, region, services, span: section.to.span });
     }
 
-    /// Without the section `backups`, these errors would otherwise need another run.
-    fn check_backup_methods(&mut self, topology: &Topology) {
+    /// Returns each service that can have its backup, and reports the others.
+    fn backup_methods(
+        &mut self,
+        topology: &Topology,
+    ) -> Vec<(ServiceId, &'d document::Backup, BackupMethod)> {
+        let mut methods = Vec::new();
         for (service, spec) in topology.service_ids().zip(self.document.services.values()) {
-            if let Some(backup) = &spec.backup
-                && let Err((message, help)) = method(topology, service, backup.copy)
-            {
-                self.contradiction(backup.span, message, &help);
+            let Some(backup) = &spec.backup else { continue };
+            match method(topology, service, backup.copy) {
+                Ok(method) => methods.push((service, &backup.value, method)),
+                Err((message, help)) => self.contradiction(backup.span, message, &help),
             }
+            self.check_exclusions(backup);
         }
+        methods
     }
 
     fn check_exclusions(&mut self, backup: &document::Backup) {

@@ -206,7 +206,7 @@ impl Resolver<'_> {
         let mut on = self.node_list(&spec.placement);
         let eligible = on.len();
         if on.is_empty() {
-            if spec.placement.is_empty() {
+            if spec.placement.is_empty() && !self.lost.values {
                 self.error(
                     Diagnostic::error("nowhere", format!("`{}` runs on no node", name.value), name.span)
                         .help("write `placement: POOL`"),
