@@ -259,3 +259,40 @@ services: {{web: {{image: 'web:1.0.0', traffic-to: db, environment: {{URL: 'post
         assert_eq!(messages(&text, "misdirected-address"), expected);
     }
 }
+
+#[test]
+fn the_outer_address_of_a_node_leads_only_to_public_servers() {
+    let mesh = "mesh: wireguard
+nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 203.0.113.1, b: 203.0.113.2, c: 203.0.113.3}}}";
+    let private =
+        "nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: {address: 10.0.0.1, public: 203.0.113.1},
+  b: {address: 10.0.0.2, public: 203.0.113.2}, c: {address: 10.0.0.3, public: 203.0.113.3}}}}";
+    for (keys, is_reported) in [
+        ("traffic-to: cache, environment: {URL: 'redis://203.0.113.2:6379'}", true),
+        ("traffic-to: cache, environment: {CACHE_HOST: 203.0.113.2}", true),
+        ("traffic-to: cache, environment: {URL: 'redis://b:6379'}, extra-hosts: 'b:203.0.113.2'", true),
+        ("environment: {URL: 'redis://203.0.113.2:6379'}", true),
+        ("traffic-to: cache, environment: {URL: 'redis://cache:6379'}", false),
+        ("environment: {URL: 'http://203.0.113.3:8080'}", false),
+        ("environment: {URL: 'http://203.0.113.3'}", false),
+        ("environment: {ANNOUNCED_HOST: 203.0.113.3}", false),
+    ] {
+        for nodes in [mesh, private] {
+            let text = format!(
+                "name: shop
+{nodes}
+endpoints: {{players: {{addresses: internet, traffic-to: game}}}}
+services:
+  worker: {{image: 'worker:1.0.0', placement: a, {keys}}}
+  cache: {{image: 'cache:1.0.0', placement: b, listen: 6379}}
+  game: {{image: 'game:1.0.0', placement: c, publish: '8080:8080'}}
+  web: {{image: 'web:1.0.0', placement: c, listen: 80, domain: example.com}}"
+            );
+            assert_eq!(
+                messages(&text, "misdirected-address").contains("outer address"),
+                is_reported,
+                "{text}"
+            );
+        }
+    }
+}

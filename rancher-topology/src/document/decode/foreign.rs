@@ -185,13 +185,16 @@ const DOCUMENT: Rows = &[
     (
         "accessories",
         Help(
-            "move these entries under `services`; an accessory's `host` is its `placement`, the container's `port` its `listen`, and `directories` its `volumes`. \
+            "move these entries under `services`; an accessory's `placement` is the name of its host under `nodes`, and `listen` its container's port. \
+             `directories` are `volumes`, each with a different name or path. \
              Write `env` as `environment: {NAME: VALUE, OTHER: {secret: OTHER}}`, and name the accessory under `traffic-to` in its clients",
         ),
     ),
     (
         "image env builder proxy",
-        Help("write it in each service, as `image`, `environment`, `build` or `domain`"),
+        Help(
+            "write it in each service, as `image`, `environment`, `build`, or `domain` with `listen` and `health`",
+        ),
     ),
     (
         "registry",
@@ -300,6 +303,12 @@ const POOL: Rows = &[
         "ip ip_address address addresses private_ip subnet subnets subnet_id",
         Help(
             "list the servers as `hosts: {NAME: 203.0.113.17}`, or write `count` and `first-address: 10.0.1.10`",
+        ),
+    ),
+    (
+        "cmd command env options proxy",
+        Help(
+            "a pool has only machines: write this in an entry of `services` that names the pool as its `placement`",
         ),
     ),
     ("network_interface nic", Key("interfaces")),

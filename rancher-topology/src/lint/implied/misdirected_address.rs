@@ -1,7 +1,7 @@
 //! Reports an address in a variable, a command or a file that does not lead to its server, whatever the rules allow.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use super::addresses::Address;
 use super::gaps::Gaps;
@@ -11,7 +11,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::document::{ProductPort, Provider};
 use crate::fix::word;
-use crate::flow::{FlowEndpoint, Route, resolves};
+use crate::flow::{Flow, FlowEndpoint, Route, resolves};
 use crate::lint::ports::is_elsewhere;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::named_or_recognised;
@@ -24,7 +24,8 @@ pub(super) const LINT: Lint = Lint {
     summary: "A variable, command or file has an address that does not lead to its server.",
     reason: "In a container with its own network, `localhost` is the container, and the names of nodes do not resolve. \
         Outside the service network, the names of services do not resolve, even on the same node. A written address \
-        stays behind when its node is removed or renumbered; `${{ members SERVICE }}` follows the nodes. If your own \
+        stays behind when its node is removed or renumbered; `${{ members SERVICE }}` follows the nodes. The public address of a node leads past the \
+        mesh or the private network. If your own \
         DNS has the name, or another machine has the address, allow this finding.",
     source: "Docker Docs, \"Networking overview\" and \"Bridge network driver\".",
     bad: "\
@@ -47,6 +48,8 @@ const DESKTOP_HOST: &str = "host.docker.internal";
 struct Listeners<'c> {
     gaps: Gaps<'c>,
     by_port: BTreeMap<u16, Vec<ServiceId>>,
+    /// The nodes by the addresses that the other nodes do not use.
+    by_outer_address: BTreeMap<IpAddr, NodeId>,
 }
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
@@ -77,7 +80,14 @@ impl<'c> Listeners<'c> {
         for database in &cx.topology.database_clusters {
             by_port.entry(database.port).or_default().push(database.server);
         }
-        Self { gaps: Gaps::of(cx), by_port }
+        let mut by_outer_address = BTreeMap::new();
+        for id in cx.topology.node_ids() {
+            let node = &cx.topology[id];
+            let addresses = node.other_addresses().chain([node.machine_address.into()]);
+            by_outer_address
+                .extend(addresses.filter(|address| *address != node.address).map(|address| (address, id)));
+        }
+        Self { gaps: Gaps::of(cx), by_port, by_outer_address }
     }
 
     fn on(&self, port: Option<u16>) -> impl Iterator<Item = ServiceId> {
@@ -87,6 +97,9 @@ impl<'c> Listeners<'c> {
     fn finding(&self, client: ServiceId, mention: &Mention<'_>) -> Option<Diagnostic> {
         let (servers, address) = (&self.gaps.servers, &mention.address);
         let topology = self.gaps.cx.topology;
+        if let Some(node) = address.host.parse().ok().and_then(|ip| self.by_outer_address.get(&ip)) {
+            return self.outer_address(client, *node, mention);
+        }
         let has_own_network = topology[topology.namespace_service(client)].network != ServiceNetwork::Host;
         let named =
             servers.named(&address.host).iter().find(|id| topology[**id].name.as_str() == address.host);
@@ -99,6 +112,44 @@ impl<'c> Listeners<'c> {
             (None, Some(Host::Name(_))) => self.managed_database_name(client, mention),
             _ => None,
         }
+    }
+
+    /// Reports the outer address of another node, if it stands for a server that has no clients outside the cluster.
+    fn outer_address(&self, client: ServiceId, node: NodeId, mention: &Mention<'_>) -> Option<Diagnostic> {
+        let (cx, topology, servers) = (self.gaps.cx, self.gaps.cx.topology, &self.gaps.servers);
+        let is_from_outside =
+            |flow: &Flow| matches!(flow.client, FlowEndpoint::Internet | FlowEndpoint::External(_));
+        let mut meant = Vec::new();
+        // Without a port, any public server on the node is a reason to name this address.
+        for connection in servers.connections(&Host::Node(node), &mention.address) {
+            let server = match connection.server {
+                FlowEndpoint::Service(server) => server,
+                _ => servers.unpublished(&connection)?,
+            };
+            if topology[server].kind != ServiceKind::Declared
+                || cx.flows.to(FlowEndpoint::Service(server)).any(is_from_outside)
+            {
+                return None;
+            }
+            meant.push(&topology[server]);
+        }
+        if meant.is_empty() || topology[client].placement.iter().all(|own| *own == node) {
+            return None;
+        }
+        let node = &topology[node];
+        let help = if meant.iter().all(|server| server.placement.len() == 1) {
+            "write the name of the service in its place, and add that service to `traffic-to`".to_owned()
+        } else {
+            format!("write {} in place of {}, also in `extra-hosts`", node.address, mention.address.host)
+        };
+        Some(
+            LINT.finding(
+                format!("`{}` connects to `{}` at its outer address", topology[client].name, node.name),
+                mention.span,
+            )
+            .why(format!("the nodes reach it at {}, and the derived rules allow only that way", node.address))
+            .help(help),
+        )
     }
 
     /// A database loses its name in DNS when it gets a `placement`.

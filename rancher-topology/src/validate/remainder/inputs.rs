@@ -52,6 +52,7 @@ fn inputs_of(id: &str, places: &[Keys<'_>]) -> &'static [Input] {
         | "ephemeral-port"
         | "port-conflict"
         | "publish-closed"
+        | "starts-after-absent"
         | "undeclared-connection"
         | "undeclared-dependency" => &[Cluster, Connections],
         // A command can set the port of a product.
