@@ -2,18 +2,32 @@
 
 use proptest::prelude::*;
 use rancher_topology::document::Scope;
-use rancher_topology::failure::{Failure, Outcome, Simulation, Thing};
+use rancher_topology::failure::{Cause, Failure, Outcome, Simulation, Thing};
 use rancher_topology::flow::{Connection, ConnectionEndpoint, Flow, FlowGraph, Route};
-use rancher_topology::topology::{NodeId, ServiceId};
+use rancher_topology::topology::{Dependency, NodeId, ServiceId};
 use rancher_topology::{Topology, load};
 
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 const HARDENED: &str = include_str!("../../../examples/rancher-1-ha-aws/hardened.yaml");
 
+/// Instances without their tunnel or overlay do not count in `left`, but they still run, and make their other connections.
+fn runs(topology: &Topology, outcome: &Outcome, service: ServiceId) -> bool {
+    let is_lost = |thing| outcome.losses.contains_key(&thing);
+    let lacks_requirement = topology[service].requires.iter().any(|requirement| match &requirement.what {
+        Dependency::Services(servers) => servers.iter().any(|server| is_lost(Thing::Service(*server))),
+        Dependency::Database(id) => is_lost(Thing::Database(*id)),
+        Dependency::LoadBalancer(id) => is_lost(Thing::LoadBalancer(*id)),
+    });
+    let cause = outcome.losses.get(&Thing::Service(service)).map(|loss| &loss.cause);
+    let is_stopped =
+        matches!(cause, Some(Cause::Failed | Cause::Requires(Thing::Entry(_) | Thing::LoadBalancer(_))));
+    let owner = topology.namespace_service(service);
+    !is_stopped && !lacks_requirement && (owner == service || runs(topology, outcome, owner))
+}
+
 /// Returns true if the service has a running container on `node`.
 fn up(topology: &Topology, outcome: &Outcome, service: ServiceId, node: NodeId) -> bool {
-    let left = outcome.services[service.position()].left;
-    left > 0
+    runs(topology, outcome, service)
         && !outcome.losses.contains_key(&Thing::Node(node))
         && topology.instance_on(service, node).is_some()
 }
@@ -75,6 +89,24 @@ fn possible(topology: &Topology, simulation: &Simulation<'_>, outcome: &Outcome)
     graph.flows().filter(is_possible).cloned().collect()
 }
 
+fn with_scopes(text: &str) -> String {
+    text.replace(
+        "traffic-to: [websocket-proxy, \"cattle:8080\"]",
+        "traffic-to: [{to: websocket-proxy, scope: own-node}, {to: \"cattle:8080\", scope: other-nodes}]",
+    )
+}
+
+/// The loss of the overlay strands every instance of the client that needs other nodes.
+#[test]
+fn stranded_instances_keep_their_other_flows() {
+    let topology = load(&with_scopes(AS_WRITTEN)).unwrap();
+    let simulation = Simulation::of(&topology);
+    for id in topology.service_ids() {
+        let outcome = simulation.outcome(&[Failure::Service(id)]);
+        assert_eq!(outcome.possible, possible(&topology, &simulation, &outcome), "{}", topology[id].name);
+    }
+}
+
 proptest! {
     #![proptest_config(crate::cases::seeded(96))]
 
@@ -88,10 +120,7 @@ proptest! {
     ) {
         let mut text = if hardened { HARDENED } else { AS_WRITTEN }.replace("count: 3 ", &format!("count: {count} "));
         if own_node {
-            text = text.replace(
-                "traffic-to: [websocket-proxy, \"cattle:8080\"]",
-                "traffic-to: [{to: websocket-proxy, scope: own-node}, {to: \"cattle:8080\", scope: other-nodes}]",
-            );
+            text = with_scopes(&text);
         }
         let topology = load(&text).unwrap();
         let simulation = Simulation::of(&topology);

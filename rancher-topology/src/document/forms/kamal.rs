@@ -48,7 +48,7 @@ impl Forms<'_> {
                 "host" | "hosts" => domains = Some(list(self.texts(*value)?)),
                 "app_port" => port = self.text(*value)?.parse().ok()?,
                 "healthcheck" if self.tree.entries(*value)?.len() == 1 => {
-                    path = self.field(*value, "path")?
+                    path = self.field(*value, "path")?;
                 }
                 "ssl" if self.text(*value).and_then(truth)? => {}
                 _ => return None,
