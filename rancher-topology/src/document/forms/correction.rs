@@ -44,6 +44,20 @@ impl Forms<'_> {
         self.tree.entries(mapping).unwrap_or_default()[position]
     }
 
+    /// Corrects a key, unless `conversion` cannot do so completely or the mapping has one of the new keys.
+    pub(super) fn convert(
+        &mut self,
+        mapping: NodeId,
+        keys: &[&str],
+        conversion: impl Fn(&Self, NodeId) -> Option<Correction>,
+    ) {
+        let Some((position, value)) = self.find(mapping, keys) else { return };
+        let Some(correction) = conversion(self, value) else { return };
+        if correction.entries.iter().all(|(key, _)| self.find(mapping, &[key]).is_none()) {
+            self.correct(mapping, position, self.unknown_key(mapping, position), correction);
+        }
+    }
+
     /// Reports an entry of a mapping with `error`, and replaces it. An existing help of the error follows the correction.
     pub(super) fn correct(
         &mut self,
@@ -72,8 +86,19 @@ impl Forms<'_> {
             edits.extend(correction.other_edits);
             error.fix = Some(Fix { edits, applicability: correction.applicability });
         }
-        self.corrected.insert(key, error);
-        self.replace_entry(mapping, position, &lines);
+        self.report_and_replace(mapping, position, error, &lines);
+    }
+
+    /// Like [`Self::correct`], for an error that has its complete help and fix already.
+    pub(super) fn report_and_replace(
+        &mut self,
+        mapping: NodeId,
+        position: usize,
+        error: Diagnostic,
+        lines: &[String],
+    ) {
+        self.corrected.insert(self.span(self.entry(mapping, position).0), error);
+        self.replace_entry(mapping, position, lines);
     }
 
     /// Puts entries in the place of one. They get the location of its key.

@@ -88,8 +88,7 @@ impl Forms<'_> {
         let error = self.unknown_key(service, position).help(
             "each job is a separate service: add `NAME: {image: …, command: …, schedule: …, scale: 1}` under `services`",
         );
-        self.corrected.insert(self.span(self.entry(service, position).0), error);
-        self.replace_entry(service, position, &[]);
+        self.report_and_replace(service, position, error, &[]);
     }
 
     fn names_of_pools_and_nodes(&self) -> HashSet<String> {
@@ -126,8 +125,12 @@ impl Forms<'_> {
         let entry = format!("placement: {}", list(names));
         let key = self.span(self.entry(service, *position).0);
         let error = self.unknown_key(service, *position).help("write `placement`");
-        self.corrected.insert(key, error.fix(vec![Edit::replace(key, "placement")]));
-        self.replace_entry(service, *position, &[entry]);
+        self.report_and_replace(
+            service,
+            *position,
+            error.fix(vec![Edit::replace(key, "placement")]),
+            &[entry],
+        );
     }
 
     fn correct_mounts_in_files(&mut self, service: NodeId) {

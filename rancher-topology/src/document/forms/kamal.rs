@@ -35,8 +35,7 @@ impl Forms<'_> {
             let error =
                 Diagnostic::error("wrong-value", "only the `password` of a registry can be a secret", key)
                     .help("write the name itself: `user: NAME`");
-            self.corrected.insert(key, error);
-            self.replace_entry(registry, position, &["user: unknown".to_owned()]);
+            self.report_and_replace(registry, position, error, &["user: unknown".to_owned()]);
         }
     }
 
@@ -73,8 +72,7 @@ impl Forms<'_> {
             "write the path into the domain: `domain: {}`. The service gets the whole path, unless you add `strip-path: true`",
             word(&text)
         ));
-        self.corrected.insert(self.span(self.entry(service, position).0), error);
-        self.replace_entry(service, position, &[]);
+        self.report_and_replace(service, position, error, &[]);
         self.each(service, &["domain"], |_, _| Some(Kind::Scalar { text: text.clone(), plain: false }));
     }
 

@@ -25,14 +25,7 @@ impl Forms<'_> {
         for service in services.values() {
             self.convert(*service, &["healthcheck"], Self::health);
             self.convert(*service, &["deploy"], |forms, value| forms.limits("", value));
-            self.convert(*service, &["resources"], |forms, value| {
-                let limits =
-                    forms.limits("resources.", value).or_else(|| forms.limits("resources.limits.", value));
-                // Kubernetes counts processors in other units, such as `500m`.
-                let is_valid =
-                    |(key, value): &(String, String)| key != "cpus" || value.parse::<f64>().is_ok();
-                limits.filter(|limits| limits.entries.iter().all(is_valid)).map(Correction::for_review)
-            });
+            self.convert(*service, &["resources"], Self::resources);
             self.convert(*service, &["networks"], |forms, value| {
                 Some(Correction::to([("network", list(forms.texts(value)?))]))
             });
@@ -48,20 +41,6 @@ impl Forms<'_> {
             }
         }
         self.convert_dependencies(&services, client_port);
-    }
-
-    /// Corrects a key, unless `conversion` cannot do so completely or the mapping has one of the new keys.
-    pub(super) fn convert(
-        &mut self,
-        mapping: NodeId,
-        keys: &[&str],
-        conversion: impl Fn(&Self, NodeId) -> Option<Correction>,
-    ) {
-        let Some((position, value)) = self.find(mapping, keys) else { return };
-        let Some(correction) = conversion(self, value) else { return };
-        if correction.entries.iter().all(|(key, _)| self.find(mapping, &[key]).is_none()) {
-            self.correct(mapping, position, self.unknown_key(mapping, position), correction);
-        }
     }
 
     /// The sections of a compose file that say nothing beyond their names.
@@ -111,6 +90,15 @@ impl Forms<'_> {
         }
         let keys: Vec<String> = keys.iter().map(|(key, value)| format!("{key}: {value}")).collect();
         Some(Correction::to([("health", format!("{{{}}}", keys.join(", ")))]))
+    }
+
+    /// Converts `resources` outside of `deploy`, with or without the level `limits`.
+    fn resources(&self, value: NodeId) -> Option<Correction> {
+        let limits = self.limits("resources.", value).or_else(|| self.limits("resources.limits.", value))?;
+        // Kubernetes counts processors in other units, such as `500m`.
+        let is_valid =
+            limits.entries.iter().all(|(key, value)| key != "cpus" || value.parse::<f64>().is_ok());
+        is_valid.then(|| limits.for_review())
     }
 
     /// Converts `deploy`, or its part at `path`, if it has only limits and `replicas`.

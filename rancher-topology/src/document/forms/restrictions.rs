@@ -51,8 +51,7 @@ impl Forms<'_> {
                 return self.replace_entry(site, position, &[line]);
             }
             let line = format!("{}: {{secret: SITE_PASSWORD_{}}}", word(name), index + 1);
-            self.corrected.insert(self.span(key), error.help(help(&line)));
-            self.replace_entry(users, index, &[line]);
+            self.report_and_replace(users, index, error.help(help(&line)), &[line]);
         }
     }
 

@@ -114,7 +114,7 @@ impl<'c> Listeners<'c> {
         }
     }
 
-    /// Reports the outer address of another node, if it stands for a server that has no clients outside the cluster.
+    /// Reports the outer address of another node, if the server behind it has no clients outside the cluster.
     fn outer_address(&self, client: ServiceId, node: NodeId, mention: &Mention<'_>) -> Option<Diagnostic> {
         let (cx, topology, servers) = (self.gaps.cx, self.gaps.cx.topology, &self.gaps.servers);
         let is_from_outside =
