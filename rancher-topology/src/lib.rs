@@ -181,7 +181,7 @@ fn resolved(text: &str, environment: Option<&str>) -> Resolved {
 
 /// Resolves a file as if it lacked the keys and values at the `omitted` locations.
 fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic::Span]) -> Resolved {
-    let (read, mut obstacles) =
+    let document::DetailedRead { read, uncorrected: mut obstacles } =
         document::read_with_products(text, environment, foreign::client_port, omitted);
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();

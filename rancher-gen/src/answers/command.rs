@@ -1,6 +1,6 @@
 //! The calls of `rancher-gen` that refusals, the status and the rendered runbook advise.
 
-use crate::quote::sh;
+use crate::quote::shell::quoted;
 
 /// A call without its topology file, because each reader names that differently.
 pub(crate) struct Command {
@@ -15,7 +15,7 @@ impl Command {
 
     /// Appends arguments, which follow the file.
     pub(crate) fn with(mut self, words: &[&str]) -> Self {
-        self.arguments.extend(words.iter().flat_map(|word| sh(&word.replace('\0', ""))));
+        self.arguments.extend(words.iter().map(|word| quoted(word)));
         self
     }
 

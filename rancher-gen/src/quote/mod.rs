@@ -12,7 +12,7 @@ mod iptables;
 mod markdown;
 mod markup;
 mod mermaid;
-mod shell;
+pub(crate) mod shell;
 mod systemd;
 mod uri;
 mod yaml;

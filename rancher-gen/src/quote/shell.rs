@@ -17,6 +17,12 @@ pub fn sh(value: &str) -> Result<String, Unquotable> {
     Ok(["'", &value.replace('\'', "'\\''"), "'"].concat())
 }
 
+/// Quotes a word for a shell. No argument can contain a NUL character, so it is dropped.
+#[must_use]
+pub fn quoted(word: &str) -> String {
+    sh(&word.replace('\0', "")).unwrap_or_default()
+}
+
 /// Quotes a string literal for MariaDB and MySQL, valid with and without `NO_BACKSLASH_ESCAPES`.
 ///
 /// # Errors

@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 
 use crate::exit::Exit;
 pub use crate::parallel::locked;
+pub use crate::quote::shell::quoted;
 use crate::{output, parallel};
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider};
@@ -276,11 +277,6 @@ fn spawn(command: &mut Command) -> std::io::Result<Child> {
             result => return result,
         }
     }
-}
-
-/// Quotes a word for a shell. No argument can contain a NUL character, so it is dropped.
-pub fn quoted(word: &str) -> String {
-    crate::quote::sh(&word.replace('\0', "")).unwrap_or_default()
 }
 
 /// Returns 32 random hexadecimal digits.

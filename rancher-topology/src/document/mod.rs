@@ -276,24 +276,31 @@ pub fn read(text: &str) -> Read {
 /// Like [`read`], with the keys of one environment. A file with `environments` cannot be read without one.
 #[must_use]
 pub fn read_in(text: &str, environment: Option<&str>) -> Read {
-    read_with_products(text, environment, |_| None, &[]).0
+    read_with_products(text, environment, |_| None, &[]).read
 }
 
 /// Returns the port for clients of the product in an image.
 type ClientPort = fn(&str) -> Option<crate::scalar::Ports>;
 
+/// The result of [`read_with_products`].
+pub(crate) struct DetailedRead {
+    pub(crate) read: Read,
+    /// The errors of `read`, apart from the entries that were read in their right form.
+    pub(crate) uncorrected: Vec<Diagnostic>,
+}
+
 /// Like [`read_in`]. With the ports of known images, the fix for `depends_on` can name more connections.
 ///
-/// It reads the file as if it lacked the keys and values at the `omitted` locations. The second result repeats the
-/// errors, apart from the entries that were read in their right form.
+/// It reads the file as if it lacked the keys and values at the `omitted` locations.
 pub(crate) fn read_with_products(
     text: &str,
     environment: Option<&str>,
     client_port: ClientPort,
     omitted: &[crate::diagnostic::Span],
-) -> (Read, Vec<Diagnostic>) {
-    let refused = |diagnostic| {
-        (Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() }, Vec::new())
+) -> DetailedRead {
+    let refused = |diagnostic| DetailedRead {
+        read: Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() },
+        uncorrected: Vec::new(),
     };
     let mut tree = match source::parse(text) {
         Ok(tree) => tree,
@@ -315,5 +322,5 @@ pub(crate) fn read_with_products(
     diagnostics.extend(unfolded.corrected);
     diagnostics.order_by_key(|d| d.labels.first().map(|label| label.span));
     let document = value.map(|own| Document { chosen, ..own }.with_details(tree));
-    (Read { document, diagnostics, lost }, uncorrected)
+    DetailedRead { read: Read { document, diagnostics, lost }, uncorrected }
 }

@@ -8,7 +8,7 @@ use super::listening::is_about_listening;
 use super::settings::{Setting, settings};
 use super::started::is_script;
 use crate::document::{ProductAnnounce, SettingPlace};
-use crate::scalar::Protocol;
+use crate::scalar::{Protocol, is_loopback};
 use crate::topology::{NodeId, Service, ServiceNetwork};
 
 /// An address that other nodes cannot reach.
@@ -150,11 +150,6 @@ pub(crate) fn inner_port(service: &Service, port: u16) -> Option<u16> {
             && publish.address.is_none_or(|address| !address.is_loopback())
     })?;
     publish.container.first().checked_add(port - publish.host.first())
-}
-
-fn is_loopback(host: &str) -> bool {
-    host.eq_ignore_ascii_case("localhost")
-        || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 /// Splits `HOST`, `HOST:PORT` or a URL.

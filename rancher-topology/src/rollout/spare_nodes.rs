@@ -24,8 +24,8 @@ pub fn with_jobs_on_spare_nodes(topology: &Topology, text: &str, skipped: &[Stri
     if moved_jobs.is_empty() {
         return None;
     }
-    let (read, _) =
-        document::read_with_products(text, topology.environment.as_deref(), foreign::client_port, &[]);
+    let read =
+        document::read_with_products(text, topology.environment.as_deref(), foreign::client_port, &[]).read;
     resolve_with(&read.document?, &read.lost, moved_jobs).topology
 }
 

@@ -58,6 +58,11 @@ fn corrected_names(text: &str) -> Option<String> {
     }
 }
 
+/// Returns whether a host name or an address means the machine that uses it.
+pub(crate) fn is_loopback(host: &str) -> bool {
+    host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|address: IpAddr| address.is_loopback())
+}
+
 /// Returns whether other tools use this word for "any address".
 pub(crate) fn means_internet(word: &str) -> bool {
     let words = ["internet", "any", "anywhere", "all", "world", "everyone", "everybody", "public", "*"];

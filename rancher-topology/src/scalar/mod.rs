@@ -30,7 +30,7 @@ mod url;
 mod window;
 
 pub use address::{AddressRange, DnsName, InvalidAddress};
-pub(crate) use address::{DomainName, SiteAddress, means_internet};
+pub(crate) use address::{DomainName, SiteAddress, is_loopback, means_internet};
 pub use assertion::{Assertion, InvalidAssertion};
 pub use bucket::{Bucket, InvalidBucket};
 pub use duration::{Duration, InvalidDuration};

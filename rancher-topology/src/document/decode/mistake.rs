@@ -202,6 +202,11 @@ pub(crate) fn stands_for(of: &'static str, written: &str, own: &str) -> bool {
         }
 }
 
+/// Returns our name for another tool's key with the same values, and any other key as it is.
+pub(crate) fn read_as<'k>(of: &'static str, written: &'k str) -> &'k str {
+    if let Some(Foreign::Key(key)) = foreign::of(of, written) { key } else { written }
+}
+
 pub(super) fn list(words: &[&str]) -> String {
     words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ")
 }

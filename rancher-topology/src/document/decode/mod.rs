@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use serde::de;
 
 pub(super) use self::mistake::needed_keys;
-pub(crate) use self::mistake::stands_for;
 use self::mistake::{Key, Mistaken};
+pub(crate) use self::mistake::{read_as, stands_for};
 use self::reader::Reader;
 pub(super) use self::reader::truth;
 use super::Lost;

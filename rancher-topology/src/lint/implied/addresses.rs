@@ -69,8 +69,7 @@ impl Address {
     }
 
     pub(super) fn is_loopback(&self) -> bool {
-        self.host.eq_ignore_ascii_case("localhost")
-            || self.host.parse().is_ok_and(|ip: Ipv4Addr| ip.is_loopback())
+        crate::scalar::is_loopback(&self.host)
     }
 
     /// Returns whether the host is an IPv4 address, written or from a reference.

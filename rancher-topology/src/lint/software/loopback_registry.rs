@@ -1,10 +1,8 @@
 //! A build that goes to a registry on the machine that deploys.
 
-use std::net::Ipv4Addr;
-
 use crate::diagnostic::{Edit, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::Image;
+use crate::scalar::{Image, is_loopback};
 
 pub(super) const LINT: Lint = Lint {
     id: "loopback-registry",
@@ -29,7 +27,7 @@ services:
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (name, service) in cx.document.services.iter().filter(|(_, service)| service.build.is_some()) {
         let host = Image::of(&service.image).registry();
-        if host == "localhost" || host.parse::<Ipv4Addr>().is_ok_and(|address| address.is_loopback()) {
+        if is_loopback(host) {
             let plain_name = service.image.rsplit('/').next().unwrap_or_default();
             findings.push(
                 LINT.finding(

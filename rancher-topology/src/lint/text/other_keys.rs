@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use crate::document::decode::read_as;
 use crate::document::{Document, Spanned, WrittenKey};
 
-/// The keys of services and tunnels that have their own checks, with the names from other tools that are read as these.
-const LISTED: &str = "environment env labels secret-labels command args cmd entrypoint run health files volumes tmpfs env-file data hostname sysctls";
+/// The keys of services and tunnels that have their own checks.
+const LISTED: &str = "environment labels secret-labels command entrypoint run health files volumes tmpfs env-file data hostname sysctls";
 
 /// Returns each text with its key. A text that an alias repeats comes once.
 pub(in crate::lint) fn other_texts(document: &Document) -> Vec<(&WrittenKey, &Spanned<String>)> {
@@ -20,7 +21,7 @@ pub(in crate::lint) fn other_texts(document: &Document) -> Vec<(&WrittenKey, &Sp
 fn has_own_checks(key: &WrittenKey) -> bool {
     let is_listed = match &key.path[..] {
         [section, _, name, ..] if matches!(&**section, "services" | "tunnels") => {
-            LISTED.split(' ').any(|listed| listed == &**name)
+            LISTED.split(' ').any(|listed| listed == read_as("Service", name))
         }
         _ => false,
     };
