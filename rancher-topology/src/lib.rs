@@ -196,8 +196,10 @@ fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic
         document = resolution.expanded.or(document.take());
         resolution.topology.filter(|_| !read.lost.values)
     });
-    topology::references::locate(text, &mut refused);
-    topology::references::locate(text, &mut obstacles);
+    for errors in [&mut refused, &mut obstacles] {
+        topology::references::locate(text, errors);
+        document::templates::explain(text, errors);
+    }
     refused.order_by_key(|d| d.labels.first().map(|label| label.span));
     Resolved { document, topology, refused, obstacles, accepted }
 }

@@ -68,6 +68,14 @@ fn mistakes_name_their_remedy() {
     let text =
         app("29", "image: 'ghcr.io/a:1'") + "registries: {ghcr.io: {user: a, password: {secret: UID}}}";
     assert!(findings(&text).contains("`APP_UID`"));
+    for (user, remedy) in [
+        ("{secret: UID}", "`APP_UID`"),
+        ("{secret: 'a b'}", "letters, digits"),
+        ("'robot-${{ secret A }}'", "`user: {secret: REGISTRY_USER}`"),
+    ] {
+        let found = findings(&text.replace("UID", "TOKEN").replace("user: a", &format!("user: {user}")));
+        assert!(found.contains(remedy), "{user}: {found}");
+    }
 }
 
 #[test]

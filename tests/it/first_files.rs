@@ -156,8 +156,8 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
         (with_pool("hosts: {a: {address: shop.example.com}}"), "the IPv4 address of the server"),
         (
             with_services("web: {image: 'ghcr.io/a/web:1.0.0'}")
-                + "registries: {ghcr.io: {user: {secret: U}, password: {secret: P}}}",
-            "`user: NAME`",
+                + "registries: {ghcr.io: {username: [U], password: {secret: P}}}",
+            "`user: {secret: U}`",
         ),
         (with_services("web: {build: ., image: '127.0.0.1:5555/shop/web'}"), "`image: web`"),
         (

@@ -130,6 +130,13 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
     let pull = "bash prepare.person.sh; docker rmi 127.0.0.1:5000/app:1; ! docker pull 127.0.0.1:5000/app:1";
     shell(pull);
 
+    let tree = rendered(&text.replace("user: deploy", "user: {secret: ROBOT}")).tree;
+    fs::write(etc.join("prepare.person.sh"), file(&tree, "nodes/n-1/prepare.person.sh")).unwrap();
+    assert!(shell("! bash prepare.person.sh 2>&1").contains("the secret ROBOT has no value"));
+    let refusal = shell("! ROBOT=mallory bash prepare.person.sh 2>&1");
+    assert!(refusal.contains("as secret:ROBOT") && !refusal.contains("mallory"), "{refusal}");
+    shell(&format!("set -e; export ROBOT=deploy; {pull}"));
+
     // The registry stands in for ECR, and a function for the AWS CLI.
     let text = app("29", &format!("image: '{ECR}/app:1'"))
         .replace("name: lan", "name: lan, provider: aws")

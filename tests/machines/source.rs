@@ -112,6 +112,37 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
 }
 
 #[test]
+fn one_source_is_released_without_the_other() {
+    let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
+    let file = file + "  blog: {placement: n, build: {context: app, dockerfile: App.docker, target: app}}\n";
+    let version_of_blog = || cluster.run("n-1", "docker exec blog /busybox cat /version");
+    cluster.write_source("version", "1");
+    cluster.deploy_fails(&file, "--only-build web", "add: --only-build blog");
+    release(&cluster, &file, "1");
+    assert_says(&cluster.ends_with(2, "deploy --only-build web --pull blog"), "leaves it out");
+
+    let start_of_blog = || cluster.run("n-1", "docker inspect -f '{{.State.StartedAt}}' blog");
+    let first_start = start_of_blog();
+    cluster.write_source("version", "2");
+    let without_source = file.replace("n, build: {context: app", "n, build: {context: absent");
+    assert_says(&cluster.deploy(&without_source, "--only-build web"), "keeps the last healthy image of blog");
+    assert_runs(&cluster, "2");
+    assert_eq!(start_of_blog(), first_start);
+
+    cluster.write_source("version", "3");
+    cluster.deploy(&file, "--only-build blog");
+    assert_runs(&cluster, "2");
+    assert_eq!(version_of_blog(), "3");
+
+    // The version that was rolled back must not return with the next release of the other source.
+    cluster.ends_with(0, "rollback --yes");
+    cluster.deploy(&file, "--only-build web");
+    assert_runs(&cluster, "3");
+    assert_eq!(version_of_blog(), "1");
+    assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "123");
+}
+
+#[test]
 fn a_failed_release_is_rolled_back_and_its_image_is_removed() {
     let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
     release(&cluster, &file, "1");

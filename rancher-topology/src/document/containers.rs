@@ -72,7 +72,8 @@ pub struct SecretFile {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Registry {
-    /// The user name: `deploy`.
+    /// The user name: `deploy`. A secret is `{secret: REGISTRY_USER}`, which is read as `${{ secret REGISTRY_USER }}`.
+    #[schemars(schema_with = "super::schema::text_or_secret")]
     pub user: Spanned<Text>,
     /// The password or access token, as a secret: `{secret: REGISTRY_TOKEN}`.
     #[schemars(schema_with = "super::schema::secret")]

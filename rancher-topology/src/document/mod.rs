@@ -44,6 +44,7 @@ mod sites;
 pub(crate) mod source;
 mod spanned;
 mod syntax;
+pub(crate) mod templates;
 mod versions;
 mod vpc;
 pub(crate) mod words;

@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 
 use super::{ConfigFile, Document, Environment, Health, Host, Network, Probe, Restart, SecretFile};
 use crate::collections::CollectBTree as _;
-use crate::scalar::{Key, Name, Publish, Traffic, Ulimit};
+use crate::scalar::{Key, Name, Publish, Text, Traffic, Ulimit};
 
 /// A whole number in quotes, as templates and spreadsheets write it.
 const WHOLE_NUMBER: &str = r"^([1-9][0-9]*|0*[0-7])(\.0*)?(e\+?[0-9]+)?$";
@@ -185,6 +185,10 @@ pub(super) fn secret(generator: &mut SchemaGenerator) -> Schema {
         "required": ["secret"],
         "additionalProperties": false,
     })
+}
+
+pub(super) fn text_or_secret(generator: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "anyOf": [generator.subschema_for::<Text>(), secret(generator)] })
 }
 
 /// Ulimits, each also with a soft and a hard limit.

@@ -202,7 +202,7 @@ impl Service {
             _ => None,
         });
         let files = self.options.secrets.iter().map(|file| &file.secret);
-        let registry = self.registry.iter().map(|registry| &registry.password);
+        let registry = self.registry.iter().flat_map(Registry::secrets);
         variables.chain(files).chain(&self.secrets_in_text).chain(&self.secrets_in_manifests).chain(registry)
     }
 }
@@ -227,8 +227,17 @@ impl Topology {
 pub struct Registry {
     /// The host, with its port if the image names one.
     pub host: String,
-    /// The user name.
+    /// The user name, or the reference to `user_secret`.
     pub user: String,
+    /// The name of the secret that holds the user name.
+    pub user_secret: Option<Name>,
     /// The name of the secret that holds the password.
     pub password: Name,
+}
+
+impl Registry {
+    /// Returns the secrets of the login. Only a pull reads them.
+    pub fn secrets(&self) -> impl Iterator<Item = &Name> {
+        self.user_secret.iter().chain([&self.password])
+    }
 }

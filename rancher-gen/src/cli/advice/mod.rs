@@ -58,6 +58,8 @@ struct CommandLine {
     connection: String,
     templates: String,
     secrets: String,
+    /// Without it, an advised `deploy` would release the other sources too.
+    only_build: String,
 }
 
 /// Makes all later advice follow this command line, if it is about nodes.
@@ -78,6 +80,7 @@ pub(super) fn follow(matches: &clap::ArgMatches) {
         connection: typed_options(arguments, &["user", "ssh_config", "rendered", "deployment"]),
         templates: typed_options(arguments, &["templates"]),
         secrets: typed_options(arguments, &["secrets"]),
+        only_build: typed_options(arguments, &["only_build"]),
     });
 }
 
@@ -153,6 +156,9 @@ fn complete(text: &str, line: &CommandLine, input: Option<&Input>) -> String {
         let lacks_secrets = !has_option(rest, "--secrets") && !has_option(rest, "--open-firewalls");
         if COMMANDS_WITH_SECRETS.contains(&command) && lacks_secrets {
             result.push_str(&line.secrets);
+        }
+        if command == "deploy" && !has_option(rest, "--only-build") && !has_option(rest, "--open-firewalls") {
+            result.push_str(&line.only_build);
         }
     }
     result + rest

@@ -46,6 +46,7 @@ pub(super) fn operate_with(
 ) -> Result<Exit, Failure> {
     let (image, moves, upgrade, leave, pull, mode, open_firewalls, rollback_on_failure) = Default::default();
     let args = Args {
+        only_build: Vec::new(),
         secrets,
         image,
         moves,

@@ -60,6 +60,10 @@ pub(in crate::cli) struct Args {
     /// base images, and build although the source is unchanged
     #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
     pub(super) pull: Vec<String>,
+    /// Release only this service's source. Services with another `build` keep their deployed images, and need no source.
+    /// All other changes of the file are still deployed
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
+    pub(super) only_build: Vec<String>,
     /// If a step fails, restore the earlier images, files and firewalls. The exit code is still 1
     #[arg(long)]
     pub(super) rollback_on_failure: bool,
@@ -71,7 +75,7 @@ pub(in crate::cli) struct Args {
     #[arg(long, value_parser = ["managed", "static"])]
     pub(super) mode: Option<String>,
     /// Only let the firewalls of the running nodes also allow the traffic of the file, before a `terraform apply`
-    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "retire", "pull", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"])]
+    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "retire", "pull", "only_build", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"])]
     pub(super) open_firewalls: bool,
     #[command(flatten)]
     pub(super) common: CommonArgs,
@@ -143,6 +147,7 @@ impl Args {
         if !self.upgrade.is_empty() {
             (options.restore, options.source) = (self.upgrade.clone(), Source::LastDump);
         }
+        options.only_build.clone_from(&self.only_build);
         options.retire.clone_from(&self.retire);
         options.secrets_files.clone_from(&self.secrets);
         options.rollback_on_failure = self.rollback_on_failure;

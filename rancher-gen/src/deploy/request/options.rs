@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
 use rancher_topology::Topology;
+use rancher_topology::topology::Service;
 use serde::{Deserialize, Serialize};
 
 use super::Source;
@@ -42,6 +43,8 @@ pub struct Options {
     pub accept: Vec<String>,
     /// The services whose tags are fetched again from their registries. With `build`, the base images are.
     pub pull: Vec<String>,
+    /// The services whose source is released, or none for all. Services with another `build` keep their deployed images.
+    pub only_build: Vec<String>,
     /// The number of nodes that are installed at the same time. With 0, the planner chooses batches that keep the services available.
     pub at_once: usize,
     /// `managed` or `static`, for nodes that have both modes.
@@ -103,7 +106,9 @@ impl Options {
     /// them again if the risk still exists.
     pub(in crate::deploy) fn words_to_repeat(&self, brings_secrets: bool) -> Vec<String> {
         let mut words = Vec::new();
-        for (option, names) in [("--move", &self.moves), ("--skip", &self.skip)] {
+        for (option, names) in
+            [("--move", &self.moves), ("--skip", &self.skip), ("--only-build", &self.only_build)]
+        {
             if !names.is_empty() {
                 words.extend([option.to_owned(), names.join(",")]);
             }
@@ -130,6 +135,7 @@ impl Options {
         for name in self.moves.iter().chain(&self.leave).chain(&self.pull) {
             service(topology, name)?;
         }
+        self.check_only_build(topology)?;
         for name in &self.restore {
             self.check_restore(topology, name)?;
         }
@@ -153,6 +159,37 @@ impl Options {
             return Err(Error::said(Exit::Usage, problem));
         }
         Ok(())
+    }
+
+    fn check_only_build(&self, topology: &Topology) -> Result<(), Error> {
+        for name in &self.only_build {
+            if topology[service(topology, name)?].build.is_none() {
+                return Err(Error::said(
+                    Exit::Usage,
+                    format!("--only-build names {name}, which has no `build`"),
+                )
+                .and("name a service that is built from source"));
+            }
+        }
+        for name in &self.pull {
+            if self.keeps_build_of(topology, &topology[service(topology, name)?]) {
+                return Err(Error::said(
+                    Exit::Usage,
+                    format!("--pull builds {name}, and --only-build leaves it out"),
+                )
+                .and("name it in both options, or in neither"));
+            }
+        }
+        Ok(())
+    }
+
+    /// True if `only_build` leaves out the source of a service. A migration shares its `build` with its application, so both go together.
+    pub(in crate::deploy) fn keeps_build_of(&self, topology: &Topology, service: &Service) -> bool {
+        if self.only_build.is_empty() || service.build.is_none() {
+            return false;
+        }
+        let mut users = topology.services.iter().filter(|user| user.build == service.build);
+        !users.any(|user| self.only_build.iter().any(|name| name == user.name.as_str()))
     }
 
     fn check_restore(&self, topology: &Topology, name: &str) -> Result<(), Error> {

@@ -74,7 +74,8 @@ impl Builder<'_> {
         users: &Users<'_>,
         provided: &mut Provided,
     ) -> Result<(), String> {
-        if self.request.goes_back_in_time()
+        let is_kept = users.values().any(|service| self.options.keeps_build_of(self.topology, service));
+        if (is_kept || self.request.goes_back_in_time())
             && let Some(builds) = deployed(users, survey)
         {
             provided.builds.extend(builds);
@@ -83,6 +84,13 @@ impl Builder<'_> {
         let mut services: Vec<String> = users.keys().map(|(name, _)| (*name).to_owned()).collect();
         services.dedup();
         let names = listed(&services);
+        if is_kept {
+            return Err(format!(
+                "--only-build leaves out {names}, and the last healthy deployment has no such image for {platform} that the nodes can get.\n\
+                 To release that source too, add: --only-build {}",
+                services.join(",")
+            ));
+        }
         let failed = |reason| format!("The image of {names} cannot be built: {reason}");
         let input = Input::new(spec, platform, &self.options.folder, self.secrets).map_err(failed)?;
         let mut source = input.digest();
@@ -218,7 +226,8 @@ fn platform(architecture: &str) -> String {
     format!("linux/{name}")
 }
 
-/// Returns the builds of the last healthy deployment, if all users can still get them. A restore releases no new source.
+/// Returns the builds of the last healthy deployment, if all users can still get them. A restore releases no new source,
+/// and `--only-build` only some.
 fn deployed(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
     let of_user = |((_, architecture), service): (&(&str, &str), &&Service)| {
         let build = survey

@@ -66,22 +66,22 @@ fn users_of_secrets(topology: &Topology, node: NodeId, secrets: &[String]) -> Ve
 
 fn uses_any(service: &Service, secrets: &[String]) -> bool {
     let mut used: Vec<&str> = service.secrets().map(Name::as_str).collect();
-    // The password of a registry does not reach the container, unless another key names the same secret.
-    if let Some(registry) = &service.registry
-        && let Some(position) = used.iter().position(|name| *name == registry.password.as_str())
-    {
-        used.remove(position);
+    // The login of a registry does not reach the container, unless another key names the same secret.
+    for secret in service.registry.iter().flat_map(rancher_topology::topology::Registry::secrets) {
+        if let Some(position) = used.iter().position(|name| *name == secret.as_str()) {
+            used.remove(position);
+        }
     }
     secrets.iter().any(|secret| used.contains(&secret.as_str()))
 }
 
 #[test]
 #[allow(clippy::unwrap_used)]
-fn a_secret_in_a_file_reaches_the_container_and_the_password_of_its_registry_does_not() {
+fn a_secret_in_a_file_reaches_the_container_and_the_login_of_its_registry_does_not() {
     let topology = rancher_topology::load(
         "name: a
 nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}
-registries: {registry.example.com: {user: ci, password: {secret: PULL}}}
+registries: {registry.example.com: {user: {secret: ROBOT}, password: {secret: PULL}}}
 services:
   web:
     image: registry.example.com/web:1
@@ -89,5 +89,5 @@ services:
     )
     .unwrap();
     let uses = |secret: &str| uses_any(&topology.services[0], &[secret.to_owned()]);
-    assert_eq!((uses("KEY"), uses("PULL")), (true, false));
+    assert_eq!((uses("KEY"), uses("ROBOT"), uses("PULL")), (true, false, false));
 }

@@ -46,7 +46,8 @@ struct Pull<'t> {
 struct Login<'t> {
     /// The key of the registry in Docker's `config.json`.
     server: &'t str,
-    user: &'t str,
+    /// The name, or `secret:NAME`. No user name has a colon.
+    user: String,
     secret: &'t str,
 }
 
@@ -182,7 +183,10 @@ fn pull(topology: &Topology, instance: InstanceId) -> Option<Pull<'_>> {
     let service = &topology[topology[instance].service];
     let login = service.registry.as_ref().map(|registry| Login {
         server: if registry.host == "docker.io" { "https://index.docker.io/v1/" } else { &registry.host },
-        user: &registry.user,
+        user: match &registry.user_secret {
+            Some(name) => format!("secret:{name}"),
+            None => registry.user.clone(),
+        },
         secret: registry.password.as_str(),
     });
     let region = topology.ecr_region(instance);

@@ -12,7 +12,8 @@ use crate::document::words::{list, word};
 impl Forms<'_> {
     pub(super) fn convert_kamal_keys(&mut self) {
         for registry in self.values("registries") {
-            self.refuse_secret_user(registry);
+            self.correct_secret_in_list(registry, &["user", "username"]);
+            self.correct_secret_in_list(registry, &["password"]);
         }
         for service in self.values("services") {
             self.convert(service, &["env"], Self::variables_of_kamal);
@@ -28,15 +29,15 @@ impl Forms<'_> {
         }
     }
 
-    fn refuse_secret_user(&mut self, registry: NodeId) {
-        let Some((position, user)) = self.find(registry, &["user", "username"]) else { return };
-        if self.find(user, &["secret"]).is_some() {
-            let key = self.span(self.entry(registry, position).0);
-            let error =
-                Diagnostic::error("wrong-value", "only the `password` of a registry can be a secret", key)
-                    .help("write the name itself: `user: NAME`");
-            self.report_and_replace(registry, position, error, &["user: unknown".to_owned()]);
-        }
+    /// Kamal names a secret as the only item of a list. The first of the `keys` is the right one.
+    fn correct_secret_in_list(&mut self, registry: NodeId, keys: &[&str]) {
+        let Some((position, value)) = self.find(registry, keys) else { return };
+        let (Kind::Sequence(_), Some(names)) = (self.kind(value), self.texts(value)) else { return };
+        let [name] = names[..] else { return };
+        let correction = Correction::to([(keys[0], format!("{{secret: {}}}", word(name)))]);
+        let key = self.span(self.entry(registry, position).0);
+        let error = Diagnostic::error("wrong-value", "a list does not name a secret", key);
+        self.correct(registry, position, error, correction);
     }
 
     /// Converts `proxy`, if it has only domains, a port, the path of a health check and `ssl: true`.

@@ -9,6 +9,7 @@
 //! | a rule with `port: [80/tcp, 443/tcp]` | one rule for each port |
 //! | `files: {PATH: TEXT}` | `files: [{path: PATH, text: TEXT}]` |
 //! | `build: FOLDER` | `build: {context: FOLDER}` |
+//! | `user: {secret: NAME}` in a registry | `user: ${{ secret NAME }}` |
 //! | `mesh: KIND` | `mesh: {kind: KIND}` |
 //! | `acme: URL` | `acme: {directory: URL}` |
 //! | `health: /up`, `health: {probe: /up}` | `health: {probe: {http: {port: PORT, path: /up}}}` |
@@ -73,6 +74,13 @@ pub(super) fn unfold(tree: &mut Tree, client_port: super::ClientPort) -> Unfolde
     for database in forms.values("databases") {
         forms.each(database, &["backup", "backups"], Forms::backup);
         forms.each(database, &["settings"], |forms, value| forms.pairs(value, false));
+    }
+    for registry in forms.values("registries") {
+        forms.each(registry, &["user", "username"], |forms, value| {
+            let name = forms.field(value, "secret")?;
+            let [_only_entry] = forms.tree.entries(value)? else { return None };
+            Some(Kind::Scalar { text: format!("${{{{ secret {name} }}}}"), plain: false })
+        });
     }
     forms.require_programs();
     forms.check_restrictions();

@@ -118,8 +118,10 @@ fn advice(cx: &Context, id: ServiceId, target: &str, inside: Ports) -> String {
         .iter()
         .any(|ports| ports.protocol == inside.protocol && ports.range.overlaps(inside.range));
     let listen = if is_heard { String::new() } else { format!(", and {inside} to `listen`") };
+    // Each help has its own name, so that all of them can be pasted.
+    let endpoint = format!("{}-{}-{}", cx.topology[id].name, inside.protocol, inside.range);
     format!(
-        "to open it to {clients}, add `clients: {{addresses: {addresses}, traffic-to: \"{target}\"}}` to `endpoints`{listen}.{site} \
+        "to open it to {clients}, add `{endpoint}: {{addresses: {addresses}, traffic-to: \"{target}\"}}` to `endpoints`{listen}.{site} \
          Services need no published port, only `traffic-to`. For this node alone, publish it on 127.0.0.1"
     )
 }

@@ -5,7 +5,7 @@ use super::placeholder::{Form, Placeholder, identifier, is_upper_case, placehold
 use super::places::{Kind, Place, check_places};
 use super::shell::{Quoting, Reader, quoting};
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::document::{Environment, WrittenKey};
+use crate::document::{Environment, WrittenKey, templates};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::interpolation::{Part, misspelt, parts};
 use crate::topology::secret;
@@ -65,17 +65,29 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         findings.push(
             LINT.finding(message, text.span)
                 .why("nothing replaces variables or references in this key")
-                .help("write the value itself. Values that differ belong under `environments`"),
+                .help(or_generate(
+                    "write the value itself. Values that differ belong under `environments`",
+                    written,
+                )),
         );
+    }
+}
+
+/// Adds the way to keep a placeholder to a help that gives it up.
+fn or_generate(help: &str, placeholder: &str) -> String {
+    match templates::advice(placeholder) {
+        Some(advice) => format!("{help}. {advice}"),
+        None => help.to_owned(),
     }
 }
 
 fn first_in_other_key<'t>(key: &WrittenKey, text: &'t str) -> Option<&'t str> {
     let is_reference = |part: &Part<'_>| matches!(part, Part::Own(_) | Part::Members(_) | Part::Secret(_));
-    // `reference-not-expanded` has the references in options, and Kubernetes' settings expand them.
+    // `reference-not-expanded` has the references in options, and the other keys expand them.
     let knows_references = [
         "logging options",
         "nodes * sysctls",
+        "registries",
         "kubernetes server-config",
         "kubernetes agent-config",
         "kubernetes rancher values",
@@ -148,7 +160,8 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
         && first.written == text
     {
         let value = format!("{{secret: {name}}}");
-        let help = format!("write `{}: {value}`, and put the value into the secrets file", place.name);
+        let help =
+            format!("write `{}: {value}`, and pass the value with `deploy --secrets FILE`", place.name);
         return place
             .with_value(value)
             .into_iter()
@@ -162,7 +175,9 @@ fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagn
             "write the value itself, or start a shell: `[sh, -c, 'exec PROGRAM ARGUMENTS']`".to_owned()
         }
         (None, _) if place.kind == Kind::Label => "write the value itself".to_owned(),
-        (None, _) => "write the value itself, or `${{ secret NAME }}` for a secret".to_owned(),
+        (None, _) => {
+            or_generate("write the value itself, or `${{ secret NAME }}` for a secret", first.written)
+        }
     };
     let edit = replaced(place, all).and_then(|texts| place.with_texts(&texts));
     edit.into_iter().fold(finding.help(help), |own, edit| own.suggest(vec![edit]))
@@ -177,7 +192,10 @@ fn help_in_build(argument: &str, literal: &Literal<'_>) -> String {
     } else if words.any(|word| matches!(word, "COMMIT" | "REV" | "REVISION" | "SHA")) {
         "write `${{ commit }}` for the Git commit of the source".to_owned()
     } else {
-        "write the value itself, or `${{ commit }}` for the Git commit of the source".to_owned()
+        or_generate(
+            "write the value itself, or `${{ commit }}` for the Git commit of the source",
+            literal.written,
+        )
     }
 }
 

@@ -66,7 +66,7 @@ pub(super) fn remedy(variable: &str) -> String {
     if names_a_secret(variable) {
         let name = named_after(variable);
         format!(
-            "write `{variable}: {{secret: {name}}}` and put the value into the secrets file. A client and its server need the same secret"
+            "write `{variable}: {{secret: {name}}}` and pass the value with `deploy --secrets FILE`. A client and its server need the same secret"
         )
     } else {
         "write `${{ secret NAME }}` in place of the password, or `${{ secret NAME url }}` in a URL".to_owned()

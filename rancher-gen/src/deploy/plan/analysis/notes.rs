@@ -152,12 +152,17 @@ fn reporters(topology: &Topology) -> Option<String> {
 
 fn add_sources(input: PlanInput<'_>, plan: &mut Plan) {
     let built = input.topology.services.iter().filter(|service| service.build.is_some());
-    let names: Vec<&str> = built.map(|service| service.name.as_str()).collect();
+    let names: Vec<&str> = built.clone().map(|service| service.name.as_str()).collect();
     if input.survey.is_assumed && !names.is_empty() {
         plan.unchecked.push(format!(
             "a change of `build` or of its source also updates {}. `deploy --dry-run` shows that",
             listed(&names)
         ));
+    }
+    let kept = built.filter(|service| input.options.keeps_build_of(input.topology, service));
+    let names: Vec<&str> = kept.map(|service| service.name.as_str()).collect();
+    if !names.is_empty() && !input.request.is_rollback() {
+        plan.notes.push(format!("--only-build keeps the last healthy image of {}", listed(&names)));
     }
 }
 

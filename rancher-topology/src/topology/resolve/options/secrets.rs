@@ -5,6 +5,7 @@ use crate::diagnostic::{Diagnostic, Edit};
 use crate::document::{self, Environment, FromModel, Spanned};
 use crate::fix::word;
 use crate::product::contains;
+use crate::scalar::interpolation::{Part, parts};
 use crate::scalar::{FileMode, Image, Name};
 use crate::topology::references::is_reserved;
 use crate::topology::{Known, Registry, SecretFile};
@@ -95,6 +96,7 @@ impl Resolver<'_> {
         Some(Registry {
             host: host.to_owned(),
             user: login.user.as_str().trim().to_owned(),
+            user_secret: user_secret(login),
             password: password.value.clone(),
         })
     }
@@ -119,7 +121,15 @@ impl Resolver<'_> {
                     .help("write `password: {secret: REGISTRY_PASSWORD}`"),
                 ),
             }
-            if login.user.as_str().contains(':') {
+            if let Some(name) = user_secret(login) {
+                self.check_script_secret(&Spanned::new(name, login.user.span));
+            } else if login.user.as_str().contains("${{") {
+                self.wrong_option(
+                    login.user.span,
+                    "this is neither a user name nor one secret",
+                    "write the name, or `user: {secret: REGISTRY_USER}`. The name of a secret has letters, digits and `_`",
+                );
+            } else if login.user.as_str().contains(':') {
                 self.wrong_option(
                     login.user.span,
                     "a user name cannot contain a colon",
@@ -137,5 +147,14 @@ impl Resolver<'_> {
                 self.wrong_option(host.span, format!("the nodes pull no image from `{}`", host.value), help);
             }
         }
+    }
+}
+
+/// Returns the secret that is the whole user name.
+fn user_secret(login: &document::Registry) -> Option<Name> {
+    let mut parts = parts(login.user.as_str().trim());
+    match (parts.next(), parts.next()) {
+        (Some((_, Part::Secret(secret))), None) if secret.encoding.is_none() => Some(secret.name),
+        _ => None,
     }
 }
