@@ -3,6 +3,7 @@
 pub use crate::document::conversion::{
     Client, HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command, usual_port,
 };
+pub use crate::document::kamal::is_kamal_file;
 pub use crate::document::source::{Kind, Node, NodeId, Tree, parse};
 pub use crate::document::words::is_yaml_keyword;
 use crate::scalar::Ports;

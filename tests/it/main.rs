@@ -59,6 +59,7 @@ mod health;
 mod import;
 mod iptables_options;
 mod jobs;
+mod kamal;
 mod kubernetes;
 mod kubernetes_model;
 mod library;

@@ -24,10 +24,12 @@ const MOST_SHOWN: usize = 12;
   rancher-gen import shop/ blog/
       several projects
   docker compose config | rancher-gen import -
-      a project as Compose resolves it")]
+      a project as Compose resolves it
+  rancher-gen import config/deploy.yml config/deploy.production.yml
+      an application of Kamal, with a destination")]
 pub(super) struct Args {
     /// The compose files of one project, the folders of several, or `-` for the standard input. A single file with a
-    /// default name also gets its override file [default: this folder]
+    /// default name also gets its override file. Or Kamal's deploy.yml [default: this folder]
     #[arg(value_name = "PATH")]
     paths: Vec<String>,
     /// The topology file to create, or `-` for standard output. An existing file is never overwritten
@@ -39,7 +41,8 @@ pub(super) struct Args {
     /// Import the running projects of this host, over ssh. Repeat it for several hosts
     #[arg(long, value_name = "HOST", value_parser = host)]
     from: Vec<String>,
-    /// The node that runs the project, as in `web=10.0.1.10` or `web=10.0.1.10/24`. Repeat it for each folder or host
+    /// The node that runs the project, as in `web=10.0.1.10` or `web=10.0.1.10/24`. Repeat it for each folder or host.
+    /// For Kamal, the address of a server that the file has by its name
     #[arg(long, value_name = "NAME=ADDRESS", value_parser = node)]
     node: Vec<(Name, Ipv4Net)>,
     /// The name of the project, as in `docker compose ls`. With --from, import only this project
@@ -187,6 +190,9 @@ fn summary(args: &Args, imported: &Imported) -> String {
     let mut options = String::new();
     match (&args.secrets, secrets) {
         (None, 0) => {}
+        (Some(path), 0) if imported.is_from_kamal => {
+            let _ = writeln!(text, "Kamal's secrets are not read, so {} was not written", path.display());
+        }
         (Some(path), 0) => drop(writeln!(text, "found no secrets, so {} was not written", path.display())),
         (Some(path), _) => {
             let _ = writeln!(
@@ -207,12 +213,27 @@ fn summary(args: &Args, imported: &Imported) -> String {
         }
     }
     options += &args.login.arguments();
+    let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };
+    if imported.is_from_kamal {
+        let _ = write!(
+            text,
+            "
+The firewall will close every port that `endpoints` does not list.
+Never run `kamal remove` or `kamal accessory remove`: they delete the data of accessories.
+Next:
+  rancher-gen validate {file}  # {findings}
+  rancher-gen trial up {file}  # a rehearsal in your Docker
+To switch the servers: {}/blob/main/docs/guides/kamal.md#switch-the-servers
+",
+            env!("CARGO_PKG_REPOSITORY")
+        );
+        return text;
+    }
     if imported.has_placeholder {
         text.push_str(
             "the node's address is a placeholder: edit it, or import again with --node or --from\n",
         );
     }
-    let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };
     let _ = write!(
         text,
         "

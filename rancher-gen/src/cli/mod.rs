@@ -129,7 +129,7 @@ enum Command {
     Probe(probe::Args),
     /// List the known products, or describe the ports, quorum and data of one
     Products(products::Args),
-    /// Write a topology for Compose projects, from their files or their hosts
+    /// Write a topology for Compose projects, or for Kamal's deploy.yml
     Import(import::Args),
     /// Write a commented starter topology
     Init(init::Args),

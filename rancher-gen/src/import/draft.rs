@@ -10,8 +10,7 @@ use rancher_topology::prelude::{Diagnostic, Document, Layout, Severity, validate
 use rancher_topology::validate::lint;
 
 use super::compose::{Files, Kind, Place, Value, split};
-use super::frame::{self, Node};
-use super::service::Draft;
+use super::frame::Built;
 use crate::error::Error;
 use crate::exit::Exit;
 
@@ -31,19 +30,17 @@ pub(super) struct Checked {
     pub(super) layout: Layout,
 }
 
+/// `root` has the sections, with `services` first. `frame` returns the rest of the file for these services.
 pub(super) fn check(
-    name: &str,
-    nodes: &[Node],
-    draft: &mut Draft,
+    mut root: Value,
+    layout: &Layout,
+    frame: impl Fn(&Value, &mut Layout) -> Built<Document>,
     files: &mut Files,
 ) -> Result<Checked, Error> {
-    let mut root = Value::default();
-    root.set("services", Value::new(std::mem::take(&mut draft.services)));
-    root.set("bridges", Value::new(std::mem::take(&mut draft.bridges)));
     let mut rounds = 1..MOST_ROUNDS;
     loop {
-        let mut layout = draft.layout.clone();
-        let frame = frame::document(name, nodes, &root["services"], &draft.closed, &mut layout);
+        let mut layout = layout.clone();
+        let frame = frame(&root["services"], &mut layout);
         let frame = frame.map_err(|error| Error::said(Exit::Topology, error.to_string()))?;
         let mut text = Text { out: frame.to_yaml(), entries: Vec::new() };
         text.write(&root, None, 0);

@@ -184,7 +184,7 @@ fn add_endpoints(
     closed: &BTreeSet<[String; 2]>,
     layout: &mut Layout,
 ) -> Built<()> {
-    let [mut admins, mut visitors, mut others] = [(); 3].map(|()| IndexSet::new());
+    let [mut admins, mut others] = [(); 2].map(|()| IndexSet::new());
     let mut owners = Vec::new();
     for node in nodes {
         let pool =
@@ -199,27 +199,39 @@ fn add_endpoints(
             }
         }
     }
-    for (name, service) in services.entries() {
-        let is_open = |port: &str| !closed.contains(&[name, port].map(str::to_owned));
-        visitors.extend(public_ports(name, service, is_open));
+    add_admins_and_visitors(file, admins, services, closed, layout)?;
+    if !others.is_empty() {
+        let comment = format!(
+            "These listen on the host now: {}. Its old firewall was not read, so remove those that it blocks.",
+            owners.join(", ")
+        );
+        layout.comment(&["endpoints", "others"], &comment);
+        file.endpoints.insert("others".parse()?, everyone(others)?.into());
     }
+    Ok(())
+}
+
+pub(super) fn add_admins_and_visitors(
+    file: &mut Document,
+    ssh_ports: impl IntoIterator<Item = String>,
+    services: &Value,
+    closed: &BTreeSet<[String; 2]>,
+    layout: &mut Layout,
+) -> Built<()> {
     layout.comment(
         &["endpoints"],
         "The firewall of a node closes every port that is not listed here, also those of other programs.",
     );
-    let others_comment = format!(
-        "These listen on the host now: {}. Its old firewall was not read, so remove those that it blocks.",
-        owners.join(", ")
-    );
-    file.endpoints.insert("admins".parse()?, administrators(admins)?.into());
-    let visitors_comment = "A guess: the published ports stay open to everyone. Move private ones to an endpoint with fewer addresses.";
-    for (name, servers, comment) in
-        [("visitors", visitors, visitors_comment), ("others", others, &others_comment)]
-    {
-        if !servers.is_empty() {
-            layout.comment(&["endpoints", name], comment);
-            file.endpoints.insert(name.parse()?, everyone(servers)?.into());
-        }
+    file.endpoints.insert("admins".parse()?, administrators(ssh_ports)?.into());
+    let mut visitors = IndexSet::new();
+    for (name, service) in services.entries() {
+        let is_open = |port: &str| !closed.contains(&[name, port].map(str::to_owned));
+        visitors.extend(public_ports(name, service, is_open));
+    }
+    if !visitors.is_empty() {
+        let comment = "A guess: the published ports stay open to everyone. Move private ones to an endpoint with fewer addresses.";
+        layout.comment(&["endpoints", "visitors"], comment);
+        file.endpoints.insert("visitors".parse()?, everyone(visitors)?.into());
     }
     Ok(())
 }

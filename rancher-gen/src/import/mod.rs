@@ -1,8 +1,8 @@
-//! Converts Compose projects into a topology file, as `rancher-gen import` does.
+//! Converts Compose projects, or Kamal's `deploy.yml`, into a topology file, as `rancher-gen import` does.
 //!
 //! `compose/` reads a project as Compose does, `host` asks a host, `service/` and `secrets` convert the services, and `frame`
 //! adds nodes and endpoints. `draft` runs `validate`, and removes each refused value with the line that it came from. `servers`
-//! is `init --from`.
+//! is `init --from`. `kamal/` converts its own keys, and shares the reader, the secrets and `draft`.
 
 mod addresses;
 // `sources` finds the projects, `compose` reads each, and `service` converts it. `frame` adds the nodes and the open
@@ -11,6 +11,7 @@ mod compose;
 mod draft;
 mod frame;
 mod host;
+mod kamal;
 mod secrets;
 mod servers;
 mod service;
@@ -21,9 +22,9 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use ipnet::Ipv4Net;
-use rancher_topology::prelude::{Name, Report};
+use rancher_topology::prelude::{Layout, Name, Report};
 
-use self::compose::{Files, Project};
+use self::compose::{Files, Project, Read, Value};
 use self::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
 pub use self::servers::servers;
 use self::service::{Draft, Site};
@@ -34,6 +35,7 @@ use crate::error::Error;
 #[non_exhaustive]
 pub struct Options {
     /// The compose files of one project, the folders of several, or `-` for the standard input.
+    /// Or Kamal's `deploy.yml`, followed by the file of a destination.
     pub paths: Vec<String>,
     /// The hosts whose running projects are imported, as `ssh` names them (`--from`).
     pub hosts: Vec<String>,
@@ -64,7 +66,7 @@ pub struct Imported {
     pub text: String,
     /// The names of the files that were read.
     pub files: Vec<String>,
-    /// The names of the secrets in `text`.
+    /// The names of the secrets in `text` whose values were in the input.
     pub secrets: Vec<String>,
     /// The file with their values, for `deploy --secrets`. `None` if there are no secrets.
     pub secrets_file: Option<String>,
@@ -74,6 +76,8 @@ pub struct Imported {
     pub remarks: Vec<(&'static str, Vec<String>)>,
     /// `true` if the address of a node is a placeholder, because neither `nodes` nor `hosts` gave one.
     pub has_placeholder: bool,
+    /// `true` if the input is a configuration of Kamal. Its secrets are not read, and `text` has no `takes-over`.
+    pub is_from_kamal: bool,
 }
 
 /// Leaves out the variables, which can be secret.
@@ -96,7 +100,7 @@ impl std::fmt::Debug for Imported {
     }
 }
 
-/// Reads Compose projects from files or from running hosts. The caller writes the result, and no host changes.
+/// Reads Compose projects from files or from running hosts, or a `deploy.yml` of Kamal. The caller writes the result, and no host changes.
 ///
 /// # Errors
 ///
@@ -122,15 +126,19 @@ impl std::fmt::Debug for Imported {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub fn import(options: &Options) -> Result<Imported, Error> {
+    sources::check(options)?;
     let mut files = Files::default();
-    let (nodes, projects) = sources::find(options, &mut files)?;
-    let mut draft = convert(options, &nodes, &projects, &mut files);
-    files.check()?;
-    let name = valid_name(if let [(_, only)] = &projects[..] { &only.name } else { "cluster" }, |_| false);
-    let mut checked = draft::check(&name, &nodes, &mut draft, &mut files)?;
+    let first_file = sources::FirstFile::of(options);
+    let read = |path: &str, most: usize| first_file.read(path, most);
+    let is_from_kamal = first_file.is_of_kamal();
+    let Converted { mut checked, secrets, projects, has_placeholder } = if is_from_kamal {
+        kamal::convert(options, &read, &mut files)?
+    } else {
+        convert_compose(options, &read, &mut files)?
+    };
     checked.layout.comment(&[], &heading(options, &projects, &files));
     let text = checked.document.to_yaml_with(&checked.layout);
-    let secrets = draft.secrets.within(&text);
+    let secrets = secrets.within(&text);
     Ok(Imported {
         secrets: secrets.iter().map(|(name, _)| (*name).to_owned()).collect(),
         secrets_file: (!secrets.is_empty()).then(|| secrets::file(&secrets)),
@@ -138,8 +146,37 @@ pub fn import(options: &Options) -> Result<Imported, Error> {
         report: rancher_topology::validate(&text),
         remarks: files.remarks().collect(),
         files: files.names,
-        has_placeholder: nodes.iter().any(|node| node.address.addr() == PLACEHOLDER),
+        has_placeholder,
+        is_from_kamal,
         text,
+    })
+}
+
+/// A valid topology that lacks only its heading.
+struct Converted {
+    checked: draft::Checked,
+    secrets: secrets::Secrets,
+    /// The projects of Compose, each with the position of its node.
+    projects: Vec<(usize, Project)>,
+    has_placeholder: bool,
+}
+
+fn convert_compose(options: &Options, read: Read<'_>, files: &mut Files) -> Result<Converted, Error> {
+    let (nodes, projects) = sources::find(options, read, files)?;
+    let draft = convert(options, &nodes, &projects, files);
+    files.check()?;
+    let name = valid_name(if let [(_, only)] = &projects[..] { &only.name } else { "cluster" }, |_| false);
+    let mut sections = Value::default();
+    sections.set("services", Value::new(draft.services));
+    sections.set("bridges", Value::new(draft.bridges));
+    let frame = |services: &Value, layout: &mut Layout| {
+        frame::document(&name, &nodes, services, &draft.closed, layout)
+    };
+    Ok(Converted {
+        checked: draft::check(sections, &draft.layout, frame, files)?,
+        secrets: draft.secrets,
+        projects,
+        has_placeholder: nodes.iter().any(|node| node.address.addr() == PLACEHOLDER),
     })
 }
 

@@ -95,6 +95,11 @@ impl Secrets {
         }
     }
 
+    /// Keeps a name free whose value is not in the input.
+    pub(super) fn reserve(&mut self, name: &str) {
+        self.taken.insert(name.to_owned(), 1);
+    }
+
     /// Returns the name of a value. A name that another value has gets the service as its prefix.
     pub(super) fn name(&mut self, value: &str, wanted: &str, service: &str) -> String {
         if let Some(name) = self.used.get(value) {

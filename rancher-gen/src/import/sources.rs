@@ -7,7 +7,7 @@ use ipnet::Ipv4Net;
 
 use super::Options;
 use super::addresses::is_public;
-use super::compose::{self, Files, Project, Read, Request, Variables, joined, split};
+use super::compose::{self, Files, MOST_INPUT, Project, Read, Request, Variables, joined, split};
 use super::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
 use super::host::{Container, Remote, Survey};
 use crate::error::Error;
@@ -16,10 +16,9 @@ use crate::exit::Exit;
 /// The nodes, and each project with the position of its node.
 pub(super) type Found = (Vec<Node>, Vec<(usize, Project)>);
 
-pub(super) fn find(options: &Options, files: &mut Files) -> Result<Found, Error> {
-    check(options)?;
+pub(super) fn find(options: &Options, read: Read<'_>, files: &mut Files) -> Result<Found, Error> {
     let (mut nodes, projects) =
-        if options.hosts.is_empty() { in_files(options, files)? } else { on_hosts(options, files)? };
+        if options.hosts.is_empty() { in_files(options, read, files)? } else { on_hosts(options, files)? };
     files.check()?;
     for (at, project) in &projects {
         if nodes[*at].projects.contains(&project.name) {
@@ -48,6 +47,32 @@ pub(super) fn check(options: &Options) -> Result<(), Error> {
     Ok(())
 }
 
+/// The first local file, which tells Compose from Kamal. It can be a pipe, so it is read only once.
+pub(super) struct FirstFile(Option<(String, Vec<u8>)>);
+
+impl FirstFile {
+    pub(super) fn of(options: &Options) -> Self {
+        let Some(path) = options.paths.first().filter(|_| options.hosts.is_empty()) else {
+            return Self(None);
+        };
+        let path = joined("", path);
+        Self(read_local(&path, MOST_INPUT + 1).ok().map(|bytes| (path, bytes)))
+    }
+
+    pub(super) fn is_of_kamal(&self) -> bool {
+        let Some((path, bytes)) = self.0.clone() else { return false };
+        rancher_topology::foreign::is_kamal_file(&crate::input::decoded(path, bytes).source.text)
+    }
+
+    /// Reads this file or any other.
+    pub(super) fn read(&self, path: &str, most: usize) -> io::Result<Vec<u8>> {
+        match &self.0 {
+            Some((first, bytes)) if first == path => Ok(bytes[..bytes.len().min(most)].to_vec()),
+            _ => read_local(path, most),
+        }
+    }
+}
+
 fn read_local(path: &str, most: usize) -> io::Result<Vec<u8>> {
     let source: Box<dyn io::Read> =
         if path == "-" { Box::new(io::stdin()) } else { Box::new(std::fs::File::open(path)?) };
@@ -57,7 +82,7 @@ fn read_local(path: &str, most: usize) -> io::Result<Vec<u8>> {
 }
 
 /// Returns the requests for the local paths: one for each folder, or one for all files.
-fn local_requests(options: &Options) -> Result<Vec<Request<'static>>, Error> {
+fn local_requests<'r>(options: &Options, read: Read<'r>) -> Result<Vec<Request<'r>>, Error> {
     let folders = options.paths.iter().filter(|path| Path::new(path).is_dir()).count();
     let paths: Vec<String> =
         options.paths.iter().map(|path| joined("", &path.replace(std::path::MAIN_SEPARATOR, "/"))).collect();
@@ -77,7 +102,7 @@ fn local_requests(options: &Options) -> Result<Vec<Request<'static>>, Error> {
     }
     let here = std::env::current_dir().map_err(|error| Error::io("the current folder", &error))?;
     let request = |(position, (folder, paths)): (usize, (String, Vec<String>))| {
-        let mut request = request(options, &read_local, folder, paths);
+        let mut request = request(options, read, folder, paths);
         request.variables.shell.clone_from(&options.variables);
         if let Some(folder) = options.project_directories.get(position) {
             place(&mut request, folder);
@@ -140,8 +165,8 @@ fn add_node(
     Ok(nodes.len() - 1)
 }
 
-fn in_files(options: &Options, files: &mut Files) -> Result<Found, Error> {
-    let requests = local_requests(options)?;
+fn in_files(options: &Options, read: Read<'_>, files: &mut Files) -> Result<Found, Error> {
+    let requests = local_requests(options, read)?;
     if options.nodes.len() > 1 && options.nodes.len() != requests.len() {
         return Err(usage("pass --node once for all projects, or once for each folder"));
     }
@@ -229,7 +254,7 @@ fn projects_on(
     let read = |path: &str, most| remote.read(path, most);
     let mut running = survey.projects();
     running.retain(|name, _| options.project_name.as_ref().is_none_or(|wanted| wanted == name));
-    let mut local = if options.paths.is_empty() { Vec::new() } else { local_requests(options)? };
+    let mut local = if options.paths.is_empty() { Vec::new() } else { local_requests(options, &read_local)? };
     if local.len() > 1 || !local.is_empty() && running.len() > 1 {
         let names = running.keys().copied().collect::<Vec<_>>().join(", ");
         return Err(usage(&format!(

@@ -22,6 +22,7 @@ mod environments;
 mod external;
 mod files;
 mod forms;
+pub(crate) mod kamal;
 mod kubernetes;
 mod logging;
 mod members;
@@ -303,6 +304,9 @@ pub(crate) fn read_with_products(
         read: Read { document: None, diagnostics: vec![diagnostic], lost: Lost::default() },
         uncorrected: Vec::new(),
     };
+    if kamal::is_kamal_file(text) {
+        return refused(kamal::refusal());
+    }
     let mut tree = match source::parse(text) {
         Ok(tree) => tree,
         Err(diagnostic) => return refused(diagnostic),

@@ -3,6 +3,7 @@
 mod changes;
 mod examples;
 mod isolation;
+mod kamal;
 mod laptop;
 mod manual;
 mod page;

@@ -177,3 +177,19 @@ fn each_command_takes_the_options_that_its_refusals_advise() {
         assert!(result.is_ok(), "{command}: {result:?}");
     }
 }
+
+#[test]
+fn an_advised_deployment_releases_no_further_source() {
+    let input = Input::new(Path::new("a.yaml"), None);
+    let line = CommandLine { only_build: " --only-build api".to_owned(), ..CommandLine::default() };
+    for (command, expected) in [
+        ("deploy FILE --move db", "deploy a.yaml --only-build api --move db"),
+        ("deploy FILE --only-build web", "deploy a.yaml --only-build web"),
+        ("rollback FILE", "rollback a.yaml"),
+    ] {
+        assert_eq!(
+            complete(&format!("rancher-gen {command}"), &line, Some(&input)),
+            format!("rancher-gen {expected}")
+        );
+    }
+}

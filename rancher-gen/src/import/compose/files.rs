@@ -9,7 +9,7 @@ use crate::exit::Exit;
 use crate::input;
 
 /// The most bytes in all input files together.
-const MOST_INPUT: usize = 10 << 20;
+pub(in crate::import) const MOST_INPUT: usize = 10 << 20;
 
 /// The most bytes that variables, `extends` and `env_file` add to them.
 const MOST_EXPANDED: usize = 32 << 20;
@@ -21,9 +21,9 @@ const MOST_ERRORS: usize = 50;
 pub(in crate::import) type Read<'r> = &'r dyn Fn(&str, usize) -> io::Result<Vec<u8>>;
 
 /// A file with line breaks of Unix.
-pub(super) struct File {
+pub(in crate::import) struct File {
     number: usize,
-    pub(super) text: String,
+    pub(in crate::import) text: String,
     starts: Vec<usize>,
 }
 
@@ -38,7 +38,7 @@ impl File {
         Self::new(self.number, text)
     }
 
-    pub(super) fn place(&self, byte: usize) -> Place {
+    pub(in crate::import) fn place(&self, byte: usize) -> Place {
         Place { file: self.number, line: self.starts.partition_point(|start| *start <= byte) }
     }
 }
@@ -59,7 +59,7 @@ pub(in crate::import) struct Files {
 
 impl Files {
     /// Reads a file. `wanted_at` is the line that names it. A file that is not required may be missing.
-    pub(super) fn open(
+    pub(in crate::import) fn open(
         &mut self,
         read: Read<'_>,
         path: &str,

@@ -10,11 +10,11 @@ mod yaml;
 
 use std::collections::{BTreeSet, HashMap};
 
-pub(super) use self::files::{Files, Read, joined, split};
+pub(super) use self::files::{Files, MOST_INPUT, Read, joined, split};
 pub(super) use self::forms::{octal, words};
 pub(super) use self::value::{Kind, Map, Place, Value};
 pub(super) use self::variables::Variables;
-use self::yaml::Parsed;
+pub(super) use self::yaml::Parsed;
 use rancher_topology::collections::CollectBTree as _;
 
 /// The files that Compose looks for, in its order.

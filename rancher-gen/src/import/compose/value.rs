@@ -148,6 +148,11 @@ impl Value {
         self.map_mut().and_then(|entries| entries.shift_remove(key)).unwrap_or_default()
     }
 
+    /// Takes a key only if it has a text. Any other value stays, so that it can be reported.
+    pub(in crate::import) fn take_text_or(&mut self, key: &str, default: &str) -> String {
+        if self[key].text().is_some() { self.take(key).word().to_owned() } else { default.to_owned() }
+    }
+
     /// Calls `visit` for each text in this value.
     pub(in crate::import) fn each_text<'v>(&'v self, visit: &mut impl FnMut(&'v str)) {
         match &self.kind {

@@ -1,4 +1,4 @@
-//! Reads the YAML of one compose file, with its variables and merge keys expanded.
+//! Reads the YAML of one file of Compose or Kamal, with its merge keys and Compose's variables expanded.
 
 use std::collections::HashMap;
 
@@ -11,7 +11,7 @@ use super::variables::Variables;
 /// The most levels of lists and mappings. The deepest key of Compose has ten.
 const DEEPEST: usize = 32;
 
-pub(super) struct Parsed {
+pub(in crate::import) struct Parsed {
     file: File,
     tree: Tree,
     /// The tags, by the end of their key.
@@ -19,7 +19,7 @@ pub(super) struct Parsed {
 }
 
 impl Parsed {
-    pub(super) fn of(file: File, files: &mut Files) -> Option<Self> {
+    pub(in crate::import) fn of(file: File, files: &mut Files) -> Option<Self> {
         let (file, tree) = match foreign::parse(&file.text).map_err(|error| (error, indented(&file.text))) {
             Ok(tree) => (file, tree),
             Err((_, Some((text, tree)))) => (file.with(text), tree),
@@ -58,7 +58,11 @@ impl Parsed {
     }
 
     pub(super) fn value(&self, variables: &mut Variables, files: &mut Files) -> Value {
-        Reader { parsed: self, variables, files }.value(self.tree.root, "", 0)
+        Reader { parsed: self, tool: Tool::Compose(variables), files }.value(self.tree.root, "", 0)
+    }
+
+    pub(in crate::import) fn value_for_kamal(&self, files: &mut Files) -> Value {
+        Reader { parsed: self, tool: Tool::Kamal, files }.value(self.tree.root, "", 0)
     }
 }
 
@@ -87,9 +91,15 @@ fn indented(text: &str) -> Option<(String, Tree)> {
     None
 }
 
+/// The program that the file was written for.
+enum Tool<'t> {
+    Compose(&'t mut Variables),
+    Kamal,
+}
+
 struct Reader<'r> {
     parsed: &'r Parsed,
-    variables: &'r mut Variables,
+    tool: Tool<'r>,
     files: &'r mut Files,
 }
 
@@ -105,7 +115,10 @@ impl Reader<'_> {
                 Kind::Null
             }
             kind if kind.is_null() => Kind::Null,
-            Yaml::Scalar { text, .. } => Kind::Text(self.variables.expand(text, place, self.files)),
+            Yaml::Scalar { text, .. } => Kind::Text(match &mut self.tool {
+                Tool::Compose(variables) => variables.expand(text, place, self.files),
+                Tool::Kamal => text.clone(),
+            }),
             Yaml::Sequence(items) => {
                 Kind::List(items.iter().map(|item| self.value(*item, "", depth + 1)).collect())
             }
@@ -129,6 +142,10 @@ impl Reader<'_> {
         for (key, id) in entries {
             let (name, span) = (self.parsed.scalar(*key).unwrap_or_default(), tree.nodes[*key].span);
             if name == "<<" {
+                if matches!(self.tool, Tool::Kamal) && *key != entries[0].0 {
+                    let remark = "in Kamal, `<<` overrides the keys above it, and here they override it";
+                    self.files.doubt(Some(file.place(span.start)), remark);
+                }
                 merged = if let Yaml::Sequence(all) = &tree.nodes[*id].kind {
                     all
                 } else {
@@ -137,7 +154,7 @@ impl Reader<'_> {
             } else if !(all.contains_key(name) || name.starts_with("x-") && matches!(depth, 0 | 2)) {
                 let (place, tag) = (Some(file.place(span.start)), tags.get(&span.end).copied());
                 let mut value = Value { place, tag, ..self.value(*id, name, depth + 1) };
-                if let Some(text) = self.retyped(*id).filter(|_| matches!(within, "environment" | "labels")) {
+                if let Some(text) = self.retyped(*id, within) {
                     let remark = format!(
                         "YAML changes the unquoted value of {name}, so the container got another text, which is kept"
                     );
@@ -152,12 +169,17 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the text that Compose makes of an unquoted number or boolean, if it is not the written one.
-    fn retyped(&self, id: NodeId) -> Option<String> {
+    /// Returns the text that the tool makes of an unquoted number or boolean, if it is not the written one.
+    fn retyped(&self, id: NodeId, within: &str) -> Option<String> {
         let node = &self.parsed.tree.nodes[id];
         let Yaml::Scalar { text, plain: true } = &node.kind else { return None };
         let is_text = self.parsed.file.text.get(..node.span.start)?.trim_end().ends_with("!!str");
-        as_go_prints(text).filter(|printed| printed != text && !is_text)
+        let printed = match (&self.tool, within) {
+            (Tool::Compose(_), "environment" | "labels") => as_go_prints(text),
+            (Tool::Kamal, "env" | "clear" | "args" | "labels") => as_ruby_prints(text),
+            _ => None,
+        };
+        printed.filter(|printed| printed != text && !is_text)
     }
 }
 
@@ -186,4 +208,36 @@ fn as_go_prints(text: &str) -> Option<String> {
         -4..=5 => number.to_string(),
         exponent => format!("{mantissa}e{exponent:+03}"),
     })
+}
+
+/// Source: Psych, `ScalarScanner`, for booleans, symbols and numbers.
+fn as_ruby_prints(text: &str) -> Option<String> {
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" => return Some("true".to_owned()),
+        "false" | "no" | "off" => return Some("false".to_owned()),
+        _ => {}
+    }
+    if let Some(symbol) = text.strip_prefix(':') {
+        return Some(symbol.to_owned());
+    }
+    if let Some(digits) = text.strip_prefix("0x") {
+        return Some(u128::from_str_radix(digits, 16).ok()?.to_string());
+    }
+    if text.contains(':') {
+        let parts: Vec<u32> = text.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+        let is_time = parts.len() <= 3 && parts[1..].iter().all(|part| *part < 60);
+        let seconds: u64 = parts.iter().zip([3600, 60, 1]).map(|(part, unit)| u64::from(*part) * unit).sum();
+        return if is_time { Some(seconds.to_string()) } else { None };
+    }
+    let digits = text.replace(['_', ','], "");
+    if !text.starts_with(|sign: char| sign.is_ascii_digit())
+        || !digits.chars().all(|sign| sign.is_ascii_digit() || sign == '.')
+    {
+        return None;
+    }
+    if digits.contains('.') {
+        return Some(format!("{:?}", text.parse::<f64>().ok()?));
+    }
+    let radix = if digits.starts_with('0') { 8 } else { 10 };
+    Some(u128::from_str_radix(&digits, radix).ok()?.to_string())
 }

@@ -6,7 +6,7 @@ mod mounts;
 mod networks;
 mod ports;
 mod project_files;
-mod traffic;
+pub(super) mod traffic;
 
 use std::collections::{BTreeSet, HashMap};
 

@@ -68,18 +68,19 @@ impl Converter<'_> {
                 .push("traffic-to", Value::new(format!("{}:{port}", names[server])));
         }
         for (server, port) in heard {
-            let new = &mut self.draft.services[&names[server]];
-            let published = published(new);
-            if !published
-                .iter()
-                .any(|own| own.protocol == port.protocol && own.range.contains(port.range.first()))
-            {
-                // `listen` replaces its default, which is the published ports.
-                let defaults = published.into_iter().filter(|_| new["listen"].is_null()).collect::<Vec<_>>();
-                for port in defaults.into_iter().chain([port]) {
-                    new.push("listen", Value::new(port.to_string()));
-                }
-            }
+            listen_on(&mut self.draft.services[&names[server]], port);
+        }
+    }
+}
+
+/// Adds a port to `listen`, unless the service publishes it.
+pub(in crate::import) fn listen_on(service: &mut Value, port: Ports) {
+    let published = published(service);
+    if !published.iter().any(|own| own.protocol == port.protocol && own.range.contains(port.range.first())) {
+        // `listen` replaces its default, which is the published ports.
+        let defaults = published.into_iter().filter(|_| service["listen"].is_null()).collect::<Vec<_>>();
+        for port in defaults.into_iter().chain([port]) {
+            service.push("listen", Value::new(port.to_string()));
         }
     }
 }
@@ -112,13 +113,13 @@ fn take_guesses_against_waits<'s>(services: &'s Value, guesses: &mut Vec<Guess<'
     guesses.extract_if(.., closes_circle).collect()
 }
 
-fn published(service: &Value) -> IndexSet<Ports> {
+pub(in crate::import) fn published(service: &Value) -> IndexSet<Ports> {
     let all = service["publish"].items().iter().filter_map(|port| port.word().parse::<Publish>().ok());
     all.map(|port| Ports { protocol: port.protocol, range: port.container }).collect()
 }
 
 /// Returns the port of a service's product, or else its only port.
-fn usual_port(service: &Value) -> Option<Ports> {
+pub(in crate::import) fn usual_port(service: &Value) -> Option<Ports> {
     let mut all = published(service);
     all.extend(service["expose"].items().iter().filter_map(|port| port.word().parse::<Ports>().ok()));
     foreign::usual_port(client_port(service["image"].word()), &all)

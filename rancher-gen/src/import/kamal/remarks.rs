@@ -1,0 +1,105 @@
+//! The things that are not converted: further keys, hooks, destinations, and Kamal's own behaviour.
+
+use super::Converter;
+use crate::import::compose::{Files, Kind, Value, joined, split};
+
+/// These keys concern only the program Kamal.
+const IGNORED: [&str; 7] = [
+    "hooks_output",
+    "minimum_version",
+    "output",
+    "require_destination",
+    "run_directory",
+    "secrets_path",
+    "sshkit",
+];
+
+/// The reasons for leaving out a key, by the end of its path.
+const REASONS: [(&str, &str); 12] = [
+    ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
+    ("builder.pack", "`deploy` needs a Dockerfile. Or build the image yourself, and remove `build`"),
+    ("env.tags", "write one service for each group of servers"),
+    ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
+    (".network", "all services share one network. For another one, write `bridges` and `network`"),
+    ("options.mount", "write it under `volumes` or `tmpfs`"),
+    ("proxy.buffering", "our proxy passes requests and responses on as they arrive, at any size"),
+    ("proxy.logging", "our proxy logs no headers"),
+    ("proxy.run", "our proxy is HAProxy from the node's packages, on the ports 80 and 443 of all addresses"),
+    ("proxy.ssl_redirect", "a site with HTTPS redirects plain requests, unless `behind` names their sender"),
+    ("readiness_delay", "`deploy` watches a new container for five seconds, or waits for its `health`"),
+    ("retain_containers", "the nodes keep the present version and five earlier ones"),
+];
+
+/// Lists all that is left of a section after its conversion.
+pub(super) fn leave_out_rest(path: &str, rest: &Value, files: &mut Files) {
+    let reason = REASONS.iter().find(|(end, _)| path.ends_with(end)).map(|(_, reason)| *reason);
+    match &rest.kind {
+        Kind::Null => {}
+        Kind::Map(entries) if reason.is_none() || entries.is_empty() => {
+            for (key, value) in entries {
+                leave_out_rest(format!("{path}.{key}").trim_start_matches('.'), value, files);
+            }
+        }
+        _ => files
+            .leave_out(rest.place, format!("`{path}`: {}", reason.unwrap_or("`import` knows no equivalent"))),
+    }
+}
+
+impl Converter<'_> {
+    pub(super) fn remark_on_project(&mut self, config: &mut Value, paths: &[String]) {
+        for key in IGNORED {
+            config.take(key);
+        }
+        let hooks = joined(&self.folder, &config.take_text_or("hooks_path", ".kamal/hooks"));
+        // Kamal runs only the files without an extension, and `kamal init` writes samples.
+        for name in file_names(&hooks).iter().filter(|name| !name.contains('.')) {
+            let text = format!(
+                "the hook {hooks}/{name}: run it before or after `deploy`, or write a job, such as for a migration"
+            );
+            self.files.leave_out(None, text);
+        }
+        if let [only] = paths {
+            for name in file_names(&joined(&self.folder, "config")) {
+                if matches!(name.split('.').collect::<Vec<_>>()[..], ["deploy", _, .., "yml"])
+                    && name != split(only).1
+                {
+                    self.files.doubt(
+                        None,
+                        format!("config/{name} was not read. For that destination, name it after deploy.yml"),
+                    );
+                }
+            }
+        }
+        self.files.doubt(
+            None,
+            "the containers get neither Kamal's labels nor its variables, such as KAMAL_VERSION",
+        );
+        for service in &self.services {
+            for (key, value) in service.new.entries() {
+                let mut has_variable = false;
+                value.each_text(&mut |text| has_variable |= text.replace("${{", "").contains("${"));
+                if has_variable {
+                    self.files.doubt(
+                        value.place,
+                        format!("no shell expands `${{NAME}}` in `{key}` of `{}` any more", service.name),
+                    );
+                }
+            }
+        }
+        if !self.balancers.is_empty() {
+            self.files.doubt(
+                None,
+                "our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health",
+            );
+        }
+        if self.services.iter().any(|service| !service.is_role) {
+            self.files
+                .doubt(None, "`deploy` also updates the accessories, and mounts their `files` read-only");
+        }
+    }
+}
+
+fn file_names(folder: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
+}

@@ -1,0 +1,179 @@
+//! Kamal's servers and its login, which become one pool.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+use indexmap::IndexMap;
+use rancher_topology::document::Host;
+use rancher_topology::foreign::is_ssh_destination;
+use rancher_topology::prelude::{Document, Layout, Network};
+
+use super::remarks::leave_out_rest;
+use crate::error::Error;
+use crate::import::Options;
+use crate::import::compose::{Files, Place, Value};
+use crate::import::frame::{Built, Node, PLACEHOLDER, add_admins_and_visitors};
+
+pub(super) const POOL: &str = "servers";
+
+/// Kamal's keys under `ssh`, each with its option in ssh_config(5).
+const SSH_OPTIONS: [(&str, &str); 5] = [
+    ("keys", "IdentityFile"),
+    ("keys_only", "IdentitiesOnly"),
+    ("proxy", "ProxyJump"),
+    ("proxy_command", "ProxyCommand"),
+    ("forward_agent", "ForwardAgent"),
+];
+
+pub(super) struct Servers {
+    /// By their addresses or names in the file.
+    known: IndexMap<String, Server>,
+    user: String,
+    port: u16,
+    /// The folder in which relative paths start on a server.
+    pub(super) home: String,
+}
+
+struct Server {
+    place: Option<Place>,
+    tags: BTreeSet<String>,
+}
+
+/// An entry of `hosts`.
+pub(super) struct ListedHost {
+    address: Ipv4Addr,
+    ssh: String,
+    pub(super) is_placeholder: bool,
+}
+
+impl Servers {
+    pub(super) fn new(options: &Options, mut ssh: Value, files: &mut Files) -> Self {
+        let user = ssh.take_text_or("user", "root");
+        let port = ssh.take_text_or("port", "22").parse().unwrap_or_default();
+        if port == 0 {
+            files.error(ssh.place, "`ssh.port` is no port. Write a number from 1 to 65535");
+        }
+        if user != "root" {
+            files.doubt(ssh.place, format!("`deploy` needs sudo without a password for {user}"));
+        }
+        for (key, option) in SSH_OPTIONS {
+            let value = ssh.take(key);
+            if !value.is_null() {
+                files.doubt(
+                    value.place,
+                    format!("write `ssh.{key}` as `{option}` in ~/.ssh/config, which `deploy` reads"),
+                );
+            }
+        }
+        if ssh["config"].is_true() {
+            ssh.take("config");
+        }
+        ssh.take("log_level");
+        leave_out_rest("ssh", &ssh, files);
+        let usual_home = if user == "root" { "/root".to_owned() } else { format!("/home/{user}") };
+        let home = options.project_directories.first().cloned().unwrap_or(usual_home);
+        Self { known: IndexMap::new(), user, port, home }
+    }
+
+    /// Returns the positions of the servers in a list. An item is a server, or a mapping from one to its tags.
+    pub(super) fn add(&mut self, list: &Value) -> BTreeSet<usize> {
+        let mut positions = BTreeSet::new();
+        for item in list.items() {
+            let (name, tags) =
+                item.entries().next().map_or((item.word(), &[][..]), |(name, tags)| (name, tags.items()));
+            let entry = self.known.entry(name.trim().to_owned());
+            positions.insert(entry.index());
+            let server = entry.or_insert(Server { place: item.place, tags: BTreeSet::new() });
+            server.tags.extend(tags.iter().map(|tag| tag.word().to_owned()));
+        }
+        positions
+    }
+
+    pub(super) fn with_tag(&self, tag: &str) -> impl Iterator<Item = usize> {
+        (0..self.known.len()).filter(move |position| self.known[*position].tags.contains(tag))
+    }
+
+    pub(super) fn placement(&self, positions: &BTreeSet<usize>) -> Value {
+        if positions.len() == self.known.len() { Value::new(POOL) } else { node_names(positions) }
+    }
+
+    /// A name is not resolved: it can be an alias of ssh, or lead to a CDN.
+    pub(super) fn hosts(&self, options: &Options, files: &mut Files) -> Result<Vec<ListedHost>, Error> {
+        for (name, _) in options.nodes.iter().filter(|(name, _)| !self.known.contains_key(name.as_str())) {
+            files.error(
+                None,
+                format!("--node names {name}, which is no server of the file. Write it as under `servers`"),
+            );
+        }
+        let [a, b, c, first] = PLACEHOLDER.octets();
+        let mut placeholders = (first..u8::MAX).map(|last| Ipv4Addr::new(a, b, c, last));
+        let mut hosts = Vec::new();
+        for (name, server) in &self.known {
+            let login = format!("{}@{name}", self.user);
+            if name.is_empty() || name.contains([':', '@']) || !is_ssh_destination(&login) {
+                let text = "write a server as an IPv4 address or a name, with its user and port under `ssh`";
+                files.error(server.place, text);
+                continue;
+            }
+            let stated = options.nodes.iter().find(|(stated, _)| stated.as_str() == name);
+            let known_address = stated.map(|(_, address)| address.addr()).or_else(|| name.parse().ok());
+            let remedy = format!("import again with --node {name}=ADDRESS");
+            let Some(address) = known_address.or_else(|| placeholders.next()) else {
+                files.error(server.place, format!("too many servers lack an address: {remedy}"));
+                continue;
+            };
+            if known_address.is_none() {
+                let text =
+                    format!("the firewall needs the IPv4 address of {name}: replace {address}, or {remedy}");
+                files.doubt(server.place, text);
+            }
+            let ssh = if self.port == 22 { login } else { format!("ssh://{login}:{}", self.port) };
+            hosts.push(ListedHost { address, ssh, is_placeholder: known_address.is_none() });
+        }
+        files.check()?;
+        Ok(hosts)
+    }
+
+    /// Returns the topology without its services.
+    pub(super) fn document(
+        &self,
+        name: &str,
+        hosts: &[ListedHost],
+        services: &Value,
+        closed: &BTreeSet<[String; 2]>,
+        layout: &mut Layout,
+    ) -> Built<Document> {
+        let mut pool =
+            Node::default().empty_pool(&mut |key| layout.comment(&["nodes", POOL, key], "a guess"))?;
+        for (position, listed) in hosts.iter().enumerate() {
+            let mut host = Host::new(listed.address);
+            host.ssh = Some(listed.ssh.parse()?);
+            if listed.is_placeholder {
+                layout.comment(
+                    &["nodes", POOL, "hosts", &node_name(position)],
+                    "a placeholder: write its address",
+                );
+            }
+            pool.hosts.insert(node_name(position).parse()?, host.into());
+        }
+        layout.comment(
+            &["nodes", POOL, "hosts"],
+            "If `ip address` on a server lacks its address, as on EC2, write that as `public`, and the private one as `address`.",
+        );
+        if self.port != 22 {
+            pool.ssh_port = Some(self.port.into());
+        }
+        let mut file = Document::new(name.parse()?, Network::derived());
+        file.nodes.insert(POOL.parse()?, pool.into());
+        add_admins_and_visitors(&mut file, [format!("{POOL}:{}", self.port)], services, closed, layout)?;
+        Ok(file)
+    }
+}
+
+fn node_name(position: usize) -> String {
+    format!("server-{}", position + 1)
+}
+
+pub(super) fn node_names(positions: &BTreeSet<usize>) -> Value {
+    Value::new(positions.iter().map(|position| Value::new(node_name(*position))).collect::<Vec<_>>())
+}

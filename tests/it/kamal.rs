@@ -1,0 +1,214 @@
+//! `import` of Kamal's `deploy.yml`. tests/machines/trial/kamal.rs switches a server.
+
+use std::fs;
+
+use proptest::prelude::*;
+use rancher_gen::import::{Imported, Options, import};
+use rancher_topology::validate;
+
+use crate::support::arbitrary::broken::broken;
+use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
+
+const BASE: &str = "service: shop
+image: ann/shop
+servers: {web: {hosts: [203.0.113.17]}}
+proxy: {ssl: true, host: shop.example.com}
+registry: {username: ann, password: [TOKEN]}
+builder: {arch: amd64}
+accessories:
+  db: {image: 'postgres:17.6', role: web, directories: ['data:/var/lib/postgresql/data'], env: {secret: [POSTGRES_PASSWORD]}}
+";
+
+fn import_files(texts: &[&str]) -> Result<Imported, String> {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir(folder.path().join("config")).unwrap();
+    let mut options = Options::default();
+    options.folder = folder.path().to_owned();
+    for (name, text) in ["config/deploy.yml", "config/deploy.live.yml"].iter().zip(texts) {
+        fs::write(folder.path().join(name), text).unwrap();
+        options.paths.push(folder.path().join(name).display().to_string());
+    }
+    import(&options).map_err(|error| error.to_string())
+}
+
+/// Imports the base with the keys of a destination.
+#[track_caller]
+fn with(keys: &str) -> Imported {
+    import_files(&[BASE, keys]).expect(keys)
+}
+
+fn remarks(imported: &Imported, heading: &str) -> String {
+    let found = imported.remarks.iter().find(|(title, _)| title.starts_with(heading));
+    found.map(|(_, lines)| lines.join("\n")).unwrap_or_default()
+}
+
+#[test]
+fn each_key_keeps_its_meaning() {
+    for (keys, expected) in [
+        ("{}", "volumes: /root/shop-db/data:/var/lib/postgresql/data"),
+        ("{}", "aliases: shop-db"),
+        ("{image: ghcr.io/ann/shop}", "image: ghcr.io/ann/shop"),
+        ("{volumes: ['$PWD:/a', '../b:/b']}", "[/root:/a, /b:/b]"),
+        ("{builder: {context: 'https://example.com/a.git'}}", "https://example.com/a.git"),
+        ("env:\n  A: :info\n  B: 12:30", r#"{A: info, B: "45000"}"#),
+        ("{proxy: null, servers: {api: {hosts: [203.0.113.18], proxy: true}}}", "api-proxy:"),
+        ("{}", "image: docker.io/ann/shop"),
+        ("{}", "health: {probe: {http: {port: 80, path: /up}}}"),
+        ("{}", "traffic-to: db:5432/tcp"),
+        ("{ssh: {user: app, port: 2222}}", "ssh://app@203.0.113.17:2222"),
+        ("{ssh: {port: 2222}}", "traffic-to: servers:2222/tcp"),
+        ("{ssh: {user: app}, accessories: {db: {service: pg}}}", "/home/app/pg/data:"),
+        ("{volumes: ['./up:/up', 'store:/store']}", "[/root/up:/up, store:/store]"),
+        ("{env: {A: yes, B: 3.10, C: '3.10'}}", r#"{A: "true", B: "3.1", C: "3.10"}"#),
+        ("{env: {A: '${{ node }}'}}", "$${{ node }}"),
+        ("{env: {clear: {A: a, B: b}}, servers: {web: {env: {clear: {B: c}, secret: [A]}}}}", "{A: a, B: c}"),
+        ("{env: {secret: ['PASSWORD:MAIN']}}", "PASSWORD: {secret: MAIN}"),
+        ("{servers: {job: {hosts: [203.0.113.17], cmd: 'work -q \"a b\"'}}}", "stop-grace-period: 30s"),
+        ("{servers: {web: {options: {memory: 1g}}}}", "mem-limit: 1g"),
+        ("{servers: {web: {options: {ulimit: 'nofile=1024:2048'}}}}", "1024:2048"),
+        ("{servers: {web: {options: {publish: '4001:4001/udp'}}}}", "traffic-to: web:4001/udp"),
+        ("{accessories: {db: {options: {health-cmd: pg_isready, health-retries: 7}}}}", "unhealthy: 7"),
+        ("{proxy: {ssl: false}}", "https: false"),
+        (
+            "{proxy: {host: 'a.example.com,b.example.com', path_prefix: /api}}",
+            "[a.example.com/api, b.example.com/api] strip-path: true",
+        ),
+        ("{proxy: {response_timeout: 120, buffering: {requests: false}}}", "idle-timeout: 120s"),
+        ("{proxy: null}", "{listen: 80/http, forward: 18080/http}"),
+        (
+            "{registry: {server: registry.example.com/team, username: [ROBOT]}}",
+            r#"registry.example.com: {user: "${{ secret ROBOT }}""#,
+        ),
+        ("{registry: {server: 'localhost:5555'}}", "web: build:"),
+        ("{builder: {context: app, dockerfile: app/Web.docker}}", "{context: app, dockerfile: Web.docker}"),
+        ("{builder: {context: app}}", "../Dockerfile"),
+        (
+            "{builder: {cache: {type: registry, options: mode=max}}}",
+            "ref=docker.io/ann/shop-build-cache,mode=max",
+        ),
+        ("{aliases: {sql: \"accessory exec db -i 'psql shop'\"}}", "commands: {sql: [psql, shop]}"),
+    ] {
+        let imported = with(keys);
+        assert_says(&imported.text, expected);
+        assert_eq!(remarks(&imported, "Not"), "", "{keys}");
+    }
+}
+
+#[test]
+fn no_key_vanishes() {
+    for section in [
+        "",
+        "ssh",
+        "proxy",
+        "proxy healthcheck",
+        "registry",
+        "builder",
+        "boot",
+        "logging",
+        "servers web",
+        "servers web options",
+        "servers web proxy",
+        "accessories db",
+        "accessories db env",
+        "accessories db options",
+    ] {
+        let keys = section
+            .split_whitespace()
+            .rfold("{novelty: 1}".to_owned(), |inner, key| format!("{{{key}: {inner}}}"));
+        let left_out = remarks(&with(&keys), "Not");
+        assert!(
+            left_out.contains("deploy.live.yml:1:") && left_out.contains("novelty"),
+            "{keys}: {left_out}"
+        );
+    }
+}
+
+#[test]
+fn a_difference_is_named() {
+    for (keys, heading, expected) in [
+        ("{}", "To", "uncommitted"),
+        ("{labels: {home: '${HOME}'}}", "To", "in `labels` of `web`"),
+        ("{logging: {driver: splunk, options: {splunk-token: k3Jx9qLm2v}}}", "Not", "has a secret"),
+        ("{aliases: {sql: 'app exec \"psql postgres://a:k3Jx9qLm2v@db\"'}}", "Not", "has a secret"),
+        ("{proxy: {ssl: false}}", "To", "`behind`"),
+        ("{servers: {web: [shop.example.com]}}", "To", "--node shop.example.com=ADDRESS"),
+        ("{proxy: {buffering: {max_request_body: 1000}}}", "Not", "at any size"),
+        ("{aliases: {test: 'app exec -d staging reset'}}", "Not", "the alias `test`"),
+    ] {
+        assert_says(&remarks(&with(keys), heading), expected);
+    }
+}
+
+#[test]
+fn a_file_that_cannot_be_converted_is_refused() {
+    for (keys, expected) in [
+        ("env: {A: <%= ENV['A'] %>}", "<(erb -T - "),
+        ("{servers: {web: {cmd: 'migrate && serve'}}}", "sh -c"),
+        ("{servers: {job: {cmd: work}}}", "`job` has no server"),
+        ("{servers: {web: ['-oProxyCommand=x y']}}", "an IPv4 address or a name"),
+        ("# <% if false %>\nenv: {DEBUG: 1}\n# <% end %>", "runs no ERB"),
+        ("{volumes: ['/srv/$USER:/data']}", "the absolute path"),
+        ("{primary_role: app}", "`app` has no server"),
+        ("{proxy: null, accessories: {db: {proxy: {host: db.example.com}}}}", "cannot share its proxy"),
+        ("{traefik: {args: {}}}", "Kamal 1"),
+    ] {
+        assert_says(&import_files(&[BASE, keys]).unwrap_err(), expected);
+    }
+}
+
+#[test]
+fn a_password_in_the_text_becomes_a_new_secret() {
+    let imported = with("{env: {clear: {POSTGRES_PASSWORD: k3Jx9qLm2v}}, registry: {password: p4Wn8sLq2Z}}");
+    for value in ["k3Jx9qLm2v", "p4Wn8sLq2Z"] {
+        assert!(!imported.text.contains(value));
+        assert_says(imported.secrets_file.as_ref().unwrap(), value);
+    }
+    assert_eq!(imported.secrets, ["REGISTRY_PASSWORD", "WEB_POSTGRES_PASSWORD"]);
+}
+
+#[test]
+fn the_project_around_the_file_counts() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in [
+        "config/deploy.yml",
+        "config/deploy.staging.yml",
+        ".kamal/hooks/pre-deploy",
+        ".kamal/hooks/pre-build.sample",
+    ] {
+        let path = folder.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, BASE).unwrap();
+    }
+    assert_says(validate(BASE).findings[0].help.as_ref().unwrap(), "rancher-gen import config/deploy.yml");
+    let ran = rancher_gen(folder.path(), &["import", "config/deploy.yml", "--out", "ops/shop.yaml"]);
+    assert_says(&ran.err, "Not carried over: the hook .kamal/hooks/pre-deploy:");
+    assert_says(&ran.err, "config/deploy.staging.yml was not read");
+    assert_says(&fs::read_to_string(folder.path().join("ops/shop.yaml")).unwrap(), "build: \"..\"");
+
+    let piped = |text: &str| rancher_gen_fed(folder.path(), &["import", "-", "--out", "-"], text).out;
+    assert_says(&piped(BASE), "domain: shop.example.com");
+    assert_eq!(piped(&format!("\u{feff}{}# <%= 1 %>", BASE.replace('\n', "\r\n"))), piped(BASE));
+}
+
+#[test]
+fn a_path_has_the_tls_of_its_host_and_shortens_no_timeout() {
+    let proxy = "{ssl: false, path_prefix: /api, response_timeout: 5}";
+    let text = with(&format!("{{servers: {{api: {{hosts: [203.0.113.17], proxy: {proxy}}}}}}}")).text;
+    let (_, keys) = text.split_once("\nname:").unwrap();
+    assert!(
+        keys.contains("shop.example.com/api") && !keys.contains("https") && !keys.contains("timeout"),
+        "{keys}"
+    );
+}
+
+proptest! {
+    #![proptest_config(crate::support::cases::seeded(200))]
+
+    #[test]
+    fn a_corrupted_file_gives_a_topology_or_an_error(text in broken(vec![BASE.to_owned()])) {
+        match import_files(&[&text]) {
+            Ok(imported) => prop_assert!(imported.report.topology.is_some(), "{}", imported.text),
+            Err(message) => prop_assert!(message.contains("nothing was written"), "{message}"),
+        }
+    }
+}
