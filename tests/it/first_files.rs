@@ -27,6 +27,8 @@ fn only_finding(text: &str) -> Diagnostic {
 #[test]
 fn a_clear_form_is_accepted() {
     for text in [
+        with_services("web: {image: 'ghcr.io/a/web:1.0.0'}")
+            + "registries: {ghcr.io: {user: {secret: ROBOT}, password: {secret: TOKEN}}}",
         with_pool(
             "hosts: {a: 10.0.0.2/24, b: {address: 10.0.0.3/24, public: [203.0.113.17/32, '2001:db8::1/64']}}",
         ),
@@ -122,10 +124,76 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             "b:11211",
         ),
     ] {
-        let finding = only_finding(&text);
-        assert_says(finding.help.as_ref().unwrap(), help);
-        let fixed = Editor::new(&text).unwrap().apply(&[&finding.fix.unwrap()]).unwrap();
-        assert_eq!(validate(&fixed).findings, [], "{fixed}");
+        assert_one_edit_ends(&text, help);
+    }
+}
+
+#[track_caller]
+fn assert_one_edit_ends(text: &str, help: &str) {
+    let finding = only_finding(text);
+    assert_says(finding.help.as_ref().unwrap(), help);
+    let fixed = Editor::new(text).unwrap().apply(&[&finding.fix.unwrap()]).unwrap();
+    assert_eq!(validate(&fixed).findings, [], "{fixed}");
+}
+
+#[test]
+fn a_guessed_key_keeps_its_value() {
+    let site = "image: 'web:1.0.0', domain: shop.example.com, listen: 80";
+    for (keys, help) in [
+        ("health: {path: /ready, port: 80}", "{port: 80, path: \"/ready\"}"),
+        ("health: check --quick", "{command: check --quick}"),
+        ("health: /up, traffic-from: admins", "`clients: [admins]`"),
+        ("health: /up, tls: false", "`https: false`"),
+        ("health: /up, host: 10.0.0.2", "`placement: [app-1]`"),
+        ("health: /up, deploy: {mode: global}", "`placement: [app]`"),
+        ("health: /up, mode: global", "`placement: [app]`"),
+        ("health: /up, deploy: {placement: {constraints: [node.hostname == app-1]}}", "`placement: app-1`"),
+        ("health: /up, count: 1", "`scale`"),
+        ("health: /up, resources: {cpu: 2}", "`cpus: 2`"),
+        ("health: /up, volumes: {data: /data}", "data:/data"),
+    ] {
+        assert_one_edit_ends(&with_services(&format!("web: {{{site}, {keys}}}")), help);
+    }
+    assert_one_edit_ends(&with_services("web: {image: 'web:${TAG:-1.2.3}'}"), "web:1.2.3");
+    let registry = "registry: {server: ghcr.io, username: ann, password: [TOKEN]}";
+    assert_one_edit_ends(
+        &(with_services("web: {image: 'ghcr.io/a/web:1.0.0'}") + registry),
+        "{user: ann, password: {secret: TOKEN}}",
+    );
+    let apart = "services:
+  web: {image: 'web:1.0.0', placement: a, depends_on: [cache]}
+  cache: {image: 'memcached:1.6.39', placement: b, listen: 11211}";
+    let fixed = mend(&(with_pool("hosts: {a: 10.0.0.2, b: 10.0.0.3}") + apart)).text;
+    assert_says(&fixed, "requires: [cache], traffic-to: [cache:11211]");
+}
+
+#[test]
+fn a_help_says_how_to_keep_a_template() {
+    for (text, help) in [
+        (with_pool("hosts: {a: '<%= ENV[\"HOST\"] %>'}"), "`erb "),
+        (with_pool("hosts: {a: <%= ENV[\"HOST\"] %>}"), "`erb "),
+        (with_pool("hosts: {a: '${HOST}'}"), "`envsubst '$HOST'"),
+        (with_services("web: {image: 'web:1.0.0', environment: {MODE: '${MODE}'}}"), "`envsubst '$MODE'"),
+    ] {
+        assert_says(&only_finding(&text).help.unwrap(), help);
+    }
+    let secret = with_services("web: {image: 'web:1.0.0', environment: {PASSWORD: '${PASSWORD}'}}");
+    assert!(!only_finding(&secret).help.unwrap().contains("envsubst"));
+}
+
+#[test]
+fn public_addresses_are_reported_beside_other_mistakes() {
+    let text = with_pool("hosts: {a: 203.0.113.1, b: 203.0.113.2}")
+        + "services:\n  web: {image: 'web:1.0.0', placement: a, traffic-to: api}\n  api: {image: 'api:1.0.0', placement: b, listen: 80}";
+    for (right, wrong) in [
+        ("'app:22'", "'*:22'"),
+        ("engine: docker-29, ", ""),
+        ("  api: ", "accessories:\n  api: "),
+        ("placement: b", "nodeSelector: b"),
+        ("listen: 80", "listen: 80, secrets: {PASSWORD: db-password}"),
+    ] {
+        let findings = validate(&text.replace(right, wrong)).findings;
+        assert!(findings.iter().any(|finding| finding.id == "public-node-traffic"), "{wrong}: {findings:#?}");
     }
 }
 
@@ -411,5 +479,20 @@ fn import_takes_any_generated_value_of_the_env_file_for_a_secret() {
     for (name, value, is_secret) in values {
         assert_eq!(imported.text.contains(value), !is_secret, "{name}\n{}", imported.text);
         assert_eq!(imported.secrets_file.as_ref().unwrap().contains(value), is_secret, "{name}");
+    }
+}
+
+#[test]
+fn a_help_repeats_what_the_user_meant() {
+    for (keys, expected) in [
+        ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "s3://own"),
+        ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "{keep: 30d}"),
+        ("publish: '53:53/udp'", "your own machines"),
+        ("environment: {NAME: '{{ node.name }}'}", "${{ node }}"),
+        ("domain: a.example.com, listen: 80, traffic-to: 'web:7800'", "add 7800 to `listen`"),
+        ("domain: a.example.com, listen: 80, basic-auth: {ann: x}", "PASSWORD_A_EXAMPLE_COM"),
+    ] {
+        let findings = validate(&with_services(&format!("web: {{image: 'web:1.0.0', {keys}}}"))).findings;
+        assert_says(&findings.into_iter().filter_map(|finding| finding.help).collect::<String>(), expected);
     }
 }

@@ -181,6 +181,10 @@ fn hints(findings: &[Diagnostic]) -> String {
     if fixable > 0 {
         let _ = writeln!(out, "`--fix` can fix {fixable} of them; `--fix --diff` shows how");
     }
+    let mut helps = findings.iter().filter_map(|finding| finding.help.as_deref());
+    if helps.any(|help| help.contains("allow this finding") || help.contains("with `allow`")) {
+        out.push_str("`allow: {ID: REASON}` in a service, or at the top level, accepts a finding\n");
+    }
     let known: BTreeSet<&str> =
         findings.iter().map(|finding| finding.id).filter(|id| validate::lint(id).is_some()).collect_btree();
     match (known.len(), known.first()) {

@@ -163,7 +163,8 @@ pub const SERVICE_KEYS: &[ComposeKey] = &[
         "deploy",
         Converted(
             "write the number of containers as `scale: 2`, their limits as `mem-limit: 512m` and `cpus: \
-             0.5`, and their nodes as `placement: POOL`",
+             0.5`, and their nodes as `placement: POOL`. For `update_config`, write `update`, and pass `--at-once` \
+             or `--rollback-on-failure` to `deploy`",
         ),
     ),
     key("cpu_quota", Converted("write `cpus: 0.5`")),
@@ -177,7 +178,12 @@ pub const SERVICE_KEYS: &[ComposeKey] = &[
     key("label_file", Converted("write the labels under `labels`")),
     key("attach", Ignored("remove the key: it changes only the output of `docker compose up`")),
     key("develop", Ignored("remove the key: only `docker compose watch` reads it")),
-    key("pull_policy", Ignored("remove the key: a node pulls an image when it does not have it")),
+    key(
+        "pull_policy",
+        Ignored(
+            "remove the key: a node pulls an image when it does not have it, or with `deploy --pull SERVICE`",
+        ),
+    ),
     key("annotations", Unsupported(NO_EQUIVALENT)),
     key("blkio_config", Unsupported(NO_EQUIVALENT)),
     key("cgroup", Unsupported(NO_EQUIVALENT)),

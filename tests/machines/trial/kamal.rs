@@ -66,7 +66,13 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.write("topology.yaml", &imported);
     let refusal = laptop.ends_with(1, "deploy --trial --yes --secrets ../secrets.env");
     assert_says(&refusal, "`takes-over: [shop-db]`");
-    let take_over = || laptop.edit("topology.yaml", "    os:", "    takes-over: [kamal-proxy, shop-db, shop-web-1a2b]\n    os:");
+    let take_over = || {
+        laptop.edit(
+            "topology.yaml",
+            "    os:",
+            "    takes-over: [kamal-proxy, shop-db, shop-web-1a2b]\n    os:",
+        )
+    };
     take_over();
     // A wrong guess of the home folder must not start an empty database.
     laptop.edit("topology.yaml", "/root/shop-db", "/home/ann/shop-db");
@@ -85,7 +91,7 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.edit("deploy.yml", "ssl: true, host: shop.example.com, ", "");
     laptop.ends_with(0, "import deploy.yml --out any.yaml");
     laptop.write("topology.yaml", &laptop.read("any.yaml"));
- take_over();
+    take_over();
     assert_eq!(laptop.page(&laptop.ends_with(0, "trial up")), "version 1.0.0");
 
     on_server("/var/lib/rancher-gen/folder/install.sh --hand-back");

@@ -210,7 +210,8 @@ const DOCUMENT: Rows = &[
     (
         "networks",
         Help(
-            "write Docker's networks under `bridges`, and the network of the nodes as `network: {name: …, cidr: …, subnets: …}`",
+            "remove an overlay, and give each client `traffic-to: SERVICE`, which works across nodes. \
+             Write Docker's local networks under `bridges`, and the network of the nodes as `network: {name: …, cidr: …, subnets: …}`",
         ),
     ),
     ("subnets", Help("move the subnets into the network: `network: {subnets: …}`")),
@@ -218,8 +219,13 @@ const DOCUMENT: Rows = &[
     ("region", Help("write the zone of each subnet: `zone: eu-central-1a`")),
     (
         "volumes",
-        Help("remove the key: a service creates a named volume by using it, as in `volumes: data:/data`"),
+        Help(
+            "write each volume in the services that use it, as in `volumes: data:/data`, and remove this key",
+        ),
     ),
+    ("aliases", Help("write them in their service: `commands: {console: bin/rails console}`")),
+    ("asset_path", Help("write it as `assets` in the service with the `domain`")),
+    ("defaults", Help("write `x-defaults: &defaults {…}`, and `<<: *defaults` in each pool or service")),
     (
         "secrets",
         Help(
@@ -250,7 +256,7 @@ const MESH: (&str, Foreign) = (
 );
 
 const NETWORK: Rows = &[
-    ("mesh", MESH.1),
+    ("mesh", Help("move `mesh` to the top level of the file")),
     MESH,
     ("vpc_id vpc", Key("id")),
     ACCOUNT,
@@ -286,6 +292,13 @@ const POOL: Rows = &[
             "pass `--user NAME` to `deploy`, or write the login in each host: `{address: 203.0.113.17, ssh: NAME@203.0.113.17}`",
         ),
     ),
+    (
+        "ssh",
+        Help(
+            "write a port as `ssh-port: 2222`, and the login in each host: `{address: 203.0.113.17, ssh: NAME@203.0.113.17}`",
+        ),
+    ),
+    ("arch architecture", Help("remove the key: `deploy` asks each node for its architecture")),
     ("replicas size desired_capacity number quantity", Key("count")),
     (
         "ami image source_image operating_system distribution platform",
@@ -475,7 +488,7 @@ const SERVICE: Rows = &[
         ),
     ),
     ("args", Key("command")),
-    ("replicas instances", Key("scale")),
+    ("replicas instances count", Key("scale")),
     ("restart_policy", Key("restart")),
     ("volume volume_mounts mounts directories", Key("volumes")),
     ("liveness_probe readiness_probe startup_probe", PROBE),
@@ -500,9 +513,9 @@ const SERVICE: Rows = &[
     JOBS,
     MIGRATION,
     (
-        "public",
+        "public private internal",
         Help(
-            "a `domain` is public already. For another port, write it under `publish`, and add an endpoint: `clients: {addresses: internet, traffic-to: SERVICE}`",
+            "a `domain` is public, unless `clients: ENDPOINT` limits it. For another port, write it under `publish`, and add an endpoint: `clients: {addresses: internet, traffic-to: SERVICE}`",
         ),
     ),
     ("image_pull_policy", NOT_SUPPORTED),
@@ -543,11 +556,17 @@ const SERVICE: Rows = &[
     ("sticky_sessions stickiness session_affinity", Key("sticky")),
     ("asset_path", Key("assets")),
     ("allow_from allowed_ips allowlist whitelist", Help("name entries of `endpoints`: `clients: office`")),
+    (
+        "traffic_from",
+        Help(
+            "name this service under `traffic-to` in each client. For the visitors of a site, write `clients: ENDPOINT`",
+        ),
+    ),
     ("auth password", Help("to protect a site, write `basic-auth: {USER: {secret: NAME}}`")),
     (
         "paths routes locations rules restrict admin",
         Help(
-            "each path is a service with a `domain` such as `example.com/api`. `clients: ENDPOINT` makes a whole service private. \
+            "write the paths into `domain`, as in `[example.com/api, example.com/auth]`. `clients: ENDPOINT` makes a whole service private. \
              It cannot protect one path of a public application, so the application has to do that",
         ),
     ),
@@ -555,6 +574,10 @@ const SERVICE: Rows = &[
 ];
 
 const BACKUP: Rows = &[
+    (
+        "encrypt encrypted encryption",
+        Help("remove the key: all backups are encrypted with the secret BACKUP_PASSWORD"),
+    ),
     (
         "to destination repository bucket s3 keep retention",
         Help(

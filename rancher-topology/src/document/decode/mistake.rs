@@ -78,6 +78,10 @@ impl Key {
                 .to_owned();
         }
         match (foreign::of(self.of, &self.name), self.own()) {
+            (None, None) if self.name == "allow" => {
+                "to accept a finding here, write `allow: {ID: REASON}` at the top level of the file"
+                    .to_owned()
+            }
             (Some(Foreign::Help(help)), _) => help.to_owned(),
             (Some(Foreign::Key(own)), _) => format!("write `{own}`"),
             (None, Some(near)) => format!("did you mean `{near}`?"),

@@ -40,15 +40,28 @@ impl Forms<'_> {
             asked.entry(server).or_default().insert(*port);
         }
 
-        for (service, connections) in services.values().zip(&connections) {
+        // A job waits and is awaited across nodes.
+        let is_server = |name: &str| hosts.contains_key(name);
+        for ((client, service), connections) in services.iter().zip(&connections) {
             let Some((position, _)) = self.find(*service, DEPENDS_ON) else { continue };
             let Some(dependencies) =
                 self.dependencies(*service).filter(|_| self.find(*service, &["after"]).is_none())
             else {
                 continue;
             };
-            let mut correction =
-                Correction::to([("after", list(dependencies.iter().map(|(name, _)| name.as_str())))]);
+            let (distant, near): (Vec<_>, Vec<_>) =
+                dependencies.iter().map(|(name, _)| name.as_str()).partition(|name| {
+                    is_server(client)
+                        && is_server(name)
+                        && services.get(*name).is_some_and(|server| self.are_apart(*service, *server))
+                });
+            let mut correction = Correction::to([]);
+            // The start order ends at the node.
+            for (key, names) in [("after", near), ("requires", distant)] {
+                if !names.is_empty() {
+                    correction.entries.push((key.to_owned(), list(names)));
+                }
+            }
             if !connections.is_empty() {
                 let entries: Vec<String> =
                     connections.iter().map(|(server, port)| format!("{server}:{}", short(*port))).collect();
@@ -62,6 +75,29 @@ impl Forms<'_> {
             );
             self.correct_with_additions(*service, position, correction, services, additions);
         }
+    }
+
+    /// True if `requires` can take the place of `after`, because the services share no node.
+    fn are_apart(&self, client: NodeId, server: NodeId) -> bool {
+        let (Some(of_client), Some(of_server)) = (self.listed_nodes_of(client), self.listed_nodes_of(server))
+        else {
+            return false;
+        };
+        self.find(client, &["requires"]).is_none() && of_client.is_disjoint(&of_server)
+    }
+
+    /// Returns the nodes of a `placement`, unless a pool has no `hosts`.
+    fn listed_nodes_of(&self, service: NodeId) -> Option<IndexSet<&str>> {
+        let mut nodes = IndexSet::new();
+        for name in self.texts(self.find(service, &["placement"])?.1)? {
+            let Some((_, pool)) = self.find(self.section("nodes")?.1, &[name]) else {
+                nodes.insert(name);
+                continue;
+            };
+            let hosts = self.tree.entries(self.find(pool, &["hosts"])?.1)?;
+            nodes.extend(hosts.iter().filter_map(|(host, _)| self.text(*host)));
+        }
+        Some(nodes)
     }
 
     /// Guesses the connections of a service with `depends_on`.

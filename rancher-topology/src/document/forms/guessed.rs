@@ -1,23 +1,36 @@
 //! The keys and values that people guess, where the value shows what they mean.
 
-use std::collections::HashSet;
-
-use super::Forms;
 use super::correction::Correction;
+use super::nodes::is_host_name;
+use super::{Forms, secret_name};
 use crate::diagnostic::{Diagnostic, Edit};
+use crate::document::decode::truth;
 use crate::document::source::NodeId;
 use crate::document::words::{list, word};
 
-/// With other values, these keys can mean a domain or a number of replicas.
-const PLACEMENT: &[&str] = &["host", "hosts", "node", "nodes", "on", "pool", "runs-on", "server", "servers"];
+/// The guesses for `clients`. In nginx and other proxies, `allow` names them.
+const CLIENTS: &[&str] =
+    &["allow", "access", "allow-from", "allow_from", "from", "only", "only-from", "traffic-from"];
 
 impl Forms<'_> {
     pub(super) fn correct_guesses(&mut self) {
         self.correct_mesh_as_network();
         self.correct_network_without_subnets();
-        let places = self.names_of_pools_and_nodes();
+        self.correct_placements();
+        self.refuse_misplaced_backup_keys();
+        for endpoint in self.values("endpoints") {
+            self.correct_name_as_addresses(endpoint);
+        }
         for service in self.values("services") {
-            self.correct_placement(service, &places);
+            self.correct_default_in_image(service);
+            self.refuse_secrets_as_variables(service);
+            self.correct_probe(service);
+            self.correct_volumes_as_mapping(service);
+            if self.has(service, "Service", "domain") {
+                self.convert(service, &["tls"], |forms, value| {
+                    Some(Correction::to([("https", truth(forms.text(value)?)?.to_string())]).for_review())
+                });
+            }
             self.correct_mounts_in_files(service);
             self.refuse_jobs_within(service);
             self.correct_schedules(service);
@@ -34,7 +47,8 @@ impl Forms<'_> {
         };
         if kind == Some("wireguard") && self.find(root, &["mesh"]).is_none() {
             let key = self.span(self.entry(root, position).0);
-            let error = Diagnostic::error("wrong-value", "`network` does not set up WireGuard", key);
+            let error = Diagnostic::error("wrong-value", "`network` does not set up WireGuard", key)
+                .help(" at the top level, in place of `network`");
             self.correct(
                 root,
                 position,
@@ -63,18 +77,24 @@ impl Forms<'_> {
         Some(())
     }
 
-    /// In nginx and other proxies, `allow` names the clients.
     fn correct_allowed_clients(&mut self, service: NodeId) {
-        let Some((position, value)) = self.find(service, &["allow"]) else { return };
+        let Some((position, value)) = self.find(service, CLIENTS) else { return };
         let Some(names) = self.texts(value).filter(|names| !names.is_empty()) else { return };
         if names.iter().all(|name| self.at(&["endpoints", name]).is_some())
             && self.find(service, &["domain"]).is_some()
             && self.find(service, &["clients"]).is_none()
         {
             let correction = Correction::to([("clients", list(names))]).for_review();
-            let key = self.span(self.entry(service, position).0);
-            let error =
-                Diagnostic::error("wrong-value", "`allow` accepts findings, and limits no visitors", key);
+            let key = self.entry(service, position).0;
+            let error = if self.text(key) == Some("allow") {
+                Diagnostic::error(
+                    "wrong-value",
+                    "`allow` accepts findings, and limits no visitors",
+                    self.span(key),
+                )
+            } else {
+                self.unknown_key(service, position)
+            };
             self.correct(service, position, error, correction);
         }
     }
@@ -91,46 +111,75 @@ impl Forms<'_> {
         self.report_and_replace(service, position, error, &[]);
     }
 
-    fn names_of_pools_and_nodes(&self) -> HashSet<String> {
-        let hosts = self.values("nodes").into_iter().filter_map(|pool| self.find(pool, &["hosts"]));
-        let mut names = HashSet::new();
-        for (_, mapping) in hosts.chain(self.section("nodes")) {
-            for (name, _) in self.tree.entries(mapping).unwrap_or_default() {
-                names.extend(self.text(*name).map(str::to_owned));
-            }
+    /// `secrets` mounts files, so a mapping from variables to secrets belongs under `environment`.
+    fn refuse_secrets_as_variables(&mut self, service: NodeId) -> Option<()> {
+        let (position, secrets) = self.find(service, &["secrets"])?;
+        let mut variables = Vec::new();
+        for (variable, secret) in self.tree.entries(secrets).filter(|entries| !entries.is_empty())? {
+            let variable = self.text(*variable).filter(|name| !name.contains(char::is_lowercase))?;
+            let secret = self.text(*secret).filter(|name| !name.contains(['$', '/'])).unwrap_or(variable);
+            variables.push(format!("{}: {{secret: {}}}", word(variable), secret_name(secret)));
         }
-        names
+        let key = self.span(self.entry(service, position).0);
+        let error = Diagnostic::error("wrong-value", "`secrets` mounts files, and sets no variables", key)
+            .help(format!("write `{}` under `environment` instead", variables.join("` and `")));
+        self.report_and_replace(service, position, error, &[]);
+        Some(())
     }
 
-    /// The fix renames only the key, so a list keeps its comments.
-    fn correct_placement(&mut self, service: NodeId, places: &HashSet<String>) {
-        let guesses: Vec<_> = PLACEMENT.iter().filter_map(|key| self.find(service, &[key])).collect();
-        let ([(position, value)], None) = (&guesses[..], self.find(service, &["placement"])) else { return };
-        let names = self.texts(*value).unwrap_or_default();
-        if names == ["all"] && !places.contains("all") {
-            let pools =
-                self.section("nodes").and_then(|(_, pools)| self.tree.entries(pools)).unwrap_or_default();
-            let pools = list(pools.iter().filter_map(|(name, _)| self.text(*name)));
-            let error = self.unknown_key(service, *position);
-            return self.correct(
-                service,
-                *position,
-                error,
-                Correction::to([("placement", pools)]).for_review(),
-            );
+    /// Compose's `${TAG:-1.2}` shows its value. A service without a valid image would get no other finding.
+    fn correct_default_in_image(&mut self, service: NodeId) -> Option<()> {
+        let (position, value) = self.find(service, &["image"])?;
+        let (before, rest) = self.text(value)?.split_once("${")?;
+        let (variable, after) = rest.split_once('}')?;
+        let image = [before, variable.split_once(":-")?.1, after].concat();
+        if image.contains('$') {
+            return None;
         }
-        if names.is_empty() || !names.iter().all(|name| places.contains(*name)) {
+        let error =
+            Diagnostic::error("image-name", "nothing replaces variables in `image`", self.span(value))
+                .help(". A pipeline can set another tag with `deploy --image`");
+        self.correct(service, position, error, Correction::to([("image", word(&image))]).for_review());
+        Some(())
+    }
+
+    fn correct_name_as_addresses(&mut self, endpoint: NodeId) {
+        let Some((position, value)) = self.find(endpoint, &["addresses", "address"]) else { return };
+        let Some(name) = self.text(value).filter(|name| name.contains('.') && is_host_name(name)) else {
             return;
+        };
+        // A firewall needs the addresses of a client.
+        if self.find(endpoint, &["host", "traffic-to"]).is_none()
+            && self.find(endpoint, &["port", "ports"]).is_some()
+        {
+            let error = Diagnostic::error(
+                "wrong-value",
+                format!("`{name}` is a name, and not an address"),
+                self.span(value),
+            );
+            self.correct(endpoint, position, error, Correction::to([("host", word(name))]).for_review());
         }
-        let entry = format!("placement: {}", list(names));
-        let key = self.span(self.entry(service, *position).0);
-        let error = self.unknown_key(service, *position).help("write `placement`");
-        self.report_and_replace(
+    }
+
+    fn correct_volumes_as_mapping(&mut self, service: NodeId) -> Option<()> {
+        let (position, volumes) = self.find(service, &["volumes"])?;
+        // These are the keys of a single volume.
+        if self.find(volumes, &["source", "target", "path", "mount", "mountPath"]).is_some() {
+            return None;
+        }
+        let mut items = Vec::new();
+        for (name, path) in self.tree.entries(volumes).filter(|entries| !entries.is_empty())? {
+            items.push(format!("{}:{}", self.text(*name)?, self.path(*path)?));
+        }
+        let key = self.span(self.entry(service, position).0);
+        let correction = Correction::to([("volumes", list(items.iter().map(String::as_str)))]);
+        self.correct(
             service,
-            *position,
-            error.fix(vec![Edit::replace(key, "placement")]),
-            &[entry],
+            position,
+            Diagnostic::error("wrong-value", "`volumes` is a list", key),
+            correction.for_review(),
         );
+        Some(())
     }
 
     fn correct_mounts_in_files(&mut self, service: NodeId) {
@@ -174,12 +223,4 @@ impl Forms<'_> {
         }
         Some(pairs)
     }
-}
-
-#[test]
-fn no_guess_is_a_key_of_a_service() {
-    let schema = crate::document::schema().to_value();
-    let keys = &schema["$defs"]["Service"]["properties"];
-    assert!(keys.get("placement").is_some());
-    assert_eq!(PLACEMENT.iter().find(|guess| keys.get(**guess).is_some()), None);
 }

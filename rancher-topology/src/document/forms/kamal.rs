@@ -2,31 +2,66 @@
 //!
 //! Source: Kamal 2, `kamal docs`, the sections `env`, `proxy` and `registry`.
 
-use super::Forms;
+use std::collections::HashSet;
+
 use super::correction::Correction;
+use super::{Forms, secret_name};
 use crate::diagnostic::Diagnostic;
 use crate::document::decode::truth;
 use crate::document::source::{Kind, NodeId};
 use crate::document::words::{list, word};
+use crate::scalar::Image;
 
 impl Forms<'_> {
     pub(super) fn convert_kamal_keys(&mut self) {
+        self.convert(self.tree.root, &["registry"], Self::registry);
+        self.read_accessories();
         for registry in self.values("registries") {
             self.correct_secret_in_list(registry, &["user", "username"]);
             self.correct_secret_in_list(registry, &["password"]);
         }
         for service in self.values("services") {
             self.convert(service, &["env"], Self::variables_of_kamal);
-            self.convert(service, &["proxy"], Self::site);
+            self.convert(service, &["proxy"], |forms, proxy| forms.site(service, proxy));
             self.correct_path_prefix(service);
-            if let Some((_, health)) = self.find(service, &["health"])
-                && self.find(health, &["port"]).is_none()
-            {
-                self.convert(health, &["path"], |forms, path| {
-                    Some(Correction::to([("probe", word(forms.path(path)?))]))
-                });
-            }
         }
+    }
+
+    /// Converts the login for the images of the file. Without such an image, it has no use here.
+    fn registry(&self, registry: NodeId) -> Option<Correction> {
+        let server = self.find(registry, &["server", "host", "url"]);
+        let host =
+            server.map_or(Some("docker.io"), |(_, server)| self.text(server))?.trim_start_matches("https://");
+        let mut images =
+            self.values("services").into_iter().filter_map(|service| self.field(service, "image"));
+        images.find(|image| Image::of(image).authority() == host)?;
+        let user = self.text(self.find(registry, &["user", "username"])?.1)?;
+        let (_, password) = self.find(registry, &["password", "token"])?;
+        // A text can be the password itself, which no message may repeat.
+        let secret = self
+            .tree
+            .values(password)
+            .first()
+            .and_then(|name| self.text(*name))
+            .unwrap_or("REGISTRY_PASSWORD");
+        let login = format!("{{user: {}, password: {{secret: {}}}}}", word(user), secret_name(secret));
+        Some(Correction::to([("registries", format!("{{{}: {login}}}", word(host)))]).for_review())
+    }
+
+    /// Reads `accessories` as further services, so that the same run checks their keys.
+    fn read_accessories(&mut self) -> Option<()> {
+        let root = self.tree.root;
+        let (position, accessories) = self.find(root, &["accessories"])?;
+        let services = self.at(&["services"])?;
+        let entries = [self.tree.entries(services)?, self.tree.entries(accessories)?].concat();
+        let names: HashSet<_> = entries.iter().map(|(name, _)| self.text(*name)).collect();
+        if names.len() < entries.len() {
+            return None;
+        }
+        self.each(root, &["services"], |_, _| Some(Kind::Mapping(entries.clone())));
+        let help = "move these entries under `services`, and name each one under `traffic-to` in its clients";
+        self.report_and_replace(root, position, self.unknown_key(root, position).help(help), &[]);
+        Some(())
     }
 
     /// Kamal names a secret as the only item of a list. The first of the `keys` is the right one.
@@ -41,7 +76,7 @@ impl Forms<'_> {
     }
 
     /// Converts `proxy`, if it has only domains, a port, the path of a health check and `ssl: true`.
-    fn site(&self, proxy: NodeId) -> Option<Correction> {
+    fn site(&self, service: NodeId, proxy: NodeId) -> Option<Correction> {
         let (mut domains, mut port, mut path) = (None, 80_u16, "/up");
         for (key, value) in self.tree.entries(proxy)? {
             match self.text(*key)? {
@@ -56,10 +91,16 @@ impl Forms<'_> {
         }
         // Without `ssl`, Kamal serves plain HTTP, often behind a CDN that only the user can name.
         self.find(proxy, &["ssl"])?;
-        Some(
-            Correction::to([("domain", domains?), ("listen", port.to_string()), ("health", word(path))])
-                .for_review(),
-        )
+        let mut correction = Correction::to([("domain", domains?)]).for_review();
+        for (key, written, value) in
+            [("listen", "app_port", port.to_string()), ("health", "healthcheck", word(path))]
+        {
+            // The service's own key takes the place of Kamal's default.
+            if self.find(proxy, &[written]).is_some() || self.find(service, &[key, written]).is_none() {
+                correction.entries.push((key.to_owned(), value));
+            }
+        }
+        Some(correction)
     }
 
     /// Without its path, the domain would also be reported as a duplicate of another service's.

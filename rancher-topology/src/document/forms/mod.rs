@@ -14,9 +14,10 @@
 //! | `acme: URL` | `acme: {directory: URL}` |
 //! | `health: /up`, `health: {probe: /up}` | `health: {probe: {http: {port: PORT, path: /up}}}` |
 //!
-//! `omitted` adds the keys that follow from the rest of the file. `nodes`, `kamal`, `guessed`, `schedules`, `pasted` and `dependencies`
+//! `omitted` adds the keys that follow from the rest of the file. `nodes`, `kamal`, `guessed`, `backups`, `placement`, `probes`, `schedules`, `pasted` and `dependencies`
 //! find entries that are errors, but whose right form is clear. `correction` reports those, and reads on with that form.
 
+mod backups;
 mod containers;
 mod correction;
 mod dependencies;
@@ -26,6 +27,8 @@ mod long;
 mod nodes;
 mod omitted;
 mod pasted;
+mod placement;
+mod probes;
 mod restrictions;
 mod schedules;
 mod words;
@@ -120,6 +123,11 @@ pub(super) fn as_pairs(
 pub(super) fn as_build(tree: &mut Tree, node: NodeId) -> NodeId {
     let mut forms = Forms::new(tree);
     forms.build(node).map_or(node, |kind| forms.tree.add(forms.span(node), kind))
+}
+
+/// Derives the name of a secret for a help.
+fn secret_name(text: &str) -> String {
+    text.to_ascii_uppercase().replace(|sign: char| !sign.is_ascii_alphanumeric(), "_")
 }
 
 struct Forms<'t> {
@@ -280,7 +288,11 @@ impl<'t> Forms<'t> {
                 match (entries.as_slice(), named("name"), named("value")) {
                     ([_, _], Some(name), Some(value)) => return Some((name, value)),
                     ([pair], ..) => return Some(*pair),
-                    _ => self.refuse(item, "expected one name and its value", "write `NAME: VALUE`"),
+                    _ => self.refuse(
+                        item,
+                        "expected one name and its value",
+                        "write `NAME: VALUE`, or `NAME: {secret: SECRET}`",
+                    ),
                 }
             }
             Kind::Sequence(_) => {

@@ -39,6 +39,7 @@ impl Forms<'_> {
         for (position, (name, pool)) in
             self.tree.entries(pools).unwrap_or_default().to_vec().into_iter().enumerate()
         {
+            self.supply_system(name, pool);
             let name = self.text(name).unwrap_or_default().to_owned();
             if let Some(hosts) =
                 self.as_hosts(&name, pool).filter(|_| matches!(self.kind(pool), Kind::Sequence(_)))
@@ -74,6 +75,33 @@ impl Forms<'_> {
         {
             let error = self.unknown_key(pool, position);
             self.correct_hosts(pool, position, error, Correction::to([("hosts", line)]));
+        }
+    }
+
+    /// Without a valid pool, nothing would be known about its services.
+    fn supply_system(&mut self, name: NodeId, pool: NodeId) {
+        if self.find(pool, &["hosts"]).or_else(|| self.find(pool, ADDRESS)).is_none()
+            || self.tree.inherits(pool)
+            || self.section("kubernetes").is_some()
+        {
+            return;
+        }
+        let (mut keys, mut lines) = (Vec::new(), Vec::new());
+        for (key, value) in GUESSED_KEYS.split(", ").filter_map(|line| line.split_once(": ")) {
+            if !self.has(pool, "Pool", key) {
+                self.supply(pool, key, Kind::Scalar { text: value.to_owned(), plain: false });
+                keys.push(key);
+                lines.push(format!("{key}: {value}"));
+            }
+        }
+        if !keys.is_empty() {
+            let message =
+                format!("`{}` {} missing", keys.join("`, `"), if keys.len() == 1 { "is" } else { "are" });
+            let help = format!("write `{}`{CHECK_GUESS}", lines.join("`, `"));
+            self.corrected.insert(
+                self.span(name),
+                Diagnostic::error("missing-key", message, self.span(name)).help(help),
+            );
         }
     }
 
@@ -237,7 +265,7 @@ fn as_host(server: &str) -> Option<String> {
 }
 
 /// A mistyped address is no name: its last part is a number.
-fn is_host_name(text: &str) -> bool {
+pub(super) fn is_host_name(text: &str) -> bool {
     let last = text.rsplit('.').next().unwrap_or_default();
     text.chars().all(|sign| sign.is_ascii_alphanumeric() || "-.".contains(sign))
         && last.starts_with(|sign: char| sign.is_ascii_alphabetic())

@@ -14,6 +14,9 @@ use crate::document::decode::truth;
 use crate::document::source::NodeId;
 use crate::document::words::{list, word};
 
+const SWARM_KEYS: [(&str, &str); 3] =
+    [("replicas", "scale"), ("update_config.order", "update"), ("update_config.delay", "update-delay")];
+
 impl Forms<'_> {
     pub(super) fn convert_compose_keys(&mut self, client_port: ClientPort) {
         self.convert_sections();
@@ -101,14 +104,20 @@ impl Forms<'_> {
         is_valid.then(|| limits.for_review())
     }
 
-    /// Converts `deploy`, or its part at `path`, if it has only limits and `replicas`.
+    /// Converts `deploy`, or its part at `path`, if it has only limits, `replicas`, and settings of Swarm that have a key here.
     fn limits(&self, path: &str, part: NodeId) -> Option<Correction> {
         let mut correction = Correction::to([]);
         let mut sections = vec![(path.to_owned(), part)];
         while let Some((prefix, section)) = sections.pop() {
             for (key, value) in self.tree.entries(section)? {
                 let path = format!("{prefix}{}", self.text(*key)?);
-                let mut keys = LIMIT_KEYS.iter().chain(&[("replicas", "scale")]);
+                // Kubernetes has the singular.
+                let path = if path == "resources.limits.cpu" { path + "s" } else { path };
+                if path == "mode" || path == "placement" {
+                    correction = correction.for_review();
+                    continue;
+                }
+                let mut keys = LIMIT_KEYS.iter().chain(&SWARM_KEYS);
                 let (name, own) = keys.find(|(name, _)| name.starts_with(&path))?;
                 if *name == path {
                     correction.entries.push(((*own).to_owned(), amount(self.text(*value)?)));
@@ -117,7 +126,19 @@ impl Forms<'_> {
                 }
             }
         }
-        Some(correction)
+        if let Some((_, placement)) = self.find(part, &["placement"]) {
+            correction.entries.push(("placement".to_owned(), word(self.constrained_node(placement)?)));
+        } else if self.field(part, "mode") == Some("global") {
+            correction.entries.push(("placement".to_owned(), self.all_pools()));
+        }
+        matches!(self.field(part, "mode"), None | Some("global" | "replicated")).then_some(correction)
+    }
+
+    /// Returns the name in `{constraints: [node.hostname == NAME]}`.
+    fn constrained_node(&self, placement: NodeId) -> Option<&str> {
+        let [(_, constraints)] = self.tree.entries(placement)? else { return None };
+        let [constraint] = self.texts(*constraints)?[..] else { return None };
+        Some(constraint.strip_prefix("node.hostname")?.trim_start().strip_prefix("==")?.trim())
     }
 }
 

@@ -39,18 +39,25 @@ impl Forms<'_> {
     fn refuse_passwords_as_text(&mut self, site: NodeId) {
         const FIELDS: [&str; 8] = ["file", "name", "pass", "password", "secret", "user", "username", "users"];
         let Some((position, users)) = self.find(site, &["basic-auth"]) else { return };
+        // Two sites must not end up with one password.
+        let domains = self
+            .find(site, &["domain", "host"])
+            .and_then(|(_, domains)| self.texts(domains))
+            .unwrap_or_default();
+        let secret = super::secret_name(&format!("PASSWORD_{:.40}", domains.first().unwrap_or(&"site")));
         let entries = self.tree.entries(users).unwrap_or_default().to_vec();
         for (index, (key, password)) in entries.into_iter().enumerate() {
             let (Some(name), Some(_)) = (self.text(key), self.text(password)) else { continue };
             let error =
                 Diagnostic::error("wrong-value", "`basic-auth` maps each user to a secret", self.span(key));
-            let help = |line: &str| format!("write `{line}`, and put the password into your secrets");
+            let help =
+                |line: &str| format!("write `{line}`, and pass the password with `deploy --secrets FILE`");
             if FIELDS.contains(&name) {
-                let line = "basic-auth: {USER: {secret: SITE_PASSWORD}}".to_owned();
+                let line = format!("basic-auth: {{USER: {{secret: {secret}}}}}");
                 self.corrected.insert(self.span(key), error.help(help(&line)));
                 return self.replace_entry(site, position, &[line]);
             }
-            let line = format!("{}: {{secret: SITE_PASSWORD_{}}}", word(name), index + 1);
+            let line = format!("{}: {{secret: {secret}_{}}}", word(name), index + 1);
             self.report_and_replace(users, index, error.help(help(&line)), &[line]);
         }
     }

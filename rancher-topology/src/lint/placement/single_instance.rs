@@ -78,7 +78,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     "`{}` needs this service, and its node is a single point of failure",
                     client.name(cx.topology)
                 ))
-                .help(help)
+                .help(format!("{help}. If one is enough, allow this finding"))
                 .suggest(vec![Edit::replace(place, instead)]),
         );
     }

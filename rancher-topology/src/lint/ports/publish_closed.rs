@@ -101,7 +101,8 @@ fn check(cx: &Context, findings: &mut Findings) {
 
 /// Lists the choices. A database is never offered to the internet.
 fn advice(cx: &Context, id: ServiceId, target: &str, inside: Ports) -> String {
-    let is_private = private::of_service(cx.topology, id, inside).is_some();
+    // A resolver that answers everyone is abused for attacks.
+    let is_private = private::of_service(cx.topology, id, inside).is_some() || inside.range.contains(53);
     let (clients, addresses) =
         if is_private { ("your own machines", "198.51.100.0/24") } else { ("everyone", "internet") };
     let is_web = inside.protocol == Protocol::Tcp && inside.range.len() == 1 && !is_private;

@@ -301,11 +301,16 @@ fn with_meant_port(
         ));
     }
 
-    match open_ports {
+    let mut finding = match open_ports {
+        [] => return finding.help(format!("add the port to `listen` of `{server}`")),
         [only] => rewritten(finding, traffic, *only),
-        [] => finding.help(format!("add the port to `listen` of `{server}`")),
         _ => finding.help(format!("write one of its ports: {}", listing(open_ports))),
+    };
+    // The `listen` of a site often has only the port for its domain.
+    if topology[services[0]].has_domain && is_free(asked) {
+        finding.help = finding.help.map(|help| format!("{help}, or {}", add(asked)));
     }
+    finding
 }
 
 /// Finds a service whose product opens `asked` only with a feature, and returns the names of both.

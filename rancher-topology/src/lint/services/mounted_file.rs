@@ -42,7 +42,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             } else if file.is_file() {
                 finding.help(format!("copy the file {advice}")).suggest(edits)
             } else {
-                finding.help(format!("copy the file or the folder {advice}"))
+                finding.help(format!(
+                    "copy the file or the folder {advice}. For data that is on the node, allow this finding"
+                ))
             });
         }
     }

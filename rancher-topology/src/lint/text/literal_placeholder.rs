@@ -356,7 +356,9 @@ impl Site<'_> {
                 Some(variable) if code.starts_with("ENV") => (variable, ""),
                 _ => return Meant::Unknown,
             },
-            Form::Command("hostname") => ("node", ""),
+            Form::Command("hostname") | Form::Template("node.name" | "hostname" | "inventory_hostname") => {
+                ("node", "")
+            }
             Form::Command(command) => match command.split_once("/run/secrets/") {
                 Some((_, file)) if identifier(file).is_some() => return secret(file),
                 _ if self.holds_a_secret() && is_whole => return secret(self.setting()),

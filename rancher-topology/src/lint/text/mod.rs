@@ -5,6 +5,7 @@
 mod doubled_dollar;
 mod literal_placeholder;
 mod other_keys;
+mod path_as_text;
 mod placeholder;
 mod places;
 mod possible_secret;
@@ -24,6 +25,7 @@ pub(super) const FAMILY: Family = Family {
     name: "Text",
     lints: &[
         &literal_placeholder::LINT,
+        &path_as_text::LINT,
         &doubled_dollar::LINT,
         &unset_secret::LINT,
         &secret_in_quotes::LINT,

@@ -8,6 +8,8 @@ pub(super) type Keys<'t> = Vec<&'t str>;
 enum Input {
     /// The sections with the nodes, the network, the endpoints and the rules.
     Cluster,
+    /// Like [`Cluster`], without the endpoints.
+    Machines,
     /// The keys of all services that decide where they run, listen and connect.
     Connections,
     /// These keys of all services.
@@ -18,7 +20,7 @@ enum Input {
     OwnService,
 }
 
-use Input::{AllKeys, Cluster, Connections, OwnKeys, OwnService};
+use Input::{AllKeys, Cluster, Connections, Machines, OwnKeys, OwnService};
 
 /// The sections that are no part of [`Cluster`].
 const SEPARATE_SECTIONS: &str = "acme alerts assert backups logging registries services title";
@@ -35,6 +37,7 @@ fn inputs_of(id: &str, places: &[Keys<'_>]) -> &'static [Input] {
         | "docker-socket"
         | "doubled-dollar"
         | "file-secret"
+        | "path-as-text"
         | "possible-secret"
         | "reference-not-expanded"
         | "secret-encoding"
@@ -45,9 +48,11 @@ fn inputs_of(id: &str, places: &[Keys<'_>]) -> &'static [Input] {
         "literal-placeholder" => &[OwnKeys("command entrypoint env-file environment")],
         "loopback-registry" | "unpinned-image" => &[OwnKeys("allow build")],
         "world-open" => &[Cluster],
-        "data-without-volume" => &[Cluster, OwnService],
+        "site-is-public" => &[Cluster, AllKeys("allow basic-auth clients")],
+        "data-volume-refused" => &[Machines, OwnKeys("allow command entrypoint env-file environment")],
+        "data-without-volume" => &[Machines, OwnService],
         // A gap can remove a connection, but only these keys can lead it to other nodes.
-        "public-node-traffic" => &[Cluster, AllKeys("allow placement scale")],
+        "public-node-traffic" => &[Machines, AllKeys("allow placement scale")],
         "container-address-unknown"
         | "ephemeral-port"
         | "port-conflict"
@@ -81,6 +86,7 @@ impl Input {
         };
         match self {
             Cluster => gap.first().is_none_or(|section| !has_word(SEPARATE_SECTIONS, section)),
+            Machines => Cluster.contains(gap, places) && !gap.starts_with(&["endpoints"]),
             Connections => {
                 gap.starts_with(&["services"]) && key.is_none_or(|key| !has_word(SEPARATE_KEYS, key))
             }
