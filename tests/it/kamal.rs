@@ -47,6 +47,8 @@ fn each_key_keeps_its_meaning() {
     for (keys, expected) in [
         ("{}", "volumes: /root/shop-db/data:/var/lib/postgresql/data"),
         ("{}", "aliases: shop-db"),
+        ("{servers: {web: [ann@203.0.113.17]}}", "/home/ann/shop-db/data:"),
+        ("{servers: {web: {options: {network: shared}}}}", "network: [default, shared]"),
         ("{image: ghcr.io/ann/shop}", "image: ghcr.io/ann/shop"),
         ("{volumes: ['$PWD:/a', '../b:/b']}", "[/root:/a, /b:/b]"),
         ("{builder: {context: 'https://example.com/a.git'}}", "https://example.com/a.git"),
@@ -182,7 +184,7 @@ fn the_project_around_the_file_counts() {
     assert_says(validate(BASE).findings[0].help.as_ref().unwrap(), "rancher-gen import config/deploy.yml");
     let ran = rancher_gen(folder.path(), &["import", "config/deploy.yml", "--out", "ops/shop.yaml"]);
     assert_says(&ran.err, "Not carried over: the hook .kamal/hooks/pre-deploy:");
-    assert_says(&ran.err, "config/deploy.staging.yml was not read");
+    assert_says(&ran.err, "config/deploy.staging.yml was not named");
     assert_says(&fs::read_to_string(folder.path().join("ops/shop.yaml")).unwrap(), "build: \"..\"");
 
     let piped = |text: &str| rancher_gen_fed(folder.path(), &["import", "-", "--out", "-"], text).out;
@@ -199,6 +201,33 @@ fn a_path_has_the_tls_of_its_host_and_shortens_no_timeout() {
         keys.contains("shop.example.com/api") && !keys.contains("https") && !keys.contains("timeout"),
         "{keys}"
     );
+}
+
+#[test]
+fn deployments_on_one_server_keep_their_secrets_data_and_releases_apart() {
+    let folder = tempfile::tempdir().unwrap();
+    let with_staging = |keys: &str| {
+        fs::write(folder.path().join("deploy.yml"), BASE).unwrap();
+        fs::write(folder.path().join("staging.yml"), format!("proxy: {{host: test.example.com}}\n{keys}"))
+            .unwrap();
+        let ran = rancher_gen(
+            folder.path(),
+            &["import", "deploy.yml", "--with", "test=deploy.yml,staging.yml", "--out", "-"],
+        );
+        assert!(ran.code == Some(0) && !ran.err.contains("Not carried"), "{}", ran.err);
+        ran.out
+    };
+    let text = with_staging("service: shop-test");
+    assert_says(&text, "{secret: TEST_POSTGRES_PASSWORD}} volumes: /root/shop-test-db/data:");
+    assert_says(&text, "domain: test.example.com traffic-to: test-db:5432/tcp");
+    let topology = validate(&text).topology.unwrap();
+    let built: Vec<_> = topology.services.iter().filter(|service| service.build.is_some()).collect();
+    assert!(built[0].build != built[1].build && built[0].image != built[1].image, "{text}");
+    assert_eq!(topology.nodes.len(), 1);
+
+    let text = with_staging("");
+    assert_says(&text, "test shares the container shop-db");
+    assert_eq!(text.matches("/root/shop-db/data").count(), 1, "{text}");
 }
 
 proptest! {

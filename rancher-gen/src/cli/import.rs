@@ -58,6 +58,10 @@ pub(super) struct Args {
     /// Also import the services of this profile
     #[arg(long, value_name = "NAME", conflicts_with = "from")]
     profile: Vec<String>,
+    /// A further application or destination of Kamal on the same servers, as in
+    /// `staging=config/deploy.yml,config/deploy.staging.yml`. Its services and secrets start with the name. Can be repeated
+    #[arg(long, value_name = "NAME=FILES", conflicts_with = "from", value_parser = deployment)]
+    with: Vec<(Name, Vec<String>)>,
     #[command(flatten)]
     login: Login,
 }
@@ -108,10 +112,20 @@ fn node(word: &str) -> Result<(Name, Ipv4Net), String> {
     Ok((name.parse::<Name>().map_err(|error| error.to_string())?, address))
 }
 
+fn deployment(word: &str) -> Result<(Name, Vec<String>), String> {
+    let (name, files) =
+        word.split_once('=').ok_or("write a name and its files, as in blog=../blog/config/deploy.yml")?;
+    Ok((
+        name.parse::<Name>().map_err(|error| error.to_string())?,
+        files.split(',').map(str::to_owned).collect(),
+    ))
+}
+
 fn options(args: &Args) -> Options {
     let mut options = args.login.options(&args.from);
     options.paths.clone_from(&args.paths);
     options.folder = args.out.parent().map(Path::to_owned).unwrap_or_default();
+    options.further_deployments.clone_from(&args.with);
     options.nodes.clone_from(&args.node);
     options.project_name.clone_from(&args.project_name);
     options.project_directories.clone_from(&args.project_directory);
@@ -180,7 +194,12 @@ fn summary(args: &Args, imported: &Imported) -> String {
             let _ = writeln!(text, "  and {} more, at the top of the file", lines.len() - MOST_SHOWN);
         }
     }
-    let services = counted(report.topology.as_ref().map_or(0, |own| own.services.len()), "service");
+    let containers = report
+        .topology
+        .iter()
+        .flat_map(|topology| &topology.services)
+        .filter(|service| service.is_container());
+    let services = counted(containers.count(), "service");
     let _ = writeln!(
         text,
         "wrote {}: {services} on {}; each guess has a comment",
@@ -215,6 +234,13 @@ fn summary(args: &Args, imported: &Imported) -> String {
     options += &args.login.arguments();
     let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };
     if imported.is_from_kamal {
+        if secrets > 0 {
+            let _ = writeln!(
+                text,
+                "these values were text, and are secrets now: {}",
+                imported.secrets.join(", ")
+            );
+        }
         let _ = write!(
             text,
             "

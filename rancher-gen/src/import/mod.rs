@@ -37,6 +37,8 @@ pub struct Options {
     /// The compose files of one project, the folders of several, or `-` for the standard input.
     /// Or Kamal's `deploy.yml`, followed by the file of a destination.
     pub paths: Vec<String>,
+    /// Further applications or destinations of Kamal on the same servers, each with a name and its files (`--with`).
+    pub further_deployments: Vec<(Name, Vec<String>)>,
     /// The hosts whose running projects are imported, as `ssh` names them (`--from`).
     pub hosts: Vec<String>,
     /// The name and address of one node for all projects, or of a node for each folder or host (`--node`).
@@ -162,6 +164,10 @@ struct Converted {
 }
 
 fn convert_compose(options: &Options, read: Read<'_>, files: &mut Files) -> Result<Converted, Error> {
+    if !options.further_deployments.is_empty() {
+        return Err(Error::said(crate::exit::Exit::Usage, "--with is only for Kamal")
+            .and("for several Compose projects, name their folders"));
+    }
     let (nodes, projects) = sources::find(options, read, files)?;
     let draft = convert(options, &nodes, &projects, files);
     files.check()?;

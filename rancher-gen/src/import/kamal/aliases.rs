@@ -2,9 +2,9 @@
 
 use rancher_topology::foreign::command_has_secret;
 
-use super::Converter;
 use super::containers::plain_words;
 use super::remarks::leave_out_rest;
+use super::{Converter, set_below};
 use crate::import::compose::Value;
 
 /// These options choose between `run` and `exec`, or concern only the terminal.
@@ -45,7 +45,7 @@ impl Converter<'_> {
             _ => return None,
         };
         let service =
-            self.services.iter_mut().find(|service| service.is_role == is_role && service.key == key)?;
+            self.services.iter_mut().find(|service| service.is_role() == is_role && service.key == key)?;
         if verb == "logs" {
             let text = format!("the alias `{name}` is now the command `logs {} --follow`", service.name);
             self.files.doubt(alias.place, text);
@@ -55,9 +55,7 @@ impl Converter<'_> {
         if verb != "exec" || command.is_empty() || command.iter().any(|word| word.starts_with('-')) {
             return None;
         }
-        let mut commands = service.new.take("commands");
-        commands.set(name, alias.with(command.join(" ")));
-        service.new.set("commands", commands);
+        set_below(&mut service.new, "commands", name, alias.with(command.join(" ")));
         Some(())
     }
 }

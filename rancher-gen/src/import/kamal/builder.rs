@@ -3,7 +3,7 @@
 use rancher_topology::topology::Build;
 
 use super::remarks::leave_out_rest;
-use super::{Converter, set_written};
+use super::{Converter, set_below, set_written};
 use crate::import::compose::{Kind, Map, Value, joined};
 use crate::import::service::between;
 
@@ -30,7 +30,10 @@ impl Converter<'_> {
                 add_cache(&mut build, &mut builder, &server, image.word());
             }
         } else if !config["servers"].is_null() {
-            keys.set("image", image.with(format!("{server}/{}", image.text().unwrap_or(&self.application))));
+            keys.set(
+                "image",
+                image.with(format!("{server}/{}", image.text().unwrap_or(&self.deployment.application))),
+            );
             add_cache(&mut build, &mut builder, &server, image.word());
             let text = format!(
                 "`deploy` pushes with your own `docker login {}`. Without `image` and `registries`, it needs no registry",
@@ -40,8 +43,26 @@ impl Converter<'_> {
             self.login(registry);
         }
         leave_out_rest("builder", &builder, self.files);
+        self.separate_release(&mut keys, &mut build);
         keys.set("build", build);
         keys
+    }
+
+    /// Services with the same `build` or the same `image` are released together.
+    fn separate_release(&self, keys: &mut Value, build: &mut Value) {
+        let name = self.deployment.name.as_str();
+        if self
+            .finished
+            .iter()
+            .any(|earlier| earlier.new["build"]["context"].text() == build["context"].text())
+        {
+            set_below(build, "args", "RANCHER_GEN_RELEASE", Value::new(name));
+        }
+        if let Some(image) = keys.get_mut("image")
+            && self.finished.iter().any(|earlier| earlier.new["image"].text() == image.text())
+        {
+            *image = image.with(format!("{}:{name}", image.word()));
+        }
     }
 
     pub(super) fn login(&mut self, mut registry: Value) {
@@ -83,15 +104,28 @@ impl Converter<'_> {
         let mut path = context.word().to_owned();
         if !Build::is_url(&path) {
             // Kamal's Dockerfile is relative to the project, and ours to the context.
-            dockerfile = between(&joined(&self.folder, &path), &joined(&self.folder, &dockerfile));
-            path = self.source_path(&path);
+            dockerfile = between(
+                &joined(&self.deployment.folder, &path),
+                &joined(&self.deployment.folder, &dockerfile),
+            );
+            path = self.deployment.source_path(&path);
         }
         let mut build = builder.with_fields(&[("context", &path)]);
         if dockerfile != "Dockerfile" {
             build.set("dockerfile", builder.with(dockerfile));
         }
-        for key in ["target", "secrets"] {
-            set_written(&mut build, key, builder.take(key));
+        set_written(&mut build, "target", builder.take("target"));
+        for id in builder.take("secrets").items() {
+            let secret = self.deployment.secret(id.word());
+            let is_renamed = secret != id.word();
+            build.push(
+                "secrets",
+                if is_renamed {
+                    id.with_fields(&[("source", &secret), ("target", id.word())])
+                } else {
+                    id.clone()
+                },
+            );
         }
         let mut arguments = builder.take("args");
         if let Some(entries) = arguments.map_mut() {

@@ -4,7 +4,7 @@ use rancher_topology::document::compose::{Support, service_key};
 use rancher_topology::foreign::{HEALTH_TIMEOUT, literal};
 
 use super::remarks::leave_out_rest;
-use super::{Converter, Service, duration};
+use super::{Converter, Service, duration, set_below};
 use crate::import::compose::{Kind, Map, Value, words};
 
 /// The options of `docker run` whose key has another name. The others have the names of Compose.
@@ -19,6 +19,9 @@ const RENAMED: [(&str, &str); 9] = [
     ("sysctl", "sysctls"),
     ("workdir", "working-dir"),
 ];
+
+/// Each engine has these networks, and they have no names for containers.
+pub(super) const DOCKER_NETWORKS: [&str; 3] = ["bridge", "host", "none"];
 
 impl Converter<'_> {
     pub(super) fn command(&mut self, service: &mut Service, command: &Value) {
@@ -55,7 +58,10 @@ impl Converter<'_> {
             }
             for entry in section.take("secret").items() {
                 let (variable, secret) = entry.word().split_once(':').unwrap_or((entry.word(), entry.word()));
-                variables.insert(variable.to_owned(), entry.with_fields(&[("secret", secret)]));
+                variables.insert(
+                    variable.to_owned(),
+                    entry.with_fields(&[("secret", &self.deployment.secret(secret))]),
+                );
             }
             leave_out_rest("env", &section, self.files);
         }
@@ -105,6 +111,16 @@ impl Converter<'_> {
         }
     }
 
+    pub(super) fn join_network(&mut self, service: &mut Service, network: &Value) {
+        if !DOCKER_NETWORKS.contains(&network.word()) {
+            self.bridges.insert(
+                network.word().to_owned(),
+                network.with_fields(&[("existing", "true"), ("create", "true")]),
+            );
+        }
+        service.new.push("network", network.clone());
+    }
+
     pub(super) fn docker_options(&mut self, service: &mut Service, options: &Value) {
         if options.entries().next().is_none() {
             return leave_out_rest("options", options, self.files);
@@ -117,7 +133,14 @@ impl Converter<'_> {
                 "volume" => self.volumes(service, value),
                 "publish" => value.items().iter().for_each(|port| new.push("publish", port.clone())),
                 "network-alias" => value.items().iter().for_each(|name| new.push("aliases", name.clone())),
-                "network" if value.word() == "kamal" => {}
+                "network" => {
+                    for network in value.items().iter().filter(|network| network.word() != "kamal") {
+                        if service.new["network"].is_null() {
+                            service.new.push("network", network.with("default"));
+                        }
+                        self.join_network(service, network);
+                    }
+                }
                 "entrypoint" => new.push("entrypoint", value.clone()),
                 "gpus" => new.set("gpus", value.clone()),
                 "stop-timeout" if new["stop-grace-period"].is_null() => {
@@ -175,11 +198,4 @@ fn add_ulimit(service: &mut Value, limit: &Value) {
         None => limit.with(amounts),
     };
     set_below(service, "ulimits", name, value);
-}
-
-fn set_below(service: &mut Value, section: &str, key: &str, value: Value) {
-    let mut mapping = service.take(section);
-    mapping.place = mapping.place.or(value.place);
-    mapping.set(key, value);
-    service.set(section, mapping);
 }

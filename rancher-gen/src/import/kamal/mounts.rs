@@ -15,8 +15,8 @@ impl Converter<'_> {
             let (source, target) = volume.word().split_once(':').unwrap_or_default();
             let (first, rest) = source.split_once('/').unwrap_or((source, ""));
             let path = match first {
-                "." | ".." => self.in_home(source, volume),
-                _ if HOME.contains(&first) => self.in_home(&format!("./{rest}"), volume),
+                "." | ".." => self.in_home(service, source, volume),
+                _ if HOME.contains(&first) => self.in_home(service, &format!("./{rest}"), volume),
                 _ => {
                     self.mount(service, volume.clone());
                     continue;
@@ -43,7 +43,7 @@ impl Converter<'_> {
             let mut directory = unfolded(entry);
             let mut path = directory.take("local").word().to_owned();
             if !path.starts_with('/') {
-                path = self.in_home(&format!("{container}/{path}"), entry);
+                path = self.in_home(service, &format!("{container}/{path}"), entry);
             }
             let (target, options) = (directory.take("remote"), directory.take("options"));
             let text = format!("{path}:{}:{}", target.word(), options.word());
@@ -66,9 +66,11 @@ impl Converter<'_> {
                 self.files.doubt(entry.place, text);
                 local = generated.to_owned();
             }
-            let mut file = entry
-                .with_fields(&[("path", old.take("remote").word()), ("source", &self.source_path(&local))]);
-            if !Path::new(&joined(&self.folder, &local)).is_dir() {
+            let mut file = entry.with_fields(&[
+                ("path", old.take("remote").word()),
+                ("source", &self.deployment.source_path(&local)),
+            ]);
+            if !Path::new(&joined(&self.deployment.folder, &local)).is_dir() {
                 // Kamal's default lets an image run the file as a script.
                 file.set("mode", entry.with(format!("{:0>4}", old.take_text_or("mode", "755"))));
             }
@@ -82,9 +84,10 @@ impl Converter<'_> {
     }
 
     /// With a wrong home folder, a database would start empty.
-    fn in_home(&mut self, relative: &str, entry: &Value) -> String {
-        let path = joined(&self.servers.home, relative);
-        if self.servers.home != "/root" {
+    fn in_home(&mut self, service: &Service, relative: &str, entry: &Value) -> String {
+        let home = self.servers.home(&service.servers, &self.deployment.login);
+        let path = joined(&home, relative);
+        if home != "/root" {
             let text = format!(
                 "the data has to be in {path}. For another home folder, import again with --project-directory"
             );

@@ -35,7 +35,8 @@ impl Converter<'_> {
         let has_tls = !proxy["ssl"].is_null() && !proxy["ssl"].is_false();
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
-                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove any `https: false`";
+                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove any `https: false`. \
+                        A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
         }
         let hosts = one_or_several(&mut proxy, "host", "hosts");
@@ -76,6 +77,9 @@ impl Converter<'_> {
         if seconds > seconds_in(&balancer["idle-timeout"]).unwrap_or(USUAL_SECONDS) {
             balancer.set("idle-timeout", duration(timeout.clone()));
         }
+        if seconds == USUAL_SECONDS {
+            return;
+        }
         let text = if seconds > USUAL_SECONDS {
             "the longest `response_timeout` is now the `idle-timeout` of all sites, and of their websockets"
         } else {
@@ -87,11 +91,11 @@ impl Converter<'_> {
     /// Applies the rules that concern several services of a proxy.
     pub(super) fn join_sites(&mut self) {
         let mut secure_hosts = HashSet::new();
-        for service in self.services.iter().filter(|service| service.new["https"].is_null()) {
+        for service in self.finished.iter().filter(|service| service.new["https"].is_null()) {
             secure_hosts.extend(service.new["domain"].items().iter().map(|domain| domain.word().to_owned()));
         }
         // A path has the TLS of the service at its root. Source: kamal-proxy, `syncTLSOptionsFromRootDomain`.
-        for service in &mut self.services {
+        for service in &mut self.finished {
             let mut paths =
                 service.new["domain"].items().iter().filter_map(|domain| domain.word().split_once('/'));
             if paths.any(|(host, _)| secure_hosts.contains(host)) {
@@ -99,7 +103,7 @@ impl Converter<'_> {
             }
         }
 
-        let proxied: Vec<&Service> = self.services.iter().filter(|service| service.has_proxy).collect();
+        let proxied: Vec<&Service> = self.finished.iter().filter(|service| service.has_proxy).collect();
         for service in &proxied {
             let shares_server = proxied
                 .iter()
@@ -176,6 +180,13 @@ impl Converter<'_> {
         }
         let mapping = format!("{FORWARDED_PORT}:{port}");
         service.new.push("publish", proxy.with(mapping.as_str()));
+        self.files.doubt(
+            proxy.place,
+            format!(
+                "without a host, the proxy reaches `{}` through the new port {FORWARDED_PORT} of its node",
+                service.name
+            ),
+        );
         self.closed.insert([service.name.clone(), mapping]);
         let check = format!("HTTP:{FORWARDED_PORT}{}", service.new["health"]["probe"].word());
         *balancer = proxy.with_fields(&[

@@ -1,6 +1,7 @@
 //! The things that are not converted: further keys, hooks, destinations, and Kamal's own behaviour.
 
 use super::Converter;
+use crate::import::Options;
 use crate::import::compose::{Files, Kind, Value, joined, split};
 
 /// These keys concern only the program Kamal.
@@ -14,17 +15,20 @@ const IGNORED: [&str; 7] = [
     "sshkit",
 ];
 
+const PUBLIC_PROXY: &str =
+    "our proxy takes the ports 80 and 443 of all addresses. They are public, unless you write `behind`";
+
 /// The reasons for leaving out a key, by the end of its path.
 const REASONS: [(&str, &str); 12] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
     ("builder.pack", "`deploy` needs a Dockerfile. Or build the image yourself, and remove `build`"),
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
-    (".network", "all services share one network. For another one, write `bridges` and `network`"),
     ("options.mount", "write it under `volumes` or `tmpfs`"),
     ("proxy.buffering", "our proxy passes requests and responses on as they arrive, at any size"),
     ("proxy.logging", "our proxy logs no headers"),
-    ("proxy.run", "our proxy is HAProxy from the node's packages, on the ports 80 and 443 of all addresses"),
+    ("proxy.run.bind_ips", PUBLIC_PROXY),
+    ("proxy.run.publish", PUBLIC_PROXY),
     ("proxy.ssl_redirect", "a site with HTTPS redirects plain requests, unless `behind` names their sender"),
     ("readiness_delay", "`deploy` watches a new container for five seconds, or waits for its `health`"),
     ("retain_containers", "the nodes keep the present version and five earlier ones"),
@@ -46,11 +50,11 @@ pub(super) fn leave_out_rest(path: &str, rest: &Value, files: &mut Files) {
 }
 
 impl Converter<'_> {
-    pub(super) fn remark_on_project(&mut self, config: &mut Value, paths: &[String]) {
+    pub(super) fn remark_on_project(&mut self, config: &mut Value, options: &Options) {
         for key in IGNORED {
             config.take(key);
         }
-        let hooks = joined(&self.folder, &config.take_text_or("hooks_path", ".kamal/hooks"));
+        let hooks = joined(&self.deployment.folder, &config.take_text_or("hooks_path", ".kamal/hooks"));
         // Kamal runs only the files without an extension, and `kamal init` writes samples.
         for name in file_names(&hooks).iter().filter(|name| !name.contains('.')) {
             let text = format!(
@@ -58,16 +62,32 @@ impl Converter<'_> {
             );
             self.files.leave_out(None, text);
         }
-        if let [only] = paths {
-            for name in file_names(&joined(&self.folder, "config")) {
-                if matches!(name.split('.').collect::<Vec<_>>()[..], ["deploy", _, .., "yml"])
-                    && name != split(only).1
-                {
-                    self.files.doubt(
-                        None,
-                        format!("config/{name} was not read. For that destination, name it after deploy.yml"),
-                    );
-                }
+        let paths =
+            options.paths.iter().chain(options.further_deployments.iter().flat_map(|(_, paths)| paths));
+        let named: Vec<&str> = paths.map(|path| split(path).1).collect();
+        let folder = joined(&self.deployment.folder, "config");
+        for name in file_names(&folder).iter().filter(|name| !named.contains(&name.as_str())) {
+            if matches!(name.split('.').collect::<Vec<_>>()[..], ["deploy", _, .., "yml"]) {
+                let text = format!(
+                    "{folder}/{name} was not named. If it uses the same servers, it has to be in this file: add it with --with"
+                );
+                self.files.doubt(None, text);
+            }
+        }
+    }
+
+    pub(super) fn remark_on_services(&mut self) {
+        let name = &self.deployment.name;
+        if !name.is_empty() {
+            self.files
+                .doubt(None, format!("each secret NAME of {name} is now {}", self.deployment.secret("NAME")));
+            if let Some(role) = self.services.iter().find(|service| service.is_role()) {
+                let text = format!(
+                    "`deploy` releases all sources, and `deploy --only-build {}` only {name}, from the folder `{}`",
+                    role.name,
+                    role.new["build"]["context"].word()
+                );
+                self.files.doubt(None, text);
             }
         }
         self.files.doubt(
@@ -75,6 +95,12 @@ impl Converter<'_> {
             "the containers get neither Kamal's labels nor its variables, such as KAMAL_VERSION",
         );
         for service in &self.services {
+            if let Some(host) =
+                service.new["extra-hosts"].items().iter().find(|host| host.word().ends_with("host-gateway"))
+            {
+                let text = "the containers get another range of addresses. A server on the node has to accept it, as in pg_hba.conf";
+                self.files.doubt(host.place, text);
+            }
             for (key, value) in service.new.entries() {
                 let mut has_variable = false;
                 value.each_text(&mut |text| has_variable |= text.replace("${{", "").contains("${"));
@@ -92,7 +118,7 @@ impl Converter<'_> {
                 "our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health",
             );
         }
-        if self.services.iter().any(|service| !service.is_role) {
+        if self.services.iter().any(|service| !service.is_role()) {
             self.files
                 .doubt(None, "`deploy` also updates the accessories, and mounts their `files` read-only");
         }

@@ -25,16 +25,24 @@ const SSH_OPTIONS: [(&str, &str); 5] = [
     ("forward_agent", "ForwardAgent"),
 ];
 
+/// The section `ssh`.
+#[derive(Default)]
+pub(super) struct Login {
+    user: String,
+    port: u16,
+    stated_home: Option<String>,
+}
+
+#[derive(Default)]
 pub(super) struct Servers {
     /// By their addresses or names in the file.
     known: IndexMap<String, Server>,
-    user: String,
-    port: u16,
-    /// The folder in which relative paths start on a server.
-    pub(super) home: String,
 }
 
 struct Server {
+    /// The user of the latest deployment to it.
+    user: String,
+    port: u16,
     place: Option<Place>,
     tags: BTreeSet<String>,
 }
@@ -46,15 +54,12 @@ pub(super) struct ListedHost {
     pub(super) is_placeholder: bool,
 }
 
-impl Servers {
+impl Login {
     pub(super) fn new(options: &Options, mut ssh: Value, files: &mut Files) -> Self {
         let user = ssh.take_text_or("user", "root");
         let port = ssh.take_text_or("port", "22").parse().unwrap_or_default();
         if port == 0 {
             files.error(ssh.place, "`ssh.port` is no port. Write a number from 1 to 65535");
-        }
-        if user != "root" {
-            files.doubt(ssh.place, format!("`deploy` needs sudo without a password for {user}"));
         }
         for (key, option) in SSH_OPTIONS {
             let value = ssh.take(key);
@@ -70,23 +75,49 @@ impl Servers {
         }
         ssh.take("log_level");
         leave_out_rest("ssh", &ssh, files);
-        let usual_home = if user == "root" { "/root".to_owned() } else { format!("/home/{user}") };
-        let home = options.project_directories.first().cloned().unwrap_or(usual_home);
-        Self { known: IndexMap::new(), user, port, home }
+        Self { user, port, stated_home: options.project_directories.first().cloned() }
     }
+}
 
+impl Servers {
     /// Returns the positions of the servers in a list. An item is a server, or a mapping from one to its tags.
-    pub(super) fn add(&mut self, list: &Value) -> BTreeSet<usize> {
+    pub(super) fn add(&mut self, list: &Value, login: &Login) -> BTreeSet<usize> {
         let mut positions = BTreeSet::new();
         for item in list.items() {
             let (name, tags) =
                 item.entries().next().map_or((item.word(), &[][..]), |(name, tags)| (name, tags.items()));
-            let entry = self.known.entry(name.trim().to_owned());
+            let (user, name) = name.trim().split_once('@').unwrap_or((&login.user, name.trim()));
+            let entry = self.known.entry(name.to_owned());
             positions.insert(entry.index());
-            let server = entry.or_insert(Server { place: item.place, tags: BTreeSet::new() });
+            let server = entry.or_insert(Server {
+                user: String::new(),
+                port: login.port,
+                place: item.place,
+                tags: BTreeSet::new(),
+            });
+            user.clone_into(&mut server.user);
             server.tags.extend(tags.iter().map(|tag| tag.word().to_owned()));
         }
         positions
+    }
+
+    /// Returns the folder in which relative paths start on the first of some servers.
+    pub(super) fn home(&self, positions: &BTreeSet<usize>, login: &Login) -> String {
+        match (&login.stated_home, positions.first().map(|position| self.known[*position].user.as_str())) {
+            (Some(home), _) => home.clone(),
+            (None, None | Some("root")) => "/root".to_owned(),
+            (None, Some(user)) => format!("/home/{user}"),
+        }
+    }
+
+    /// A tag belongs to one deployment.
+    pub(super) fn forget_tags(&mut self) {
+        self.known.values_mut().for_each(|server| server.tags.clear());
+    }
+
+    /// A pool has one port for ssh.
+    fn port(&self) -> u16 {
+        self.known.first().map_or(22, |(_, server)| server.port)
     }
 
     pub(super) fn with_tag(&self, tag: &str) -> impl Iterator<Item = usize> {
@@ -105,13 +136,18 @@ impl Servers {
                 format!("--node names {name}, which is no server of the file. Write it as under `servers`"),
             );
         }
-        let [a, b, c, first] = PLACEHOLDER.octets();
-        let mut placeholders = (first..u8::MAX).map(|last| Ipv4Addr::new(a, b, c, last));
+        let mut placeholders = ipnet::Ipv4AddrRange::new(PLACEHOLDER, Ipv4Addr::new(192, 0, 2, 254));
         let mut hosts = Vec::new();
         for (name, server) in &self.known {
-            let login = format!("{}@{name}", self.user);
+            let login = format!("{}@{name}", server.user);
+            if server.user != "root" {
+                files.doubt(None, format!("`deploy` needs sudo without a password for {}", server.user));
+            }
+            if server.port != self.port() {
+                files.error(server.place, "this server has another `ssh.port` than the first. Import its deployment into a separate file");
+            }
             if name.is_empty() || name.contains([':', '@']) || !is_ssh_destination(&login) {
-                let text = "write a server as an IPv4 address or a name, with its user and port under `ssh`";
+                let text = "write a server as an IPv4 address or a name, with its port under `ssh`";
                 files.error(server.place, text);
                 continue;
             }
@@ -127,7 +163,7 @@ impl Servers {
                     format!("the firewall needs the IPv4 address of {name}: replace {address}, or {remedy}");
                 files.doubt(server.place, text);
             }
-            let ssh = if self.port == 22 { login } else { format!("ssh://{login}:{}", self.port) };
+            let ssh = if self.port() == 22 { login } else { format!("ssh://{login}:{}", self.port()) };
             hosts.push(ListedHost { address, ssh, is_placeholder: known_address.is_none() });
         }
         files.check()?;
@@ -160,12 +196,12 @@ impl Servers {
             &["nodes", POOL, "hosts"],
             "If `ip address` on a server lacks its address, as on EC2, write that as `public`, and the private one as `address`.",
         );
-        if self.port != 22 {
-            pool.ssh_port = Some(self.port.into());
+        if self.port() != 22 {
+            pool.ssh_port = Some(self.port().into());
         }
         let mut file = Document::new(name.parse()?, Network::derived());
         file.nodes.insert(POOL.parse()?, pool.into());
-        add_admins_and_visitors(&mut file, [format!("{POOL}:{}", self.port)], services, closed, layout)?;
+        add_admins_and_visitors(&mut file, [format!("{POOL}:{}", self.port())], services, closed, layout)?;
         Ok(file)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::containers::DOCKER_NETWORKS;
 use super::proxy::SITES;
 use super::read::merge;
 use super::remarks::leave_out_rest;
@@ -36,7 +37,7 @@ impl Converter<'_> {
         let allows_empty_roles = config.take("allow_empty_roles").is_true();
         for (key, role) in within("web", config.take("servers")).entries() {
             let mut role = within("hosts", role.clone());
-            let servers = self.servers.add(&role.take("hosts"));
+            let servers = self.servers.add(&role.take("hosts"), &self.deployment.login);
             if servers.is_empty() && allows_empty_roles {
                 self.files.leave_out(role.place, format!("the role `{key}`: it has no server"));
             } else if self.files.expand(shared.size() + template.size(), role.place) {
@@ -59,7 +60,7 @@ impl Converter<'_> {
         }
     }
 
-    /// Only an accessory has a fixed `container`. Our container gets another name, so that Kamal's can stay as the way back.
+    /// The name differs from an accessory's `container`, so that Kamal's can stay as the way back.
     fn new_service(
         &mut self,
         key: &str,
@@ -72,15 +73,23 @@ impl Converter<'_> {
                 format!("`{key}` has no server. If a destination has it, name that file after deploy.yml");
             self.files.error(old.place, text);
         }
-        let name = valid_name(key, |name| {
+        let name = valid_name(&self.deployment.service(key), |name| {
             RESERVED.contains(&name)
                 || name == SITES
                 || name == POOL
                 || container == Some(name)
-                || self.services.iter().any(|service| service.name == name)
+                || self.services.iter().chain(&self.finished).any(|service| service.name == name)
         });
         let new = old.with_fields(&[("restart", "unless-stopped")]);
-        Service { key: key.to_owned(), name, is_role: container.is_none(), has_proxy: false, servers, new }
+        Service {
+            key: key.to_owned(),
+            name,
+            deployment: self.deployment.name.clone(),
+            container: container.map(str::to_owned),
+            has_proxy: false,
+            servers,
+            new,
+        }
     }
 
     fn role(&mut self, service: &mut Service, mut role: Value, shared: &Value, is_primary: bool) {
@@ -120,9 +129,23 @@ impl Converter<'_> {
     }
 
     fn accessory(&mut self, key: &str, mut accessory: Value, shared: &Value) {
-        let default_name = format!("{}-{key}", self.application);
+        let default_name = format!("{}-{key}", self.deployment.application);
         let container = accessory.take_text_or("service", &default_name);
-        let servers = self.servers_of_accessory(&mut accessory);
+        let mut servers = self.servers_of_accessory(&mut accessory);
+        // Kamal boots no accessory whose container exists already.
+        for earlier in self.finished.iter().filter(|earlier| earlier.container.as_ref() == Some(&container)) {
+            if !earlier.servers.is_disjoint(&servers) {
+                let text = format!(
+                    "{} shares the container {container}, which has the settings of `{}`",
+                    self.deployment.name, earlier.name
+                );
+                self.files.doubt(accessory.place, text);
+                servers = &servers - &earlier.servers;
+                if servers.is_empty() {
+                    return;
+                }
+            }
+        }
         let mut service = self.new_service(key, &accessory, servers, Some(&container));
 
         let (mut image, registry) = (accessory.take("image"), accessory.take("registry"));
@@ -139,12 +162,11 @@ impl Converter<'_> {
                 if text.contains(':') { port.clone() } else { port.with(format!("{text}:{text}")) },
             );
         }
-        if accessory["network"].word() == "kamal" {
-            accessory.take("network");
+        let network = accessory.take_text_or("network", "kamal");
+        if network != "kamal" {
+            self.join_network(&mut service, &accessory.with(network.as_str()));
         }
-        if accessory["network"].word() == "host" {
-            service.new.set("network", accessory.take("network"));
-        } else {
+        if !DOCKER_NETWORKS.contains(&network.as_str()) {
             service.new.push("aliases", accessory.with(container.as_str()));
         }
         self.logging(&mut service, shared["logging"].clone());
@@ -168,9 +190,9 @@ impl Converter<'_> {
     fn servers_of_accessory(&mut self, accessory: &mut Value) -> BTreeSet<usize> {
         let mut singular_or_plural =
             |key: &str| [accessory.take(key).items(), accessory.take(&format!("{key}s")).items()].concat();
-        let mut servers = self.servers.add(&Value::new(singular_or_plural("host")));
+        let mut servers = self.servers.add(&Value::new(singular_or_plural("host")), &self.deployment.login);
         for name in singular_or_plural("role") {
-            match self.services.iter().find(|service| service.is_role && service.key == name.word()) {
+            match self.services.iter().find(|service| service.is_role() && service.key == name.word()) {
                 Some(role) => servers.extend(&role.servers),
                 None => {
                     self.files.leave_out(name.place, format!("the role `{}`: it has no server", name.word()))

@@ -12,15 +12,15 @@ use crate::import::service::traffic::{listen_on, usual_port};
 
 impl Converter<'_> {
     pub(super) fn traffic(&mut self) {
-        let guesses: Vec<_> = self.services.iter().map(|client| servers_of(client, &self.services)).collect();
+        let guesses: Vec<_> = self.finished.iter().map(|client| servers_of(client, &self.finished)).collect();
         for (client, servers) in guesses.into_iter().enumerate() {
             for (server, port) in servers {
-                let Service { name, new, .. } = &mut self.services[server];
+                let Service { name, new, .. } = &mut self.finished[server];
                 if !new["listen"].items().iter().any(|heard| heard.word().parse().ok() == Some(port)) {
                     listen_on(new, port);
                 }
                 let entry = Value::new(format!("{name}:{port}"));
-                self.services[client].new.push("traffic-to", entry);
+                self.finished[client].new.push("traffic-to", entry);
             }
         }
     }
@@ -38,7 +38,10 @@ fn servers_of(client: &Service, services: &[Service]) -> IndexSet<(usize, Ports)
         for alias in server.new["aliases"].items() {
             hosts.insert(alias.word(), server.name.as_str());
             // The URL of a database is usually a secret, so no text names it.
-            if client.is_role && client_port(server.new["image"].word()).is_some() {
+            if client.is_role()
+                && client.deployment == server.deployment
+                && client_port(server.new["image"].word()).is_some()
+            {
                 texts.dependencies.push(alias.word());
             }
         }
