@@ -141,7 +141,6 @@ fn a_guessed_key_keeps_its_value() {
     let site = "image: 'web:1.0.0', domain: shop.example.com, listen: 80";
     for (keys, help) in [
         ("health: {path: /ready, port: 80}", "{port: 80, path: \"/ready\"}"),
-        ("health: check --quick", "{command: check --quick}"),
         ("health: /up, traffic-from: admins", "`clients: [admins]`"),
         ("health: /up, tls: false", "`https: false`"),
         ("health: /up, host: 10.0.0.2", "`placement: [app-1]`"),
@@ -165,6 +164,9 @@ fn a_guessed_key_keeps_its_value() {
   cache: {image: 'memcached:1.6.39', placement: b, listen: 11211}";
     let fixed = mend(&(with_pool("hosts: {a: 10.0.0.2, b: 10.0.0.3}") + apart)).text;
     assert_says(&fixed, "requires: [cache], traffic-to: [cache:11211]");
+    let shared =
+        apart.replace("web: {", "web: &web {") + "\n  near: {<<: *web, placement: b}\n  far: {<<: *web}";
+    assert_says(&mend(&(with_pool("hosts: {a: 10.0.0.2, b: 10.0.0.3}") + &shared)).text, "after: [cache]");
 }
 
 #[test]
@@ -179,6 +181,8 @@ fn a_help_says_how_to_keep_a_template() {
     }
     let secret = with_services("web: {image: 'web:1.0.0', environment: {PASSWORD: '${PASSWORD}'}}");
     assert!(!only_finding(&secret).help.unwrap().contains("envsubst"));
+    let findings = validate(&(with_pool("hosts: {a: 10.0.0.2}") + "alerts: {webhook: '${HOOK}'}")).findings;
+    assert!(!findings.is_empty() && !format!("{findings:?}").contains("envsubst"), "{findings:?}");
 }
 
 #[test]
@@ -487,6 +491,8 @@ fn a_help_repeats_what_the_user_meant() {
     for (keys, expected) in [
         ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "s3://own"),
         ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "{keep: 30d}"),
+        ("health: check --quick", "{probe: {command: "),
+        ("secrets: {DB_PASSWORD: hunter2}", "DB_PASSWORD: {secret: DB_PASSWORD}"),
         ("publish: '53:53/udp'", "your own machines"),
         ("environment: {NAME: '{{ node.name }}'}", "${{ node }}"),
         ("domain: a.example.com, listen: 80, traffic-to: 'web:7800'", "add 7800 to `listen`"),

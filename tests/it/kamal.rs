@@ -23,7 +23,7 @@ fn import_files(texts: &[&str]) -> Result<Imported, String> {
     let folder = tempfile::tempdir().unwrap();
     fs::create_dir(folder.path().join("config")).unwrap();
     let mut options = Options::default();
-    options.folder = folder.path().to_owned();
+    folder.path().clone_into(&mut options.folder);
     for (name, text) in ["config/deploy.yml", "config/deploy.live.yml"].iter().zip(texts) {
         fs::write(folder.path().join(name), text).unwrap();
         options.paths.push(folder.path().join(name).display().to_string());
@@ -129,6 +129,8 @@ fn no_key_vanishes() {
 fn a_difference_is_named() {
     for (keys, heading, expected) in [
         ("{}", "To", "uncommitted"),
+        ("{builder: {cache: {type: gha, options: ghtoken=k3Jx9qLm2v}}}", "Not", "without a token"),
+        ("{accessories: {db: {image: 'localhost:5555/shop'}}}", "To", "no local registry"),
         ("{labels: {home: '${HOME}'}}", "To", "in `labels` of `web`"),
         ("{logging: {driver: splunk, options: {splunk-token: k3Jx9qLm2v}}}", "Not", "has a secret"),
         ("{aliases: {sql: 'app exec \"psql postgres://a:k3Jx9qLm2v@db\"'}}", "Not", "has a secret"),
@@ -198,7 +200,7 @@ fn a_path_has_the_tls_of_its_host_and_shortens_no_timeout() {
     let text = with(&format!("{{servers: {{api: {{hosts: [203.0.113.17], proxy: {proxy}}}}}}}")).text;
     let (_, keys) = text.split_once("\nname:").unwrap();
     assert!(
-        keys.contains("shop.example.com/api") && !keys.contains("https") && !keys.contains("timeout"),
+        keys.contains("shop.example.com/api") && !keys.contains("https") && !keys.contains("idle-timeout"),
         "{keys}"
     );
 }
@@ -228,6 +230,32 @@ fn deployments_on_one_server_keep_their_secrets_data_and_releases_apart() {
     let text = with_staging("");
     assert_says(&text, "test shares the container shop-db");
     assert_eq!(text.matches("/root/shop-db/data").count(), 1, "{text}");
+    assert_says(&text, "domain: test.example.com traffic-to: db:5432/tcp");
+
+    assert_says(&with_staging("volumes: ['./shop-db/data:/data']"), "`test-web` writes to the data of `db`");
+
+    let text = with_staging("registry: {server: ghcr.io}\ndrain_timeout: 5");
+    assert_says(&text, "ghcr.io: {user: ann, password: {secret: TEST_TOKEN}}");
+    assert_says(&text, "drain-timeout: 30s");
+
+    fs::write(folder.path().join("clash.yml"), BASE.replace("TOKEN", "TEST_TOKEN")).unwrap();
+    for (further, refusal) in [
+        ("test=deploy.yml", "share the secret TEST_TOKEN"),
+        ("blog=/dev/stdin", "where the source of blog is"),
+    ] {
+        assert_says(
+            &rancher_gen_fed(folder.path(), &["import", "clash.yml", "--with", further], BASE).err,
+            refusal,
+        );
+    }
+}
+
+#[test]
+fn a_server_with_a_name_and_an_address_is_one_node() {
+    let folder = tempfile::tempdir().unwrap();
+    let words = ["import", "-", "--out", "-", "--node", "box=203.0.113.17"];
+    let ran = rancher_gen_fed(folder.path(), &words, &BASE.replace("role: web", "host: box"));
+    assert_says(&ran.err, "2 services on 1 node");
 }
 
 proptest! {

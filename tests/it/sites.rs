@@ -71,7 +71,7 @@ fn mistakes_name_their_cause() {
         ("domain: '*.lan', https: false, redirect-from: b.example.com", "cannot redirect to a wildcard"),
         ("domain: a.example.com, clients: ofice", "did you mean `office`?"),
         ("domain: a.example.com, clients: 10.1.0.0/16", "addresses: 10.1.0.0/16"),
-        ("domain: a.example.com, basic-auth: {secret: A}", "{USER: {secret: SITE_PASSWORD}}"),
+        ("domain: a.example.com, basic-auth: {secret: A}", "{USER: {secret: PASSWORD_A_EXAMPLE_COM}}"),
         ("domain: a.example.com, basic-auth: {'a:b': {secret: A}}", "cannot be a user"),
         ("domain: a.example.com, response-headers: {'X Y': a}", "not the name of a header"),
         ("domain: a.example.com, response-headers: {Content-Length: 1}", "remove this header"),

@@ -125,7 +125,7 @@ fn one_source_is_released_without_the_other() {
     let first_start = start_of_blog();
     cluster.write_source("version", "2");
     let without_source = file.replace("n, build: {context: app", "n, build: {context: absent");
-    assert_says(&cluster.deploy(&without_source, "--only-build web"), "keeps the last healthy image of blog");
+    assert_says(&cluster.deploy(&without_source, "--only-build web"), "keeps the present image of blog");
     assert_runs(&cluster, "2");
     assert_eq!(start_of_blog(), first_start);
 
@@ -140,6 +140,19 @@ fn one_source_is_released_without_the_other() {
     assert_runs(&cluster, "3");
     assert_eq!(version_of_blog(), "1");
     assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "123");
+}
+
+#[test]
+fn one_source_stays_after_its_release_without_a_node() {
+    let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian12, 2);
+    let file = file + "  blog: {placement: n, build: {context: app, dockerfile: App.docker, target: app}}\n";
+    release(&cluster, &file, "1");
+    for (version, service) in [("2", "blog"), ("3", "web")] {
+        cluster.write_source("version", version);
+        cluster.deploy(&file, &format!("--only-build {service} --skip n-2 --interrupt web,blog"));
+    }
+    assert_eq!(cluster.run("n-1", "docker exec blog /busybox cat /version"), "2");
+    cluster.deploy_fails(&file, "--only-build web", "add: --only-build blog");
 }
 
 #[test]

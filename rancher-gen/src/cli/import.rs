@@ -222,6 +222,9 @@ fn summary(args: &Args, imported: &Imported) -> String {
             );
             options = format!(" --secrets {}", word(path));
         }
+        (None, _) if imported.is_from_kamal => {
+            text.push_str("to get the values of the new secrets, import again with --secrets FILE\n");
+        }
         (None, _) => {
             let _ = writeln!(
                 text,

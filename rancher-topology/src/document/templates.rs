@@ -25,7 +25,7 @@ pub(crate) fn explain(file: &str, errors: &mut [Diagnostic]) {
         let text = match error.id {
             // The parser can stop far from the tag that has misled it.
             "yaml-syntax" if file.lines().any(is_erb) => "<%",
-            "literal-secret" => continue,
+            _ if is_about_secret(error) => continue,
             _ => file.get(span.start..span.end).unwrap_or_default(),
         };
         // A mapping can have a placeholder that its error is not about.
@@ -43,4 +43,8 @@ pub(crate) fn explain(file: &str, errors: &mut [Diagnostic]) {
 
 fn is_erb(line: &str) -> bool {
     line.contains("<%") && !line.trim_start().starts_with('#')
+}
+
+fn is_about_secret(error: &Diagnostic) -> bool {
+    error.message.contains("secret") || error.help.as_ref().is_some_and(|help| help.contains("secret"))
 }

@@ -140,7 +140,7 @@ fn keys_of_other_tools_get_a_replacement() {
 
     for (key, help) in [
         ("working_dir: /x", "did you mean `working-dir`?"),
-        ("pull_policy: always", "when it does not have it"),
+        ("pull_policy: always", "when it does not have it, or with `deploy --pull SERVICE`"),
         ("userns_mode: host", "this key is not supported and has no equivalent: remove it"),
         ("stop_grace_period: 1m", "did you mean `stop-grace-period`?"),
     ] {

@@ -71,7 +71,7 @@ fn a_server_keeps_its_data_and_the_way_back() {
             "topology.yaml",
             "    os:",
             "    takes-over: [kamal-proxy, shop-db, shop-web-1a2b]\n    os:",
-        )
+        );
     };
     take_over();
     // A wrong guess of the home folder must not start an empty database.

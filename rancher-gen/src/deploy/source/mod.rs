@@ -26,6 +26,7 @@ use super::request::{Options, Request};
 use super::secrets::Secrets;
 use super::survey::{BuiltImage, Survey};
 use crate::answers::failure::words::listed;
+use crate::remote::service_of;
 
 /// The users of one build: services by their names and the architectures of their nodes.
 type Users<'a> = BTreeMap<(&'a str, &'a str), &'a Service>;
@@ -74,9 +75,8 @@ impl Builder<'_> {
         users: &Users<'_>,
         provided: &mut Provided,
     ) -> Result<(), String> {
-        let is_kept = users.values().any(|service| self.options.keeps_build_of(self.topology, service));
-        if (is_kept || self.request.goes_back_in_time())
-            && let Some(builds) = deployed(users, survey)
+        if self.request.goes_back_in_time()
+            && let Some(builds) = available(last_healthy(survey), users, survey)
         {
             provided.builds.extend(builds);
             return Ok(());
@@ -84,12 +84,16 @@ impl Builder<'_> {
         let mut services: Vec<String> = users.keys().map(|(name, _)| (*name).to_owned()).collect();
         services.dedup();
         let names = listed(&services);
-        if is_kept {
-            return Err(format!(
-                "--only-build leaves out {names}, and the last healthy deployment has no such image for {platform} that the nodes can get.\n\
-                 To release that source too, add: --only-build {}",
-                services.join(",")
-            ));
+        if users.values().any(|service| self.options.keeps_build_of(self.topology, service)) {
+            let Some(builds) = running(users, survey) else {
+                return Err(format!(
+                    "--only-build leaves out {names}, but the nodes do not run one deployed image of that source for {platform}.\n\
+                     To release it too, add: --only-build {}",
+                    services.join(",")
+                ));
+            };
+            provided.builds.extend(builds);
+            return Ok(());
         }
         let failed = |reason| format!("The image of {names} cannot be built: {reason}");
         let input = Input::new(spec, platform, &self.options.folder, self.secrets).map_err(failed)?;
@@ -226,17 +230,32 @@ fn platform(architecture: &str) -> String {
     format!("linux/{name}")
 }
 
-/// Returns the builds of the last healthy deployment, if all users can still get them. A restore releases no new source,
-/// and `--only-build` only some.
-fn deployed(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
+/// A restore releases no new source, and takes these builds.
+fn last_healthy(survey: &Survey) -> &[Build] {
+    survey.history.versions.first().map_or(&[], |version| &version.builds)
+}
+
+/// Returns the recorded builds that all containers of the users run. After `--skip` or a failure, those of the last
+/// deployment can differ from the last healthy ones.
+fn running(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
+    let mut ids = Vec::new();
+    for (_, machine) in survey.members() {
+        for running in &machine.state.running_builds {
+            if users.contains_key(&(service_of(&running.container), machine.state.architecture.as_str())) {
+                ids.push(&running.build);
+            }
+        }
+    }
+    let mut candidates = [&survey.history.builds, last_healthy(survey)]
+        .into_iter()
+        .filter_map(|recorded| available(recorded, users, survey));
+    candidates.find(|builds| ids.iter().all(|id| builds.iter().any(|build| build.id == **id)))
+}
+
+/// Returns the users' builds among the `recorded` ones, if all users can still get them.
+fn available(recorded: &[Build], users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
     let of_user = |((_, architecture), service): (&(&str, &str), &&Service)| {
-        let build = survey
-            .history
-            .versions
-            .first()?
-            .builds
-            .iter()
-            .find(|build| build.is_of(&service.image, architecture))?;
+        let build = recorded.iter().find(|build| build.is_of(&service.image, architecture))?;
         let is_in_registry = build.digest.is_some() && !service.is_sent_directly();
         if is_in_registry || survey.holder_of(&build.id).is_some() { Some(build.clone()) } else { None }
     };

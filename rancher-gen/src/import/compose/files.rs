@@ -136,7 +136,8 @@ impl Files {
             Some(place) => format!("{}:{}: {text}", self.name_of(*place), place.line),
             None => text.clone(),
         };
-        remarks.iter().map(line).collect()
+        // A file that is read twice has two numbers.
+        remarks.iter().map(line).collect::<indexmap::IndexSet<_>>().into_iter().collect()
     }
 
     /// Returns the remarks that are no errors, under their headings.

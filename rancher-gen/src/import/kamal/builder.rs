@@ -9,6 +9,9 @@ use crate::import::service::between;
 
 const DOCKER_HUB: &str = "docker.io";
 
+/// The build argument that tells two deployments of one source apart.
+pub(super) const SEPARATOR: &str = "RANCHER_GEN_RELEASE";
+
 impl Converter<'_> {
     /// Returns the keys that give each role its image.
     pub(super) fn image_and_build(&mut self, config: &mut Value) -> Value {
@@ -42,6 +45,12 @@ impl Converter<'_> {
             self.files.doubt(registry.place, text);
             self.login(registry);
         }
+        if !build["cache-to"].is_null() {
+            self.files.doubt(
+                build["cache-to"].place,
+                "this cache needs a builder, which Kamal creates itself: `docker buildx create --use`",
+            );
+        }
         leave_out_rest("builder", &builder, self.files);
         self.separate_release(&mut keys, &mut build);
         keys.set("build", build);
@@ -56,7 +65,7 @@ impl Converter<'_> {
             .iter()
             .any(|earlier| earlier.new["build"]["context"].text() == build["context"].text())
         {
-            set_below(build, "args", "RANCHER_GEN_RELEASE", Value::new(name));
+            set_below(build, "args", SEPARATOR, Value::new(name));
         }
         if let Some(image) = keys.get_mut("image")
             && self.finished.iter().any(|earlier| earlier.new["image"].text() == image.text())
@@ -75,7 +84,7 @@ impl Converter<'_> {
         }
         // Kamal names a secret as the only item of a list.
         let secret_in = |value: &Value| match &value.kind {
-            Kind::List(names) => Some(names.first()?.word().to_owned()),
+            Kind::List(names) => Some(self.deployment.secret(names.first()?.word())),
             _ => None,
         };
         let name = secret_in(&password)
@@ -87,10 +96,13 @@ impl Converter<'_> {
         );
         login.set("password", password.with_fields(&[("secret", &name)]));
         let host = host_of(&server);
-        let first = self.registries.entry(host.to_owned()).or_insert(login);
-        if first["password"]["secret"].word() != name || first["user"].text() != user.text() {
-            self.files
-                .leave_out(registry.place, format!("a second login for {host}: the nodes use the first one"));
+        if self.registries.contains_key(host) {
+            self.files.doubt(
+                registry.place,
+                format!("the nodes use the first login for {host}, which has to read these images too"),
+            );
+        } else {
+            self.registries.insert(host.to_owned(), login);
         }
     }
 
@@ -177,6 +189,9 @@ fn host_of(server: &str) -> &str {
 fn add_cache(build: &mut Value, builder: &mut Value, server: &str, image: &str) {
     let cache = &builder["cache"];
     let options: Vec<&str> = cache["options"].word().split(',').filter(|option| !option.is_empty()).collect();
+    if options.iter().any(|option| option.contains("token=")) {
+        return;
+    }
     let (place, mut options_for_reading) = match cache["type"].word() {
         "gha" => ("type=gha".to_owned(), options.clone()),
         "registry" => {
@@ -188,9 +203,8 @@ fn add_cache(build: &mut Value, builder: &mut Value, server: &str, image: &str) 
         }
         _ => return,
     };
-    options_for_reading.retain(|option| {
-        ["url", "token=", "scope=", "timeout="].iter().any(|start| option.starts_with(start))
-    });
+    options_for_reading
+        .retain(|option| ["url", "scope=", "timeout="].iter().any(|start| option.starts_with(start)));
     for (key, options) in [("cache-from", options_for_reading), ("cache-to", options)] {
         build.set(key, cache.with([vec![place.as_str()], options].concat().join(",")));
     }

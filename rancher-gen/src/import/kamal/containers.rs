@@ -144,7 +144,7 @@ impl Converter<'_> {
                 "entrypoint" => new.push("entrypoint", value.clone()),
                 "gpus" => new.set("gpus", value.clone()),
                 "stop-timeout" if new["stop-grace-period"].is_null() => {
-                    new.set("stop-grace-period", duration(value.clone()))
+                    new.set("stop-grace-period", duration(value.clone()));
                 }
                 "ulimit" => value.items().iter().for_each(|limit| add_ulimit(new, limit)),
                 "health-cmd" => {

@@ -44,7 +44,14 @@ impl Deployment {
         if files.check().is_ok() {
             check_outline(&config, files);
         }
-        let folder = paths.first().map(|path| project_folder(path)).unwrap_or_default();
+        let path = paths.first().map_or("", String::as_str);
+        let folder = project_folder(path).unwrap_or_else(|| {
+            // The current folder has the source of the first application, which must not run in place of another.
+            if !name.is_empty() && options.paths.first() != paths.first() && between("", path).starts_with("..") {
+                files.error(None, format!("{path} does not show where the source of {name} is. Save it in the folder `config` of that project"));
+            }
+            String::new()
+        });
         let deployment = Self {
             name: name.to_owned(),
             application: config.take("service").word().to_owned(),
@@ -74,7 +81,7 @@ impl Deployment {
 fn check_outline(config: &Value, files: &mut Files) {
     if config["service"].word().is_empty() || config["servers"].is_null() && config["accessories"].is_null() {
         let text = "Kamal needs `service` and `servers`. For a destination, name both files: \
-                    config/deploy.yml config/deploy.NAME.yml";
+                    config/deploy.yml config/deploy.NAME.yml, in --with with a comma between them";
         files.error(config.place, text);
     }
     if !config["traefik"].is_null() || !config["healthcheck"].is_null() {
@@ -91,10 +98,10 @@ fn check_outline(config: &Value, files: &mut Files) {
 }
 
 /// Kamal's paths start in the folder in which it runs, which is above `config`.
-fn project_folder(path: &str) -> String {
+fn project_folder(path: &str) -> Option<String> {
     let file = joined(&std::env::current_dir().unwrap_or_default().to_string_lossy(), path);
     match split(split(&file).0) {
-        (project, "config") => between("", project),
-        _ => String::new(),
+        (project, "config") => Some(between("", project)),
+        _ => None,
     }
 }

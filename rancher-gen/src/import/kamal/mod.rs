@@ -16,13 +16,13 @@ mod servers;
 mod services;
 mod traffic;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use rancher_topology::document::Layout;
 
 use self::deployment::Deployment;
 use self::servers::Servers;
-use super::compose::{Files, Map, Read, Value};
+use super::compose::{Files, Kind, Map, Read, Value};
 use super::frame::valid_name;
 use super::secrets::Secrets;
 use super::{Converted, Options, draft};
@@ -38,6 +38,8 @@ struct Converter<'c> {
     finished: Vec<Service>,
     servers: Servers,
     secrets: Secrets,
+    /// The name of the deployment that each of Kamal's secrets belongs to.
+    secret_owners: HashMap<String, String>,
     bridges: Map,
     registries: Map,
     balancers: Map,
@@ -50,8 +52,8 @@ struct Service {
     /// Its name in Kamal, and in the topology.
     key: String,
     name: String,
-    /// The name of its deployment.
-    deployment: String,
+    /// The names of the deployments that have it.
+    deployments: Vec<String>,
     /// Only an accessory has a container with a fixed name.
     container: Option<String>,
     has_proxy: bool,
@@ -87,8 +89,9 @@ pub(super) fn convert(options: &Options, read: Read<'_>, files: &mut Files) -> R
         deployment: Deployment::default(),
         services: Vec::new(),
         finished: Vec::new(),
-        servers: Servers::default(),
+        servers: Servers::new(options),
         secrets: Secrets::default(),
+        secret_owners: HashMap::new(),
         bridges: Map::new(),
         registries: Map::new(),
         balancers: Map::new(),
@@ -100,7 +103,7 @@ pub(super) fn convert(options: &Options, read: Read<'_>, files: &mut Files) -> R
     }
     converter.join_sites();
     converter.traffic();
-    converter.finish(&name, options)
+    converter.finish(&name)
 }
 
 impl Converter<'_> {
@@ -119,22 +122,40 @@ impl Converter<'_> {
     /// A password that the file has as text must not get the name of one of Kamal's secrets.
     fn reserve_secrets(&mut self, value: &Value) {
         for (key, child) in value.entries() {
-            if matches!(key, "secret" | "secrets" | "username" | "password") {
-                child.each_text(&mut |entry| {
-                    self.secrets.reserve(&self.deployment.secret(entry.rsplit(':').next().unwrap_or(entry)))
-                });
+            if let ("secret" | "secrets" | "username" | "password", Kind::List(entries)) = (key, &child.kind)
+            {
+                for entry in entries {
+                    let name = self.deployment.secret(entry.word().rsplit(':').next().unwrap_or_default());
+                    self.secrets.reserve(&name);
+                    let owner =
+                        self.secret_owners.entry(name.clone()).or_insert(self.deployment.name.clone());
+                    if *owner != self.deployment.name {
+                        self.files.error(
+                            entry.place,
+                            format!(
+                                "two deployments would share the secret {name}. Choose another name in --with"
+                            ),
+                        );
+                    }
+                }
             }
             self.reserve_secrets(child);
         }
     }
 
-    fn finish(self, name: &str, options: &Options) -> Result<Converted, Error> {
+    fn finish(self, name: &str) -> Result<Converted, Error> {
         let Self { files, servers, closed, .. } = self;
-        let hosts = servers.hosts(options, files)?;
+        let hosts = servers.hosts(files)?;
         let (mut layout, mut services) = (Layout::default(), Map::new());
         for mut service in self.finished {
             service.new.set("placement", servers.placement(&service.servers));
             layout.comment(&["services", &service.name, "traffic-to"], "a guess");
+            if !service.new["build"]["args"][builder::SEPARATOR].is_null() {
+                layout.comment(
+                    &["services", &service.name, "build"],
+                    "The unused argument lets --only-build release it alone.",
+                );
+            }
             services.insert(service.name, service.new);
         }
         let mut sections = Value::default();

@@ -56,7 +56,14 @@ impl Converter<'_> {
             self.serve_any_host(service, &mut balancer, &mut proxy, &port);
         }
         balancer.set("access-log", proxy.with("all"));
-        set_written(&mut balancer, "drain-timeout", duration(shared["drain_timeout"].clone()));
+        // Deployments share the load balancer, and none may lose its requests earlier.
+        let mut drain_timeout = duration(shared["drain_timeout"].clone());
+        if drain_timeout.is_null() {
+            drain_timeout = proxy.with("30s");
+        }
+        if seconds_in(&drain_timeout) >= seconds_in(&balancer["drain-timeout"]) {
+            balancer.set("drain-timeout", drain_timeout);
+        }
         self.response_timeout(&mut balancer, &proxy.take("response_timeout"));
         self.balancers.insert(name, balancer);
 
@@ -70,7 +77,6 @@ impl Converter<'_> {
 
     /// The sites share one limit, which therefore only grows.
     fn response_timeout(&mut self, balancer: &mut Value, timeout: &Value) {
-        let seconds_in = |time: &Value| time.word().trim_end_matches('s').parse::<u64>().ok();
         let Some(seconds) = seconds_in(timeout) else {
             return leave_out_rest("proxy.response_timeout", timeout, self.files);
         };
@@ -228,4 +234,8 @@ fn one_or_several(proxy: &mut Value, text_key: &str, list_key: &str) -> Vec<Valu
         values.extend(item.word().split(',').map(|part| item.with(part.trim())));
     }
     values
+}
+
+fn seconds_in(time: &Value) -> Option<u64> {
+    time.word().trim_end_matches('s').parse().ok()
 }

@@ -11,7 +11,7 @@ pub(super) fn merged(paths: &[String], read: Read<'_>, files: &mut Files) -> Val
             let evaluated: Vec<String> =
                 paths.iter().map(|path| format!("<(erb -T - {})", quoted(path))).collect();
             let text = format!(
-                "`import` runs no ERB. Export the variables that Kamal gets, with KAMAL_DESTINATION for a destination, and pass: {}",
+                "`import` runs no ERB. Export the variables that Kamal gets, with KAMAL_DESTINATION for a destination, and pass its results, as files in `config` or as: {}",
                 evaluated.join(" ")
             );
             files.error(Some(file.place(offset)), text);

@@ -1,6 +1,6 @@
 //! The things that are not converted: further keys, hooks, destinations, and Kamal's own behaviour.
 
-use super::Converter;
+use super::{Converter, Service};
 use crate::import::Options;
 use crate::import::compose::{Files, Kind, Value, joined, split};
 
@@ -19,8 +19,10 @@ const PUBLIC_PROXY: &str =
     "our proxy takes the ports 80 and 443 of all addresses. They are public, unless you write `behind`";
 
 /// The reasons for leaving out a key, by the end of its path.
-const REASONS: [(&str, &str); 12] = [
+const REASONS: [(&str, &str); 14] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
+    ("builder.cache", "write `cache-from` and `cache-to` under `build`, without a token"),
+    ("proxy.run.http_port", "write the port as `listen` of a listener under `load-balancers`"),
     ("builder.pack", "`deploy` needs a Dockerfile. Or build the image yourself, and remove `build`"),
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
@@ -58,7 +60,7 @@ impl Converter<'_> {
         // Kamal runs only the files without an extension, and `kamal init` writes samples.
         for name in file_names(&hooks).iter().filter(|name| !name.contains('.')) {
             let text = format!(
-                "the hook {hooks}/{name}: run it before or after `deploy`, or write a job, such as for a migration"
+                "the hook {hooks}/{name}: run it before or after `deploy`, or write a job, such as for a migration. Replace its calls of `kamal`"
             );
             self.files.leave_out(None, text);
         }
@@ -79,6 +81,7 @@ impl Converter<'_> {
     pub(super) fn remark_on_services(&mut self) {
         let name = &self.deployment.name;
         if !name.is_empty() {
+            self.files.doubt(None, "`rollback` takes back the last healthy release, whichever application or destination it was for");
             self.files
                 .doubt(None, format!("each secret NAME of {name} is now {}", self.deployment.secret("NAME")));
             if let Some(role) = self.services.iter().find(|service| service.is_role()) {
@@ -95,6 +98,22 @@ impl Converter<'_> {
             "the containers get neither Kamal's labels nor its variables, such as KAMAL_VERSION",
         );
         for service in &self.services {
+            for (volume, earlier) in shared_volumes(service, &self.finished) {
+                let text = format!(
+                    "as in Kamal, `{}` writes to the data of `{}`: {}",
+                    service.name,
+                    earlier.name,
+                    volume.word()
+                );
+                self.files.doubt(None, text);
+            }
+            if service.new["image"].word().starts_with("localhost:") {
+                let text = format!(
+                    "no local registry serves the image of `{}` any more. Write a `build` in its place",
+                    service.name
+                );
+                self.files.doubt(service.new["image"].place, text);
+            }
             if let Some(host) =
                 service.new["extra-hosts"].items().iter().find(|host| host.word().ends_with("host-gateway"))
             {
@@ -123,6 +142,20 @@ impl Converter<'_> {
                 .doubt(None, "`deploy` also updates the accessories, and mounts their `files` read-only");
         }
     }
+}
+
+/// Returns the writable volumes of a service that one of the `others` has on the same server.
+fn shared_volumes<'s>(service: &'s Service, others: &'s [Service]) -> Vec<(&'s Value, &'s Service)> {
+    let source = |volume: &'s Value| volume.word().split(':').next();
+    let mut shared = Vec::new();
+    for volume in service.new["volumes"].items().iter().filter(|volume| !volume.word().ends_with(":ro")) {
+        let has_it = |other: &&'s Service| {
+            !other.servers.is_disjoint(&service.servers)
+                && other.new["volumes"].items().iter().any(|mount| source(mount) == source(volume))
+        };
+        shared.extend(others.iter().find(has_it).map(|other| (volume, other)));
+    }
+    shared
 }
 
 fn file_names(folder: &str) -> Vec<String> {

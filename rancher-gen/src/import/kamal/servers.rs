@@ -33,15 +33,19 @@ pub(super) struct Login {
     stated_home: Option<String>,
 }
 
-#[derive(Default)]
 pub(super) struct Servers {
-    /// By their addresses or names in the file.
+    /// By their addresses, or else by their names in the file.
     known: IndexMap<String, Server>,
+    /// The addresses from `--node`.
+    stated: IndexMap<String, Ipv4Addr>,
 }
 
 struct Server {
-    /// The user of the latest deployment to it.
+    /// Its first name and user in the files.
+    name: String,
     user: String,
+    /// The user of the latest deployment to it, whose home has the data of that deployment.
+    latest_user: String,
     port: u16,
     place: Option<Place>,
     tags: BTreeSet<String>,
@@ -80,6 +84,11 @@ impl Login {
 }
 
 impl Servers {
+    pub(super) fn new(options: &Options) -> Self {
+        let stated = options.nodes.iter().map(|(name, address)| (name.to_string(), address.addr()));
+        Self { known: IndexMap::new(), stated: stated.collect() }
+    }
+
     /// Returns the positions of the servers in a list. An item is a server, or a mapping from one to its tags.
     pub(super) fn add(&mut self, list: &Value, login: &Login) -> BTreeSet<usize> {
         let mut positions = BTreeSet::new();
@@ -87,15 +96,18 @@ impl Servers {
             let (name, tags) =
                 item.entries().next().map_or((item.word(), &[][..]), |(name, tags)| (name, tags.items()));
             let (user, name) = name.trim().split_once('@').unwrap_or((&login.user, name.trim()));
-            let entry = self.known.entry(name.to_owned());
+            let entry =
+                self.known.entry(self.stated.get(name).map_or_else(|| name.to_owned(), Ipv4Addr::to_string));
             positions.insert(entry.index());
             let server = entry.or_insert(Server {
-                user: String::new(),
+                name: name.to_owned(),
+                user: user.to_owned(),
+                latest_user: String::new(),
                 port: login.port,
                 place: item.place,
                 tags: BTreeSet::new(),
             });
-            user.clone_into(&mut server.user);
+            user.clone_into(&mut server.latest_user);
             server.tags.extend(tags.iter().map(|tag| tag.word().to_owned()));
         }
         positions
@@ -103,7 +115,10 @@ impl Servers {
 
     /// Returns the folder in which relative paths start on the first of some servers.
     pub(super) fn home(&self, positions: &BTreeSet<usize>, login: &Login) -> String {
-        match (&login.stated_home, positions.first().map(|position| self.known[*position].user.as_str())) {
+        match (
+            &login.stated_home,
+            positions.first().map(|position| self.known[*position].latest_user.as_str()),
+        ) {
             (Some(home), _) => home.clone(),
             (None, None | Some("root")) => "/root".to_owned(),
             (None, Some(user)) => format!("/home/{user}"),
@@ -129,8 +144,10 @@ impl Servers {
     }
 
     /// A name is not resolved: it can be an alias of ssh, or lead to a CDN.
-    pub(super) fn hosts(&self, options: &Options, files: &mut Files) -> Result<Vec<ListedHost>, Error> {
-        for (name, _) in options.nodes.iter().filter(|(name, _)| !self.known.contains_key(name.as_str())) {
+    pub(super) fn hosts(&self, files: &mut Files) -> Result<Vec<ListedHost>, Error> {
+        for (name, _) in
+            self.stated.iter().filter(|(_, address)| !self.known.contains_key(&address.to_string()))
+        {
             files.error(
                 None,
                 format!("--node names {name}, which is no server of the file. Write it as under `servers`"),
@@ -138,7 +155,8 @@ impl Servers {
         }
         let mut placeholders = ipnet::Ipv4AddrRange::new(PLACEHOLDER, Ipv4Addr::new(192, 0, 2, 254));
         let mut hosts = Vec::new();
-        for (name, server) in &self.known {
+        for (key, server) in &self.known {
+            let name = &server.name;
             let login = format!("{}@{name}", server.user);
             if server.user != "root" {
                 files.doubt(None, format!("`deploy` needs sudo without a password for {}", server.user));
@@ -151,8 +169,7 @@ impl Servers {
                 files.error(server.place, text);
                 continue;
             }
-            let stated = options.nodes.iter().find(|(stated, _)| stated.as_str() == name);
-            let known_address = stated.map(|(_, address)| address.addr()).or_else(|| name.parse().ok());
+            let known_address: Option<Ipv4Addr> = key.parse().ok();
             let remedy = format!("import again with --node {name}=ADDRESS");
             let Some(address) = known_address.or_else(|| placeholders.next()) else {
                 files.error(server.place, format!("too many servers lack an address: {remedy}"));

@@ -84,7 +84,7 @@ impl Converter<'_> {
         Service {
             key: key.to_owned(),
             name,
-            deployment: self.deployment.name.clone(),
+            deployments: vec![self.deployment.name.clone()],
             container: container.map(str::to_owned),
             has_proxy: false,
             servers,
@@ -94,7 +94,8 @@ impl Converter<'_> {
 
     fn role(&mut self, service: &mut Service, mut role: Value, shared: &Value, is_primary: bool) {
         let own_proxy = role.take("proxy");
-        let has_proxy = !own_proxy.is_false() && (is_primary || !own_proxy.is_null());
+        let has_proxy =
+            !own_proxy.is_false() && (is_primary && !shared["proxy"].is_false() || !own_proxy.is_null());
         let mut inherited = |key: &str| {
             let (mut value, own) = (shared[key].clone(), role.take(key));
             if !own.is_null() {
@@ -133,13 +134,16 @@ impl Converter<'_> {
         let container = accessory.take_text_or("service", &default_name);
         let mut servers = self.servers_of_accessory(&mut accessory);
         // Kamal boots no accessory whose container exists already.
-        for earlier in self.finished.iter().filter(|earlier| earlier.container.as_ref() == Some(&container)) {
+        for earlier in
+            self.finished.iter_mut().filter(|earlier| earlier.container.as_ref() == Some(&container))
+        {
             if !earlier.servers.is_disjoint(&servers) {
                 let text = format!(
                     "{} shares the container {container}, which has the settings of `{}`",
                     self.deployment.name, earlier.name
                 );
                 self.files.doubt(accessory.place, text);
+                earlier.deployments.push(self.deployment.name.clone());
                 servers = &servers - &earlier.servers;
                 if servers.is_empty() {
                     return;
@@ -195,7 +199,7 @@ impl Converter<'_> {
             match self.services.iter().find(|service| service.is_role() && service.key == name.word()) {
                 Some(role) => servers.extend(&role.servers),
                 None => {
-                    self.files.leave_out(name.place, format!("the role `{}`: it has no server", name.word()))
+                    self.files.leave_out(name.place, format!("the role `{}`: it has no server", name.word()));
                 }
             }
         }

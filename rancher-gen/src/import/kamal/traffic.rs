@@ -39,7 +39,7 @@ fn servers_of(client: &Service, services: &[Service]) -> IndexSet<(usize, Ports)
             hosts.insert(alias.word(), server.name.as_str());
             // The URL of a database is usually a secret, so no text names it.
             if client.is_role()
-                && client.deployment == server.deployment
+                && client.deployments.iter().any(|name| server.deployments.contains(name))
                 && client_port(server.new["image"].word()).is_some()
             {
                 texts.dependencies.push(alias.word());

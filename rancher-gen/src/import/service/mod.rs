@@ -480,7 +480,7 @@ impl Converter<'_> {
                 self.comment(
                     service,
                     "restart",
-                    "Compose's default. Remove it from a server; write `job: true` for a migration",
+                    "Compose's default, but it also starts at boot. Remove it from a server; write `job: true` for a migration",
                 );
             }
         } else if restart.word() != "always" {

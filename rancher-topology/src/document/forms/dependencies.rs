@@ -40,10 +40,16 @@ impl Forms<'_> {
             asked.entry(server).or_default().insert(*port);
         }
 
+        let mut users: HashMap<_, usize> = HashMap::new();
+        for (_, value) in services.values().filter_map(|service| self.find(*service, DEPENDS_ON)) {
+            *users.entry(self.span(value)).or_default() += 1;
+        }
         // A job waits and is awaited across nodes.
         let is_server = |name: &str| hosts.contains_key(name);
         for ((client, service), connections) in services.iter().zip(&connections) {
-            let Some((position, _)) = self.find(*service, DEPENDS_ON) else { continue };
+            let Some((position, value)) = self.find(*service, DEPENDS_ON) else { continue };
+            // Another user of a shared block can be on the node of its server.
+            let is_own = users.get(&self.span(value)) == Some(&1);
             let Some(dependencies) =
                 self.dependencies(*service).filter(|_| self.find(*service, &["after"]).is_none())
             else {
@@ -51,7 +57,8 @@ impl Forms<'_> {
             };
             let (distant, near): (Vec<_>, Vec<_>) =
                 dependencies.iter().map(|(name, _)| name.as_str()).partition(|name| {
-                    is_server(client)
+                    is_own
+                        && is_server(client)
                         && is_server(name)
                         && services.get(*name).is_some_and(|server| self.are_apart(*service, *server))
                 });

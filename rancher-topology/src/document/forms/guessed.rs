@@ -1,8 +1,8 @@
 //! The keys and values that people guess, where the value shows what they mean.
 
+use super::Forms;
 use super::correction::Correction;
 use super::nodes::is_host_name;
-use super::{Forms, secret_name};
 use crate::diagnostic::{Diagnostic, Edit};
 use crate::document::decode::truth;
 use crate::document::source::NodeId;
@@ -117,12 +117,18 @@ impl Forms<'_> {
         let mut variables = Vec::new();
         for (variable, secret) in self.tree.entries(secrets).filter(|entries| !entries.is_empty())? {
             let variable = self.text(*variable).filter(|name| !name.contains(char::is_lowercase))?;
-            let secret = self.text(*secret).filter(|name| !name.contains(['$', '/'])).unwrap_or(variable);
-            variables.push(format!("{}: {{secret: {}}}", word(variable), secret_name(secret)));
+            // A path asks for a file. Any other text can be the password itself, which no message may repeat.
+            if self.path(*secret).is_some() {
+                return None;
+            }
+            variables.push(format!("{0}: {{secret: {0}}}", word(variable)));
         }
         let key = self.span(self.entry(service, position).0);
         let error = Diagnostic::error("wrong-value", "`secrets` mounts files, and sets no variables", key)
-            .help(format!("write `{}` under `environment` instead", variables.join("` and `")));
+            .help(format!(
+                "write `{}` under `environment` instead. A client and its server need the same secret",
+                variables.join("` and `")
+            ));
         self.report_and_replace(service, position, error, &[]);
         Some(())
     }
@@ -164,7 +170,25 @@ impl Forms<'_> {
     fn correct_volumes_as_mapping(&mut self, service: NodeId) -> Option<()> {
         let (position, volumes) = self.find(service, &["volumes"])?;
         // These are the keys of a single volume.
-        if self.find(volumes, &["source", "target", "path", "mount", "mountPath"]).is_some() {
+        if self
+            .find(
+                volumes,
+                &[
+                    "source",
+                    "target",
+                    "host",
+                    "container",
+                    "from",
+                    "to",
+                    "local",
+                    "remote",
+                    "path",
+                    "mount",
+                    "mountPath",
+                ],
+            )
+            .is_some()
+        {
             return None;
         }
         let mut items = Vec::new();

@@ -4,8 +4,8 @@
 
 use std::collections::HashSet;
 
+use super::Forms;
 use super::correction::Correction;
-use super::{Forms, secret_name};
 use crate::diagnostic::Diagnostic;
 use crate::document::decode::truth;
 use crate::document::source::{Kind, NodeId};
@@ -38,13 +38,15 @@ impl Forms<'_> {
         let user = self.text(self.find(registry, &["user", "username"])?.1)?;
         let (_, password) = self.find(registry, &["password", "token"])?;
         // A text can be the password itself, which no message may repeat.
-        let secret = self
-            .tree
-            .values(password)
-            .first()
-            .and_then(|name| self.text(*name))
-            .unwrap_or("REGISTRY_PASSWORD");
-        let login = format!("{{user: {}, password: {{secret: {}}}}}", word(user), secret_name(secret));
+        let secret = match self.kind(password) {
+            Kind::Sequence(names) => self.text(*names.first()?),
+            _ => self.field(password, "secret"),
+        };
+        let login = format!(
+            "{{user: {}, password: {{secret: {}}}}}",
+            word(user),
+            word(secret.unwrap_or("REGISTRY_PASSWORD"))
+        );
         Some(Correction::to([("registries", format!("{{{}: {login}}}", word(host)))]).for_review())
     }
 
@@ -72,7 +74,7 @@ impl Forms<'_> {
         let correction = Correction::to([(keys[0], format!("{{secret: {}}}", word(name)))]);
         let key = self.span(self.entry(registry, position).0);
         let error = Diagnostic::error("wrong-value", "a list does not name a secret", key);
-        self.correct(registry, position, error, correction);
+        self.correct(registry, position, error, correction.for_review());
     }
 
     /// Converts `proxy`, if it has only domains, a port, the path of a health check and `ssl: true`.

@@ -125,11 +125,6 @@ pub(super) fn as_build(tree: &mut Tree, node: NodeId) -> NodeId {
     forms.build(node).map_or(node, |kind| forms.tree.add(forms.span(node), kind))
 }
 
-/// Derives the name of a secret for a help.
-fn secret_name(text: &str) -> String {
-    text.to_ascii_uppercase().replace(|sign: char| !sign.is_ascii_alphanumeric(), "_")
-}
-
 struct Forms<'t> {
     tree: &'t mut Tree,
     errors: Vec<Diagnostic>,

@@ -17,7 +17,8 @@ use crate::document::words::word;
 const ADDRESS: &[&str] = &["address", "addresses", "ip", "ips", "ip_address", "private_ip", "host"];
 
 /// A pool needs these keys, and a list of servers does not show their values.
-const GUESSED_KEYS: &str = "os: debian-13, engine: docker-29";
+const GUESSED_OS: &str = "debian-13";
+const GUESSED_ENGINE: &str = "docker-29";
 const CHECK_GUESS: &str = ", with the system and the Docker of your servers";
 
 /// Stands in a help for an address that only the user knows.
@@ -28,7 +29,7 @@ impl Forms<'_> {
         let Some((position, pools)) = self.section("nodes") else { return };
         if let Some(hosts) = self.as_hosts("app", pools) {
             let error = self.not_a_mapping(self.tree.root, position).help(CHECK_GUESS);
-            let pools = format!("{{app: {{{GUESSED_KEYS}, hosts: {hosts}}}}}");
+            let pools = format!("{{app: {{os: {GUESSED_OS}, engine: {GUESSED_ENGINE}, hosts: {hosts}}}}}");
             return self.correct_hosts(
                 self.tree.root,
                 position,
@@ -45,7 +46,10 @@ impl Forms<'_> {
                 self.as_hosts(&name, pool).filter(|_| matches!(self.kind(pool), Kind::Sequence(_)))
             {
                 let error = self.not_a_mapping(pools, position).help(CHECK_GUESS);
-                let correction = Correction::to([(&name, format!("{{{GUESSED_KEYS}, hosts: {hosts}}}"))]);
+                let correction = Correction::to([(
+                    &name,
+                    format!("{{os: {GUESSED_OS}, engine: {GUESSED_ENGINE}, hosts: {hosts}}}"),
+                )]);
                 self.correct_hosts(pools, position, error, correction.for_review());
             } else {
                 self.correct_pool(&name, pool);
@@ -87,7 +91,7 @@ impl Forms<'_> {
             return;
         }
         let (mut keys, mut lines) = (Vec::new(), Vec::new());
-        for (key, value) in GUESSED_KEYS.split(", ").filter_map(|line| line.split_once(": ")) {
+        for (key, value) in [("os", GUESSED_OS), ("engine", GUESSED_ENGINE)] {
             if !self.has(pool, "Pool", key) {
                 self.supply(pool, key, Kind::Scalar { text: value.to_owned(), plain: false });
                 keys.push(key);
@@ -114,7 +118,7 @@ impl Forms<'_> {
                 pool,
                 position,
                 error,
-                Correction::to([("engine", "docker-29".to_owned())]).for_review(),
+                Correction::to([("engine", GUESSED_ENGINE.to_owned())]).for_review(),
             );
         }
     }

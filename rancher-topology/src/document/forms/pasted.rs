@@ -27,7 +27,7 @@ impl Forms<'_> {
         }
         for service in services.values() {
             self.convert(*service, &["healthcheck"], Self::health);
-            self.convert(*service, &["deploy"], |forms, value| forms.limits("", value));
+            self.convert(*service, &["deploy"], Self::deploy);
             self.convert(*service, &["resources"], Self::resources);
             self.convert(*service, &["networks"], |forms, value| {
                 Some(Correction::to([("network", list(forms.texts(value)?))]))
@@ -113,6 +113,7 @@ impl Forms<'_> {
                 let path = format!("{prefix}{}", self.text(*key)?);
                 // Kubernetes has the singular.
                 let path = if path == "resources.limits.cpu" { path + "s" } else { path };
+                // `deploy` converts these two.
                 if path == "mode" || path == "placement" {
                     correction = correction.for_review();
                     continue;
@@ -126,12 +127,20 @@ impl Forms<'_> {
                 }
             }
         }
+        Some(correction)
+    }
+
+    fn deploy(&self, part: NodeId) -> Option<Correction> {
+        let mut correction = self.limits("", part)?;
         if let Some((_, placement)) = self.find(part, &["placement"]) {
             correction.entries.push(("placement".to_owned(), word(self.constrained_node(placement)?)));
         } else if self.field(part, "mode") == Some("global") {
             correction.entries.push(("placement".to_owned(), self.all_pools()));
         }
-        matches!(self.field(part, "mode"), None | Some("global" | "replicated")).then_some(correction)
+        match self.field(part, "mode") {
+            None | Some("global" | "replicated") => Some(correction),
+            Some(_) => None,
+        }
     }
 
     /// Returns the name in `{constraints: [node.hostname == NAME]}`.

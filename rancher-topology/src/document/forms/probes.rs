@@ -10,14 +10,15 @@ impl Forms<'_> {
     pub(super) fn correct_probe(&mut self, service: NodeId) {
         let Some((position, health)) = self.find(service, &["health"]) else { return };
         if let Some(command) = self.text(health).filter(|text| is_command(text)) {
-            let correction =
-                Correction::to([("health", format!("{{probe: {{command: {}}}}}", word(command)))]);
+            let line = format!("health: {{probe: {{command: {}}}}}", word(command));
+            // The help does not repeat the command, which can have a password.
             let error = Diagnostic::error(
                 "wrong-value",
                 "a command has to be the `probe` of the check",
                 self.span(health),
-            );
-            self.correct(service, position, error, correction.for_review());
+            )
+            .help("write `health: {probe: {command: \"COMMAND\"}}`");
+            self.report_and_replace(service, position, error, &[line]);
         } else if self.find(health, &["port"]).is_some() {
             self.correct_path_with_port(health);
         } else {

@@ -44,7 +44,9 @@ impl Forms<'_> {
             .find(site, &["domain", "host"])
             .and_then(|(_, domains)| self.texts(domains))
             .unwrap_or_default();
-        let secret = super::secret_name(&format!("PASSWORD_{:.40}", domains.first().unwrap_or(&"site")));
+        let site_name =
+            domains.first().unwrap_or(&"site").replace(|sign: char| !sign.is_ascii_alphanumeric(), "_");
+        let secret = format!("PASSWORD_{:.40}", site_name.to_ascii_uppercase());
         let entries = self.tree.entries(users).unwrap_or_default().to_vec();
         for (index, (key, password)) in entries.into_iter().enumerate() {
             let (Some(name), Some(_)) = (self.text(key), self.text(password)) else { continue };

@@ -289,7 +289,11 @@ impl<'c> Listeners<'c> {
         let server = self.on(Some(port)).find(is_meant)?;
         let message = format!("`{}` connects to itself instead of `{}`", own.name, topology[server].name);
         let why = format!("`{}:{port}` is a port of the container, not of its node", mention.address.host);
-        Some(LINT.finding(message, mention.span).why(why).help(self.help(client, server, &mention.address)))
+        let mut help = self.help(client, server, &mention.address);
+        if cx.flows.to(FlowEndpoint::Service(server)).any(|flow| flow.client == FlowEndpoint::Internet) {
+            help += ". If this address is for browsers, write the public name of the site instead";
+        }
+        Some(LINT.finding(message, mention.span).why(why).help(help))
     }
 
     /// Reports an address in a subnet that no node has, if its port or its neighbour shows that a node is meant.
