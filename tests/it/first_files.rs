@@ -502,3 +502,15 @@ fn a_help_repeats_what_the_user_meant() {
         assert_says(&findings.into_iter().filter_map(|finding| finding.help).collect::<String>(), expected);
     }
 }
+
+#[test]
+fn neither_a_shared_block_nor_a_role_hides_a_conflict() {
+    let site = "image: 'web:1.0.0', domain: a.example.com, listen: 80, scale: 2";
+    let second_pool = format!("  data: {{{POOL}, hosts: {{b: 10.0.0.3}}}}\nendpoints");
+    for text in [
+        format!("x-app: &app {{env-file: .env}}\n{}", with_services(&format!("web: {{<<: *app, {site}}}"))),
+        with_services(&format!("web: {{role: app, {site}}}")).replace("endpoints", &second_pool),
+    ] {
+        assert!(validate(&text).findings.iter().any(|finding| finding.id == "port-conflict"), "{text}");
+    }
+}

@@ -16,6 +16,7 @@ use crate::cases::cases;
 /// Lints whose findings have no edit, each with the reason.
 const BY_HAND: &[(&str, &[&str])] = &[
     ("only the user knows the private addresses", &["public-node-traffic", "clear-text-traffic"]),
+    ("only the user knows what the program reads", &["secret-not-variable"]),
     ("the edit depends on the form of `files`", &["path-as-text"]),
     ("the user decides which servers are public", &["derived-port-exposed"]),
     (

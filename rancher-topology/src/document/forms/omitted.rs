@@ -101,6 +101,14 @@ impl Forms<'_> {
             let is_mapping = self.tree.entries(service).is_some() && !self.tree.inherits(service);
             if is_mapping && !self.has(service, "Service", "placement") {
                 let error = Diagnostic::error("missing-key", "`placement` is missing", self.span(name));
+                // In Kamal, a role names the servers.
+                let role = self.field(service, "role");
+                if let Some((pool, role)) = pools.iter().find(|pool| self.text(**pool) == role).zip(role) {
+                    let help = format!("write `placement: {role}` in place of `role`");
+                    self.corrected.insert(self.span(name), error.help(help));
+                    self.supply(service, "placement", self.kind(*pool).clone());
+                    continue;
+                }
                 self.errors.push(error.here("needs `placement`").help(&help));
                 self.supply(service, "placement", self.kind(*first).clone());
             }

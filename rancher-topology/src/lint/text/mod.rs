@@ -13,6 +13,7 @@ mod secret_encoding;
 mod secret_file_access;
 mod secret_in_command;
 mod secret_in_quotes;
+mod secret_not_variable;
 mod shell;
 mod text_too_long;
 mod unknown_tag;
@@ -26,6 +27,7 @@ pub(super) const FAMILY: Family = Family {
     lints: &[
         &literal_placeholder::LINT,
         &path_as_text::LINT,
+        &secret_not_variable::LINT,
         &doubled_dollar::LINT,
         &unset_secret::LINT,
         &secret_in_quotes::LINT,

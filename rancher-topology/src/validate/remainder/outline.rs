@@ -71,7 +71,10 @@ impl Outline {
                     && let Kind::Scalar { text, .. } = &tree.nodes[*key].kind
                     && (has_place[*key] || has_place[*value])
                 {
-                    open.push(([&keys[..], &[text.as_str()]].concat(), *value));
+                    // The keys of a merged block count as the entry's own.
+                    let is_merged = text == "<<" && tree.entries(*value).is_some();
+                    let own = if is_merged { &[][..] } else { &[text.as_str()] };
+                    open.push(([&keys[..], own].concat(), *value));
                 }
             }
             if open.len() == open_before {
