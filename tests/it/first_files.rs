@@ -491,6 +491,8 @@ fn a_help_repeats_what_the_user_meant() {
     for (keys, expected) in [
         ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "s3://own"),
         ("volumes: 'data:/data', backup: {schedule: daily, to: 's3://own', keep: 30}", "{keep: 30d}"),
+        ("environment: {KEY: {secret: django-key}}", "`DJANGO_KEY`"),
+        ("websockets: true", "by default"),
         ("health: check --quick", "{probe: {command: "),
         ("secrets: {DB_PASSWORD: hunter2}", "DB_PASSWORD: {secret: DB_PASSWORD}"),
         ("publish: '53:53/udp'", "your own machines"),

@@ -537,7 +537,7 @@ const SERVICE: Rows = &[
         ),
     ),
     (
-        "max_body_size client_max_body_size max_upload_size",
+        "max_body_size client_max_body_size max_upload_size max_upload max_body upload_limit",
         Help("remove the key: the proxy passes uploads of any size"),
     ),
     (
@@ -546,6 +546,7 @@ const SERVICE: Rows = &[
     ),
     ("behind trusted_proxies forward_headers cdn", CDN),
     ("strip_path_prefix strip_prefix", Key("strip-path")),
+    ("websocket websockets", Help("remove the key: the proxy passes websockets by default")),
     ("grpc h2c http2", Help("write `protocol: grpc`")),
     ("memory_swap", Key("memswap-limit")),
     ("rate_limit", Help("this is not supported: limit the requests in the application")),

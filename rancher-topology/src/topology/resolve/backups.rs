@@ -301,9 +301,12 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
     let settings = variables.chain(service.arguments()).chain([service.image.clone()]).collect::<Vec<_>>();
     let settings = settings.join(" ").to_lowercase().replace('-', "_");
     if let Some(word) = scripts.iter().flat_map(|own| &own.unless).find(|word| settings.contains(*word)) {
+        // The image does not start without any password for root.
+        let instead =
+            if word.contains("root_password") { " and set `MYSQL_ROOT_PASSWORD` to a secret" } else { "" };
         return refuse(
             &format!("uses `{word}`, so its dump would not restore completely"),
-            &format!("do without `{word}`, or {STOPPED}"),
+            &format!("do without `{word}`{instead}, or {STOPPED}"),
         );
     }
     match (copy, scripts, in_place) {

@@ -86,7 +86,10 @@ impl Resolver<'_> {
                     "a secret is stored as a shell variable, whose name can contain only letters, \
                      digits and `_` (POSIX, Base Definitions 8.1)",
                 )
-                .help("use only these characters, and do not begin with a digit: `DB_PASSWORD`"),
+                .help(format!(
+                    "use only these characters, and do not begin with a digit: `{}`",
+                    super::secret::named_after(name)
+                )),
             );
         }
     }
