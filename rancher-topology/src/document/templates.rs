@@ -5,7 +5,7 @@ use crate::diagnostic::Diagnostic;
 /// Returns the way to keep a placeholder in `text`, if it is one of ERB or of a shell.
 pub(crate) fn advice(text: &str) -> Option<String> {
     if text.contains("<%") {
-        return Some("To keep the ERB, generate the file: `erb topology.yaml.erb >topology.yaml`".to_owned());
+        return Some("To keep the ERB, generate the file: `erb TEMPLATE >NEW_FILE`".to_owned());
     }
     let (name, _) = text.split_once("${")?.1.split_once('}')?;
     let is_variable = name.starts_with(|sign: char| sign.is_ascii_uppercase())
