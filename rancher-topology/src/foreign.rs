@@ -5,11 +5,15 @@ pub use crate::document::conversion::{
 };
 pub use crate::document::kamal::is_kamal_file;
 pub use crate::document::source::{Kind, Node, NodeId, Tree, parse};
+pub use crate::document::templates::first_erb;
 pub use crate::document::words::is_yaml_keyword;
 use crate::scalar::Ports;
 use crate::scalar::interpolation::reference;
 use crate::topology::references::is_reserved;
 use crate::topology::secret;
+
+/// The name of the load balancer for the `domain` of services.
+pub const SITES: &str = crate::document::LoadBalancer::SITES;
 
 /// Returns a text in which nothing is read as a reference.
 #[must_use]

@@ -174,7 +174,7 @@ fn a_help_says_how_to_keep_a_template() {
     for (text, help) in [
         (with_pool("hosts: {a: '<%= ENV[\"HOST\"] %>'}"), "`erb "),
         (with_pool("hosts: {a: <%= ENV[\"HOST\"] %>}"), "`erb "),
-        (with_pool("hosts: {a: '${HOST}'}"), "`envsubst '$HOST'"),
+        (with_pool("hosts: {a: '${HOST}'}"), "`envsubst '$HOST' <TEMPLATE >NEW_FILE`"),
         (with_services("web: {image: 'web:1.0.0', environment: {MODE: '${MODE}'}}"), "`envsubst '$MODE'"),
     ] {
         assert_says(&only_finding(&text).help.unwrap(), help);

@@ -185,8 +185,8 @@ fn counted(number: usize, noun: &str) -> String {
 /// Returns the result and the next steps.
 fn summary(args: &Args, imported: &Imported) -> String {
     let (report, secrets) = (&imported.report, imported.secrets.len());
-    let word = |path: &Path| quoted(&path.to_string_lossy());
-    let file = if args.out == Path::new("-") { "FILE".to_owned() } else { word(&args.out) };
+    let file =
+        if args.out == Path::new("-") { "FILE".to_owned() } else { quoted(&args.out.to_string_lossy()) };
     let mut text = String::new();
     for (title, lines) in &imported.remarks {
         let _ = writeln!(text, "{title}\n  {}", lines[..lines.len().min(MOST_SHOWN)].join("\n  "));
@@ -206,47 +206,31 @@ fn summary(args: &Args, imported: &Imported) -> String {
         if args.out == Path::new("-") { "the topology" } else { &file },
         counted(report.topology.as_ref().map_or(0, |own| own.nodes.len()), "node")
     );
-    let mut options = String::new();
-    match (&args.secrets, secrets) {
-        (None, 0) => {}
-        (Some(path), 0) if imported.is_from_kamal => {
-            let _ = writeln!(text, "Kamal's secrets are not read, so {} was not written", path.display());
-        }
-        (Some(path), 0) => drop(writeln!(text, "found no secrets, so {} was not written", path.display())),
-        (Some(path), _) => {
-            let _ = writeln!(
-                text,
-                "wrote {}: {}; keep it out of Git",
-                path.display(),
-                counted(secrets, "secret")
-            );
-            options = format!(" --secrets {}", word(path));
-        }
-        (None, _) if imported.is_from_kamal => {
-            text.push_str("to get the values of the new secrets, import again with --secrets FILE\n");
-        }
-        (None, _) => {
-            let _ = writeln!(
-                text,
-                "the file names {}; to get the values, import again with --secrets FILE",
-                counted(secrets, "secret")
-            );
-            options.push_str(" --secrets FILE");
-        }
+    if let Some(path) = args.secrets.as_ref().filter(|_| secrets > 0) {
+        let _ =
+            writeln!(text, "wrote {}: {}; keep it out of Git", path.display(), counted(secrets, "secret"));
     }
-    options += &args.login.arguments();
     let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };
     if imported.is_from_kamal {
-        if secrets > 0 {
-            let _ = writeln!(
-                text,
-                "these values were text, and are secrets now: {}",
-                imported.secrets.join(", ")
-            );
+        text + &steps_after_kamal(args, imported, &file, findings)
+    } else {
+        text + &steps_after_compose(args, imported, &file, findings)
+    }
+}
+
+fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &str) -> String {
+    let mut text = String::new();
+    if !imported.secrets.is_empty() {
+        let _ =
+            writeln!(text, "these values were text, and are secrets now: {}", imported.secrets.join(", "));
+        if args.secrets.is_none() {
+            text.push_str("to get the values of the new secrets, import again with --secrets FILE\n");
         }
-        let _ = write!(
-            text,
-            "
+    } else if let Some(path) = &args.secrets {
+        let _ = writeln!(text, "Kamal's secrets are not read, so {} was not written", path.display());
+    }
+    format!(
+        "{text}
 The firewall will close every port that `endpoints` does not list.
 Never run `kamal remove` or `kamal accessory remove`: they delete the data of accessories.
 Next:
@@ -254,18 +238,32 @@ Next:
   rancher-gen trial up {file}  # a rehearsal in your Docker
 To switch the servers: {}/blob/main/docs/guides/kamal.md#switch-the-servers
 ",
-            env!("CARGO_PKG_REPOSITORY")
-        );
-        return text;
+        env!("CARGO_PKG_REPOSITORY")
+    )
+}
+
+fn steps_after_compose(args: &Args, imported: &Imported, file: &str, findings: &str) -> String {
+    let (mut text, mut options) = (String::new(), String::new());
+    match (&args.secrets, imported.secrets.len()) {
+        (None, 0) => {}
+        (Some(path), 0) => text = format!("found no secrets, so {} was not written\n", path.display()),
+        (Some(path), _) => options = format!(" --secrets {}", quoted(&path.to_string_lossy())),
+        (None, secrets) => {
+            text = format!(
+                "the file names {}; to get the values, import again with --secrets FILE\n",
+                counted(secrets, "secret")
+            );
+            options.push_str(" --secrets FILE");
+        }
     }
+    options += &args.login.arguments();
     if imported.has_placeholder {
         text.push_str(
             "the node's address is a placeholder: edit it, or import again with --node or --from\n",
         );
     }
-    let _ = write!(
-        text,
-        "
+    format!(
+        "{text}
 The firewall will close every port that `endpoints` does not list.
 Never run `docker compose down -v` in the old folder: the new containers use the same volumes.
 Next:
@@ -273,6 +271,5 @@ Next:
   rancher-gen serve {file}  # the map
   rancher-gen deploy {file}{options}  # it asks before it takes over
 "
-    );
-    text
+    )
 }

@@ -13,9 +13,7 @@ pub(crate) fn advice(text: &str) -> Option<String> {
     if !is_variable {
         return None;
     }
-    Some(format!(
-        "To take it from your shell, generate the file: `envsubst '${name}' <topology.yaml.in >topology.yaml`"
-    ))
+    Some(format!("To take it from your shell, generate the file: `envsubst '${name}' <TEMPLATE >NEW_FILE`"))
 }
 
 /// Extends the help of each error about a placeholder. An error about a secret is left alone, because its value belongs in no file.
@@ -24,7 +22,7 @@ pub(crate) fn explain(file: &str, errors: &mut [Diagnostic]) {
         let Some(span) = error.labels.first().map(|label| label.span) else { continue };
         let text = match error.id {
             // The parser can stop far from the tag that has misled it.
-            "yaml-syntax" if file.lines().any(is_erb) => "<%",
+            "yaml-syntax" if first_erb(file).is_some() => "<%",
             _ if is_about_secret(error) => continue,
             _ => file.get(span.start..span.end).unwrap_or_default(),
         };
@@ -41,8 +39,18 @@ pub(crate) fn explain(file: &str, errors: &mut [Diagnostic]) {
     }
 }
 
-fn is_erb(line: &str) -> bool {
-    line.contains("<%") && !line.trim_start().starts_with('#')
+/// Returns the offset of the first line with ERB. The file that Rails generates has values in its comments, which change nothing.
+#[must_use]
+pub fn first_erb(text: &str) -> Option<usize> {
+    let mut offset = 0;
+    for line in text.split_inclusive('\n') {
+        let is_comment = line.trim_start().starts_with('#');
+        if line.split("<%").skip(1).any(|tag| !(is_comment && tag.starts_with('='))) {
+            return Some(offset);
+        }
+        offset += line.len();
+    }
+    None
 }
 
 fn is_about_secret(error: &Diagnostic) -> bool {

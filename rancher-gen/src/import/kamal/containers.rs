@@ -1,7 +1,7 @@
 //! The arguments of Kamal's `docker run`: the command, variables, labels and further options.
 
 use rancher_topology::document::compose::{Support, service_key};
-use rancher_topology::foreign::{HEALTH_TIMEOUT, literal};
+use rancher_topology::foreign::{HEALTH_KEYS, HEALTH_TIMEOUT, literal};
 
 use super::remarks::leave_out_rest;
 use super::{Converter, Service, duration, set_below};
@@ -129,6 +129,13 @@ impl Converter<'_> {
             // Kamal passes an option without a value as a flag.
             let value = &if value.is_null() { value.with("true") } else { value.clone() };
             let new = &mut service.new;
+            if let Some(key) = health_key_for(option) {
+                if options["health-cmd"].is_null() {
+                    set_below(new, "health", "probe", value.with("image"));
+                }
+                set_below(new, "health", key, value.clone());
+                continue;
+            }
             match option {
                 "volume" => self.volumes(service, value),
                 "publish" => value.items().iter().for_each(|port| new.push("publish", port.clone())),
@@ -161,13 +168,6 @@ impl Converter<'_> {
                         value.with(options["health-timeout"].text().unwrap_or(HEALTH_TIMEOUT)),
                     );
                 }
-                "health-interval" | "health-timeout" | "health-start-period" | "health-retries" => {
-                    if options["health-cmd"].is_null() {
-                        set_below(new, "health", "probe", value.with("image"));
-                    }
-                    let key = option.trim_start_matches("health-").replace("retries", "unhealthy");
-                    set_below(new, "health", &key, value.clone());
-                }
                 _ => match key_for(option) {
                     Some(key) => new.set(key, value.clone()),
                     None => leave_out_rest(&format!("options.{option}"), value, self.files),
@@ -181,6 +181,11 @@ impl Converter<'_> {
 pub(super) fn plain_words(command: &str) -> Option<Vec<String>> {
     let (words, is_cut) = words(&command.replace("\\\n", ""))?;
     if is_cut { None } else { Some(words) }
+}
+
+fn health_key_for(option: &str) -> Option<&'static str> {
+    let in_compose = option.strip_prefix("health-")?.replace('-', "_");
+    HEALTH_KEYS.iter().find(|(name, _)| *name == in_compose).map(|(_, key)| *key)
 }
 
 fn key_for(option: &str) -> Option<&str> {

@@ -3,14 +3,13 @@
 use std::collections::HashSet;
 use std::net::IpAddr;
 
+use rancher_topology::foreign::SITES;
+
 use super::remarks::leave_out_rest;
 use super::servers::node_names;
 use super::{Converter, Service, duration, set_written};
 use crate::import::compose::{Map, Value};
 use crate::import::service::traffic::published;
-
-/// The load balancer of all domains.
-pub(super) const SITES: &str = "sites";
 
 /// Our default `idle-timeout`.
 const USUAL_SECONDS: u64 = 60;

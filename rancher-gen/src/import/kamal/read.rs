@@ -1,5 +1,7 @@
 //! Reads `deploy.yml`, and merges the file of a destination into it.
 
+use rancher_topology::foreign::first_erb;
+
 use crate::import::compose::{Files, Kind, Parsed, Read, Value, joined};
 use crate::remote::quoted;
 
@@ -20,19 +22,6 @@ pub(super) fn merged(paths: &[String], read: Read<'_>, files: &mut Files) -> Val
         }
     }
     config
-}
-
-/// Returns the offset of the first line with ERB. The file that Rails generates has values in its comments, which change nothing.
-fn first_erb(text: &str) -> Option<usize> {
-    let mut offset = 0;
-    for line in text.split_inclusive('\n') {
-        let is_comment = line.trim_start().starts_with('#');
-        if line.split("<%").skip(1).any(|tag| !(is_comment && tag.starts_with('='))) {
-            return Some(offset);
-        }
-        offset += line.len();
-    }
-    None
 }
 
 /// Merges mappings key by key, and replaces all other values, like Ruby's `deep_merge`.

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::foreign::SITES;
+
 use super::containers::DOCKER_NETWORKS;
-use super::proxy::SITES;
 use super::read::merge;
 use super::remarks::leave_out_rest;
 use super::servers::POOL;

@@ -168,27 +168,21 @@ impl Forms<'_> {
     }
 
     fn correct_volumes_as_mapping(&mut self, service: NodeId) -> Option<()> {
+        const KEYS_OF_ONE_VOLUME: &[&str] = &[
+            "source",
+            "target",
+            "host",
+            "container",
+            "from",
+            "to",
+            "local",
+            "remote",
+            "path",
+            "mount",
+            "mountPath",
+        ];
         let (position, volumes) = self.find(service, &["volumes"])?;
-        // These are the keys of a single volume.
-        if self
-            .find(
-                volumes,
-                &[
-                    "source",
-                    "target",
-                    "host",
-                    "container",
-                    "from",
-                    "to",
-                    "local",
-                    "remote",
-                    "path",
-                    "mount",
-                    "mountPath",
-                ],
-            )
-            .is_some()
-        {
+        if self.find(volumes, KEYS_OF_ONE_VOLUME).is_some() {
             return None;
         }
         let mut items = Vec::new();

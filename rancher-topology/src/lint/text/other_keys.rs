@@ -21,7 +21,8 @@ pub(in crate::lint) fn other_texts(document: &Document) -> Vec<(&WrittenKey, &Sp
 fn has_own_checks(key: &WrittenKey) -> bool {
     let is_listed = match &key.path[..] {
         [section, _, name, ..] if matches!(&**section, "services" | "tunnels") => {
-            LISTED.split(' ').any(|listed| listed == read_as("Service", name))
+            let name = read_as("Service", name);
+            LISTED.split(' ').any(|listed| listed == name)
         }
         _ => false,
     };

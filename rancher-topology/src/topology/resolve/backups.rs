@@ -280,6 +280,12 @@ fn missing_volume(topology: &Topology, id: ServiceId) -> Refusal {
     (format!("the image of `{name}` stores its data in `{}`, which is on no volume", folder.path), help)
 }
 
+/// Returns the variable that replaces a setting such as `random_root_password`. The image starts only with one of them.
+fn secret_in_place_of(setting: &str, product: &document::Product) -> Option<String> {
+    let ending = setting.strip_prefix("random_")?.to_uppercase();
+    product.initial_secrets.iter().map(ToString::to_string).find(|variable| variable.ends_with(&ending))
+}
+
 fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Result<BackupMethod, Refusal> {
     const STOPPED: &str =
         "write `backup: {schedule: …, copy: stopped}`, which stops the service while its folders are copied";
@@ -301,9 +307,10 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
     let settings = variables.chain(service.arguments()).chain([service.image.clone()]).collect::<Vec<_>>();
     let settings = settings.join(" ").to_lowercase().replace('-', "_");
     if let Some(word) = scripts.iter().flat_map(|own| &own.unless).find(|word| settings.contains(*word)) {
-        // The image does not start without any password for root.
-        let instead =
-            if word.contains("root_password") { " and set `MYSQL_ROOT_PASSWORD` to a secret" } else { "" };
+        let instead = match product.and_then(|product| secret_in_place_of(word, product)) {
+            Some(variable) => format!(" and set `{variable}` to a secret"),
+            None => String::new(),
+        };
         return refuse(
             &format!("uses `{word}`, so its dump would not restore completely"),
             &format!("do without `{word}`{instead}, or {STOPPED}"),
