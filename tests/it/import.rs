@@ -63,6 +63,13 @@ fn each_form_has_its_place_in_the_topology() {
         ("environment: {OIDC_NAME_CLAIM: email, ZIP_CODE: ab12}", "OIDC_NAME_CLAIM: email, ZIP_CODE: ab12"),
         ("command: [\n'x',\n  y1\n]", "command: [x, y1]"),
         ("command: 'x\ny1\n\nz'", "command: [x, y1, z]"),
+        ("configs: [{source: motd, gid: '5'}]", "0:5"),
+        ("ports: ['10.0.1.10:80:80']", "still answers only there"),
+        ("pull_policy: missing, depends_on: {b: {required: true, restart: false}}", "after: b"),
+        (
+            "volumes: [{type: bind, source: /a, target: /b, x-note: 1, bind: {create_host_path: true}}]",
+            "volumes: /a:/b",
+        ),
         ("volumes_from: [b]", "volumes: shop_own:/data"),
         ("ports: ['80', '9000-9009:90']", "publish: [\"9000:90\", \"80:80\"]"),
         ("ports: ['80', '80:81', '22']", "publish: [\"80:81\", \"30000:80\", \"30001:22\"]"),
@@ -116,6 +123,7 @@ fn each_loss_is_listed_with_its_line() {
     for (line, remark) in [
         ("build: {network: host}", "`build.network` of `a`"),
         ("mac_address: 02:42:ac:11:00:02", "`mac_address` of `a`: a topology has no such key"),
+        ("pull_policy: always", "`deploy --pull SERVICE`"),
         ("hostnam: x", "did you mean `hostname`?"),
         ("command: migrate && serve", "the end of the `command` of `a`"),
         ("cap_add: [NET_ADMIN, FLY]", "a part of `cap-add` of `a`: unknown capability `FLY`"),
@@ -518,6 +526,8 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("command: watch --label com.docker.compose.service=b", "`command` of `a`", true),
         ("environment: {FILTER: com.docker.compose.project=shop}", "`environment` of `a`", true),
         ("environment: {COMPOSE_PROJECT_NAME: shop}", "`environment` of `a`", true),
+        ("environment: [NOT_SET_ANYWHERE]", "without a value (NOT_SET_ANYWHERE)", true),
+        ("environment: [EMPTY=]", "without a value", false),
         ("command: watch --label com.example.team=b", "`command` of `a`", false),
         ("environment: {ORIGIN: fill-this-in, APP_KEY: fill-this-in}", "ORIGIN of `a`", true),
         ("environment: {DB_PASSWORD: fill-this-in, PGPASSWORD: fill-this-in}", "PASSWORD of `a`", false),
@@ -558,4 +568,73 @@ fn two_accounts_with_one_sample_password_are_named() {
         "",
     );
     assert_says(&imported.ran.err, "APP_PASSWORD of `a` has the value of the secret ROOT_PASSWORD");
+}
+
+#[test]
+fn no_nested_key_vanishes() {
+    let imported = import(
+        "services:
+  a:
+    image: a:1
+    depends_on: {b: {condition: service_started, restart: true, required: false}}
+    configs: [{source: motd, novelty: 1}]
+    volumes:
+      - {type: bind, source: /a, target: /a, bind: {create_host_path: false}}
+      - {type: volume, source: data, target: /b, volume: {labels: {a: b}}}
+  b: {image: 'b:1'}
+volumes: {data: {labels: {backup: daily}}}
+networks: {default: {enable_ipv4: false, ipam: {driver: other}}}
+configs: {motd: {content: hello, template_driver: golang}}
+",
+    );
+    for (line, path) in [
+        (4, "depends_on.b.restart"),
+        (4, "depends_on.b.required"),
+        (5, "configs.novelty"),
+        (7, "volumes.bind.create_host_path"),
+        (8, "volumes.volume.labels"),
+        (10, "volumes.data.labels"),
+        (11, "networks.default.enable_ipv4"),
+        (11, "networks.default.ipam.driver"),
+        (12, "configs.motd.template_driver"),
+    ] {
+        assert_says(&imported.ran.err, &format!("compose.yaml:{line}: `{path}`"));
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
+fn a_changed_default_is_named_exactly_if_it_is_rendered() {
+    // A remark, its trace in the compose file, and the keys with and without that change.
+    for (remark, trace, changed, unchanged) in [
+        (
+            "logs of `a` keep three files of 10 MB",
+            r#""max-size": "10m" "max-file": "3""#,
+            "",
+            "logging: {driver: local}",
+        ),
+        (
+            "the wait of `a`",
+            "unless-stopped",
+            "depends_on: {b: {condition: service_healthy}}",
+            "depends_on: [b]",
+        ),
+        ("addresses from 172.16.252.0/22", "172.16.252.0-22", "", "networks: [fixed]"),
+    ] {
+        for (keys, is_changed) in [(changed, true), (unchanged, false)] {
+            let imported = import(&format!(
+                "services:
+  a: {{image: 'a:1', restart: always, {keys}}}
+  b: {{image: 'b:1', networks: [fixed], logging: {{driver: local}}}}
+networks: {{fixed: {{ipam: {{config: [{{subnet: 172.30.0.0/24}}]}}}}}}"
+            ));
+            rancher_gen(imported.folder.path(), &["render", "out.yaml", "--out", "out"]);
+            let rendered =
+                fs::read_to_string(imported.folder.path().join("out/nodes/box/compose.yaml")).unwrap();
+            let rendered = rendered.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert_eq!(rendered.contains(trace), is_changed, "{keys}: {rendered}");
+            assert_eq!(imported.ran.err.contains(remark), is_changed, "{keys}: {}", imported.ran.err);
+            assert!(!imported.ran.err.contains("172.30."), "{}", imported.ran.err);
+        }
+    }
 }

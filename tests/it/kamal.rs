@@ -129,6 +129,10 @@ fn no_key_vanishes() {
 fn a_difference_is_named() {
     for (keys, heading, expected) in [
         ("{}", "To", "uncommitted"),
+        ("{}", "Different", "`builder.arch`"),
+        ("{servers: {job: [203.0.113.17]}}", "Different", "in an update of `job`, the old version stops"),
+        ("{servers: {web: {proxy: false}}}", "Not", "`proxy`: no role"),
+        ("{minimum_version: 2.0.0}", "Not", "`minimum_version`"),
         ("{builder: {cache: {type: gha, options: ghtoken=k3Jx9qLm2v}}}", "Not", "without a token"),
         ("{accessories: {db: {image: 'localhost:5555/shop'}}}", "To", "no local registry"),
         ("{labels: {home: '${HOME}'}}", "To", "in `labels` of `web`"),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 use rancher_topology::Span;
 use rancher_topology::document::read;
-use rancher_topology::prelude::{Diagnostic, Document, Layout, Severity, validate};
+use rancher_topology::prelude::{Diagnostic, Document, Layout, Severity, Topology, validate};
 use rancher_topology::validate::lint;
 
 use super::compose::{Files, Kind, Place, Value, split};
@@ -28,6 +28,7 @@ const REASON: &str = "imported as it was; not reviewed yet";
 pub(super) struct Checked {
     pub(super) document: Document,
     pub(super) layout: Layout,
+    pub(super) topology: Topology,
 }
 
 /// `root` has the sections, with `services` first. `frame` returns the rest of the file for these services.
@@ -51,7 +52,7 @@ pub(super) fn check(
             continue;
         }
         files.check()?;
-        let Some(document) = read(&text.out).document.filter(|_| report.topology.is_some()) else {
+        let (Some(document), Some(topology)) = (read(&text.out).document, report.topology) else {
             for error in errors {
                 let place = error
                     .labels
@@ -63,7 +64,7 @@ pub(super) fn check(
             return Err(files.failure());
         };
         share_variables(&root["services"], &mut layout, files);
-        return Ok(Checked { document, layout });
+        return Ok(Checked { document, layout, topology });
     }
 }
 

@@ -229,11 +229,20 @@ pub(super) fn add_admins_and_visitors(
         visitors.extend(public_ports(name, service, is_open));
     }
     if !visitors.is_empty() {
-        let comment = "A guess: the published ports stay open to everyone. Move private ones to an endpoint with fewer addresses.";
-        layout.comment(&["endpoints", "visitors"], comment);
+        let mut comment = "A guess: the published ports stay open to everyone. Move private ones to an endpoint with fewer addresses.".to_owned();
+        if services.entries().any(|(_, service)| service["publish"].items().iter().any(has_one_address)) {
+            comment.push_str("\nA port with an address in `publish` still answers only there.");
+        }
+        layout.comment(&["endpoints", "visitors"], &comment);
         file.endpoints.insert("visitors".parse()?, everyone(visitors)?.into());
     }
     Ok(())
+}
+
+/// Returns whether an entry of `publish` is bound to one of the addresses that other hosts can reach.
+fn has_one_address(entry: &Value) -> bool {
+    let Ok(Publish { address: Some(address), .. }) = entry.word().parse() else { return false };
+    !address.is_unspecified() && !address.is_loopback()
 }
 
 /// Returns the entries of `traffic-to` for the ports of a service that other hosts can reach.

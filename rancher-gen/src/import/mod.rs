@@ -2,12 +2,14 @@
 //!
 //! `compose/` reads a project as Compose does, `host` asks a host, `service/` and `secrets` convert the services, and `frame`
 //! adds nodes and endpoints. `draft` runs `validate`, and removes each refused value with the line that it came from. `servers`
-//! is `init --from`. `kamal/` converts its own keys, and shares the reader, the secrets and `draft`.
+//! is `init --from`. `kamal/` converts its own keys, and shares the reader, the secrets and `draft`. `differences` names the
+//! defaults that change.
 
 mod addresses;
 // `sources` finds the projects, `compose` reads each, and `service` converts it. `frame` adds the nodes and the open
 // ports, and `draft` makes a valid document of both.
 mod compose;
+mod differences;
 mod draft;
 mod frame;
 mod host;
@@ -74,7 +76,7 @@ pub struct Imported {
     pub secrets_file: Option<String>,
     /// The topology and the findings of `text`. The findings can include errors.
     pub report: Report,
-    /// The things that were left out or need a check, under their headings. `text` has them as a comment.
+    /// The things that were left out, need a check or behave differently, under their headings. `text` has them as a comment.
     pub remarks: Vec<(&'static str, Vec<String>)>,
     /// `true` if the address of a node is a placeholder, because neither `nodes` nor `hosts` gave one.
     pub has_placeholder: bool,
@@ -178,8 +180,10 @@ fn convert_compose(options: &Options, read: Read<'_>, files: &mut Files) -> Resu
     let frame = |services: &Value, layout: &mut Layout| {
         frame::document(&name, &nodes, services, &draft.closed, layout)
     };
+    let checked = draft::check(sections, &draft.layout, frame, files)?;
+    files.differences = differences::from_compose(&checked.topology);
     Ok(Converted {
-        checked: draft::check(sections, &draft.layout, frame, files)?,
+        checked,
         secrets: draft.secrets,
         projects,
         has_placeholder: nodes.iter().any(|node| node.address.addr() == PLACEHOLDER),

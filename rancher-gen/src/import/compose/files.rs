@@ -55,6 +55,8 @@ pub(in crate::import) struct Files {
     left_out: BTreeSet<(Option<Place>, String)>,
     /// The things that were carried over, but may be wrong.
     doubts: BTreeSet<(Option<Place>, String)>,
+    /// The behaviour that changes although the input has no key for it.
+    pub(in crate::import) differences: Vec<String>,
 }
 
 impl Files {
@@ -142,8 +144,11 @@ impl Files {
 
     /// Returns the remarks that are no errors, under their headings.
     pub(in crate::import) fn remarks(&self) -> impl Iterator<Item = (&'static str, Vec<String>)> {
-        let all =
-            [("Not carried over:", self.lines(&self.left_out)), ("To check:", self.lines(&self.doubts))];
+        let all = [
+            ("Not carried over:", self.lines(&self.left_out)),
+            ("To check:", self.lines(&self.doubts)),
+            ("Different from now on:", self.differences.clone()),
+        ];
         all.into_iter().filter(|(_, lines)| !lines.is_empty())
     }
 

@@ -176,7 +176,12 @@ fn mount(item: &Value, folder: &str) -> Option<Value> {
     let source = if kind == "bind" { joined(folder, source) } else { source.to_owned() };
     let fields =
         [("type", kind), ("source", &source), ("target", &joined("/", target)), ("options", &options)];
-    (!target.is_empty()).then(|| item.with_fields(&fields))
+    // The other keys stay, so that the conversion can list the unknown ones.
+    let mut long = item.clone();
+    for (key, text) in fields {
+        long.set(key, item.with(text));
+    }
+    (!target.is_empty()).then_some(long)
 }
 
 /// Returns the modes of a mount in the short form. Compose takes the last of each kind, and ignores unknown ones.

@@ -150,9 +150,8 @@ impl Converter<'_> {
             self.files
                 .doubt(remote.place, "to build on `builder.remote`, set DOCKER_HOST to it for `deploy`");
         }
-        // `deploy` builds for the architecture of each node, with the user's current builder.
+        // `differences` says that the nodes decide on the architecture, and the user on the builder.
         builder.take("arch");
-        builder.take("local");
         if builder["driver"].word().starts_with("docker") {
             builder.take("driver");
         }

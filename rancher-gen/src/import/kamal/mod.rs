@@ -25,7 +25,7 @@ use self::servers::Servers;
 use super::compose::{Files, Kind, Map, Read, Value};
 use super::frame::valid_name;
 use super::secrets::Secrets;
-use super::{Converted, Options, draft};
+use super::{Converted, Options, differences, draft};
 use crate::error::Error;
 use crate::exit::Exit;
 
@@ -165,8 +165,10 @@ impl Converter<'_> {
         sections.set("bridges", Value::new(self.bridges));
         let frame =
             |services: &Value, layout: &mut Layout| servers.document(name, &hosts, services, &closed, layout);
+        let checked = draft::check(sections, &layout, frame, files)?;
+        files.differences = differences::from_kamal(&checked.topology);
         Ok(Converted {
-            checked: draft::check(sections, &layout, frame, files)?,
+            checked,
             secrets: self.secrets,
             projects: Vec::new(),
             has_placeholder: hosts.iter().any(|host| host.is_placeholder),

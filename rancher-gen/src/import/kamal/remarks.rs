@@ -1,25 +1,16 @@
-//! The things that are not converted: further keys, hooks, destinations, and Kamal's own behaviour.
+//! The things that are not converted: further keys, hooks and destinations.
 
 use super::{Converter, Service};
 use crate::import::Options;
 use crate::import::compose::{Files, Kind, Value, joined, split};
 
-/// These keys concern only the program Kamal.
-const IGNORED: [&str; 7] = [
-    "hooks_output",
-    "minimum_version",
-    "output",
-    "require_destination",
-    "run_directory",
-    "secrets_path",
-    "sshkit",
-];
+const ONLY_FOR_KAMAL: &str = "it concerns only the program Kamal";
 
 const PUBLIC_PROXY: &str =
     "our proxy takes the ports 80 and 443 of all addresses. They are public, unless you write `behind`";
 
 /// The reasons for leaving out a key, by the end of its path.
-const REASONS: [(&str, &str); 14] = [
+const REASONS: [(&str, &str); 22] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
     ("builder.cache", "write `cache-from` and `cache-to` under `build`, without a token"),
     ("proxy.run.http_port", "write the port as `listen` of a listener under `load-balancers`"),
@@ -34,6 +25,14 @@ const REASONS: [(&str, &str); 14] = [
     ("proxy.ssl_redirect", "a site with HTTPS redirects plain requests, unless `behind` names their sender"),
     ("readiness_delay", "`deploy` watches a new container for five seconds, or waits for its `health`"),
     ("retain_containers", "the nodes keep the present version and five earlier ones"),
+    ("secrets_path", "`deploy` takes --secrets"),
+    ("require_destination", "the file has only the destinations that you named"),
+    ("builder.local", "`deploy` uses your current builder"),
+    ("hooks_output", ONLY_FOR_KAMAL),
+    ("minimum_version", ONLY_FOR_KAMAL),
+    ("output", ONLY_FOR_KAMAL),
+    ("run_directory", ONLY_FOR_KAMAL),
+    ("sshkit", ONLY_FOR_KAMAL),
 ];
 
 /// Lists all that is left of a section after its conversion.
@@ -53,9 +52,6 @@ pub(super) fn leave_out_rest(path: &str, rest: &Value, files: &mut Files) {
 
 impl Converter<'_> {
     pub(super) fn remark_on_project(&mut self, config: &mut Value, options: &Options) {
-        for key in IGNORED {
-            config.take(key);
-        }
         let hooks = joined(&self.deployment.folder, &config.take_text_or("hooks_path", ".kamal/hooks"));
         // Kamal runs only the files without an extension, and `kamal init` writes samples.
         for name in file_names(&hooks).iter().filter(|name| !name.contains('.')) {
@@ -93,10 +89,6 @@ impl Converter<'_> {
                 self.files.doubt(None, text);
             }
         }
-        self.files.doubt(
-            None,
-            "the containers get neither Kamal's labels nor its variables, such as KAMAL_VERSION",
-        );
         for service in &self.services {
             for (volume, earlier) in shared_volumes(service, &self.finished) {
                 let text = format!(
@@ -114,12 +106,6 @@ impl Converter<'_> {
                 );
                 self.files.doubt(service.new["image"].place, text);
             }
-            if let Some(host) =
-                service.new["extra-hosts"].items().iter().find(|host| host.word().ends_with("host-gateway"))
-            {
-                let text = "the containers get another range of addresses. A server on the node has to accept it, as in pg_hba.conf";
-                self.files.doubt(host.place, text);
-            }
             for (key, value) in service.new.entries() {
                 let mut has_variable = false;
                 value.each_text(&mut |text| has_variable |= text.replace("${{", "").contains("${"));
@@ -130,16 +116,6 @@ impl Converter<'_> {
                     );
                 }
             }
-        }
-        if !self.balancers.is_empty() {
-            self.files.doubt(
-                None,
-                "our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health",
-            );
-        }
-        if self.services.iter().any(|service| !service.is_role()) {
-            self.files
-                .doubt(None, "`deploy` also updates the accessories, and mounts their `files` read-only");
         }
     }
 }

@@ -59,6 +59,13 @@ impl Converter<'_> {
                 self.accessory(key, accessory.clone(), &shared);
             }
         }
+        if !self.services.iter().any(|service| service.is_role() && service.has_proxy) {
+            for key in ["proxy", "asset_path", "deploy_timeout"] {
+                if !shared[key].is_null() && !shared[key].is_false() {
+                    self.files.leave_out(shared[key].place, format!("`{key}`: no role is behind the proxy"));
+                }
+            }
+        }
     }
 
     /// The name differs from an accessory's `container`, so that Kamal's can stay as the way back.

@@ -7,6 +7,7 @@ mod networks;
 mod ports;
 mod project_files;
 pub(super) mod traffic;
+mod unread;
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -19,6 +20,7 @@ pub(super) use self::build::between;
 use super::compose::{Files, Kind, Map, Project, Value, is_for_job, joined, words};
 use super::host::{Container, Survey};
 use super::secrets::{Secrets, can_match_by_chance};
+use crate::answers::failure::words::listed;
 
 /// The keys that this module converts by their meaning.
 const CONVERTED: &str = "build command configs cpu_period cpu_quota depends_on deploy entrypoint environment gpus healthcheck \
@@ -71,6 +73,8 @@ struct Converter<'c> {
     jobs: BTreeSet<&'c str>,
     /// The services whose health another one waits for.
     awaited: BTreeSet<&'c str>,
+    /// The variables that take their value from the shell, and have none.
+    unset_variables: BTreeSet<String>,
 }
 
 /// One service, before and after.
@@ -95,6 +99,7 @@ pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
         anonymous: HashMap::new(),
         anonymous_uses: HashMap::new(),
         linked: HashMap::new(),
+        unset_variables: BTreeSet::new(),
         jobs: waits().filter(|(_, wait)| is_for_job(wait)).map(|(name, _)| name).collect(),
         awaited: waits()
             .filter(|(_, wait)| wait["condition"].word() == "service_healthy")
@@ -113,6 +118,15 @@ pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
         converter.draft.services.insert(service.name.to_owned(), service.new);
     }
     converter.traffic();
+    let unset = Vec::from_iter(converter.unset_variables);
+    if !unset.is_empty() {
+        let text = format!(
+            "variables without a value ({}): no shell sets them any more, and an image's own value applies",
+            listed(&unset)
+        );
+        files.doubt(services.place, text);
+    }
+    unread::in_sections(&site.project.file, files);
     for (key, value) in site.project.file.entries() {
         if !["name", "version", "services", "networks", "volumes", "secrets", "configs"].contains(&key) {
             files.leave_out(value.place, format!("the section `{key}`"));
@@ -150,6 +164,13 @@ impl Converter<'_> {
                 }
                 Some(Support::Same) => service.new.set(&key.replace('_', "-"), value.clone()),
                 Some(Support::Renamed(own)) => service.new.set(own, value.clone()),
+                Some(Support::Ignored(_))
+                    if key == "pull_policy" && !matches!(value.word(), "missing" | "if_not_present") =>
+                {
+                    let reason =
+                        "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`";
+                    self.leave_out(service, value, "`pull_policy`", reason);
+                }
                 Some(Support::Ignored(_)) => {}
                 Some(Support::Converted(advice)) => {
                     self.leave_out(service, value, &format!("`{key}`"), advice);
@@ -174,6 +195,7 @@ impl Converter<'_> {
         self.mounts(service);
         self.networks(service);
         self.ports(service);
+        unread::in_service(service.key, service.old, self.files);
     }
 
     /// Schedulers and watchdogs find containers by these labels, and silently find none after the take-over.
@@ -317,7 +339,9 @@ impl Converter<'_> {
                 self.files.doubt(written.place, text);
             }
             let value = other.as_ref().unwrap_or(written);
-            if !value.is_null() {
+            if value.is_null() {
+                self.unset_variables.insert(key.to_owned());
+            } else {
                 // Sample settings give several accounts one password, each in a separate line.
                 let is_own_setting = self.site.project.variables.written.contains_key(key);
                 let converted = self.draft.secrets.variable(key, value, service.name);
@@ -388,30 +412,12 @@ impl Converter<'_> {
             }
         }
         self.gpus(service, &resources["reservations"]["devices"]);
-        self.rest_of_deploy(service);
         let scale = [&old["deploy"]["replicas"], &old["scale"]]
             .into_iter()
             .find(|own| !matches!(own.word(), "" | "0" | "1"));
         if let Some(scale) = scale {
             service.new.set("scale", scale.clone());
             service.new.set("naming", scale.with("numbered"));
-        }
-    }
-
-    /// Lists the keys below `deploy` that are not converted.
-    fn rest_of_deploy(&mut self, service: &Service<'_>) {
-        const READ: [(&str, &str); 5] = [
-            ("deploy", "replicas resources restart_policy"),
-            ("deploy.resources", "limits reservations"),
-            ("deploy.resources.limits", "cpus memory pids"),
-            ("deploy.resources.reservations", "memory devices"),
-            ("deploy.restart_policy", "condition max_attempts"),
-        ];
-        for (path, read) in READ {
-            let section = path.split('.').fold(service.old, |value, key| &value[key]);
-            for (key, value) in section.entries().filter(|(key, _)| !read.split(' ').any(|own| own == *key)) {
-                self.leave_out(service, value, &format!("`{path}.{key}`"), "a topology has no such key");
-            }
         }
     }
 

@@ -236,8 +236,9 @@ impl<'c> Converter<'c> {
         if let Some(mode) = written["mode"].text() {
             new.set("mode", written.with(octal(mode)));
         }
-        if let Some(user) = written["uid"].text() {
-            new.set("owner", written.with(format!("{user}:{}", written["gid"].text().unwrap_or("0"))));
+        if !written["uid"].is_null() || !written["gid"].is_null() {
+            let [user, group] = ["uid", "gid"].map(|key| written[key].text().unwrap_or("0"));
+            new.set("owner", written.with(format!("{user}:{group}")));
         }
         service.new.push(list, new);
         None

@@ -41,6 +41,7 @@ pub(crate) use options::lines as option_lines;
 pub(super) use recreated::on_nodes;
 pub use recreated::{Recreated, outdated, recreated};
 pub use start::Order;
+pub(crate) use start::later;
 pub(super) use start::needs;
 use twin::Twin;
 pub(crate) use view::Logging;

@@ -92,7 +92,7 @@ pub(super) fn waits(topology: &Topology, stack: &Stack) -> bool {
 }
 
 /// The instances of a stack that wait for the health check of another one.
-pub(super) fn later(topology: &Topology, stack: &Stack) -> BTreeSet<InstanceId> {
+pub(crate) fn later(topology: &Topology, stack: &Stack) -> BTreeSet<InstanceId> {
     let groups = groups(topology, stack).into_iter();
     let waiting = groups.filter(|(awaited, _)| stack.startable && !awaited.is_empty());
     waiting.flat_map(|(_, own)| own).collect_btree()

@@ -1,0 +1,100 @@
+//! The behaviour that changes because our defaults differ, and not because of a key.
+//!
+//! The conditions come from the resolved topology, so a line appears only if it holds for the result.
+
+use std::collections::BTreeSet;
+
+use rancher_topology::topology::{Service, Topology};
+
+use crate::answers::failure::words::listed;
+use crate::output::compose::{later, stacks};
+
+pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
+    let mut lines = vec![
+        "containers get other labels `com.docker.compose.*`, and by default the names of their services: check your scripts"
+            .to_owned(),
+    ];
+    let waiting = waiting_for_health(topology);
+    if let Some(names) = containers(topology, |service| waiting.contains(service.name.as_str())) {
+        lines.push(format!(
+            "the wait of {names} for health checks has no time limit, and also applies at boot. \
+             For that, Docker gets `unless-stopped` in place of `always`"
+        ));
+    }
+    lines.extend(from_plain_docker(topology));
+    lines
+}
+
+pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
+    let mut lines = vec![
+        "containers get the names of their services, and neither Kamal's labels nor its variables, such as KAMAL_VERSION"
+            .to_owned(),
+    ];
+    let is_role = |service: &Service| service.build.is_some();
+    if topology.services.iter().any(is_role) {
+        lines.push("`deploy` builds with your current builder, and for the servers' architecture in place of `builder.arch`".to_owned());
+    }
+    if let Some(names) = containers(topology, |service| is_role(service) && !service.starts_first()) {
+        lines.push(format!("in an update of {names}, the old version stops before the new one starts"));
+    }
+    if let Some(names) = containers(topology, |service| !is_role(service)) {
+        lines.push(format!(
+            "`deploy` also updates the accessories ({names}), and mounts their `files` read-only"
+        ));
+    }
+    if !topology.load_balancers.is_empty() {
+        lines.push("our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health".to_owned());
+    }
+    lines.extend(from_plain_docker(topology));
+    lines
+}
+
+fn from_plain_docker(topology: &Topology) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(names) = containers(topology, |service| service.logging.is_assumed()) {
+        lines.push(format!(
+            "the logs of {names} keep three files of 10 MB. With `logging: {{}}`, Docker's settings apply"
+        ));
+    }
+    let ranges = new_ranges(topology);
+    if !ranges.is_empty() {
+        lines.push(format!(
+            "containers get addresses from {}: check lists of trusted proxies or clients, such as pg_hba.conf",
+            listed(&ranges)
+        ));
+    }
+    lines.push("the firewall drops ping, so a monitor has to check a port".to_owned());
+    lines
+}
+
+/// Returns the names of the container services that meet a condition, if any does.
+fn containers(topology: &Topology, condition: impl Fn(&Service) -> bool) -> Option<String> {
+    let services = topology.services.iter().filter(|service| service.is_container() && condition(service));
+    let names: Vec<String> = services.map(|service| format!("`{}`", service.name)).collect();
+    if names.is_empty() { None } else { Some(listed(&names)) }
+}
+
+fn waiting_for_health(topology: &Topology) -> BTreeSet<&str> {
+    let mut names = BTreeSet::new();
+    for stack in topology.node_ids().flat_map(|node| stacks(topology, node)) {
+        for instance in later(topology, &stack) {
+            names.insert(topology[topology[instance].service].name.as_str());
+        }
+    }
+    names
+}
+
+/// Returns the ranges of the networks for which the project had fixed none.
+fn new_ranges(topology: &Topology) -> Vec<String> {
+    let mut ranges = Vec::new();
+    if topology.services.iter().any(|service| service.is_container() && service.in_service_network) {
+        ranges.push(topology.network.service_network.to_string());
+    }
+    for bridge in topology.bridges.iter().filter(|bridge| !bridge.existing) {
+        ranges.extend(bridge.cidr.iter().filter(|range| range.is_assumed()).map(|range| range.to_string()));
+        ranges.extend(
+            bridge.ipv6_cidr.iter().filter(|range| range.is_assumed()).map(|range| range.to_string()),
+        );
+    }
+    ranges
+}
