@@ -43,6 +43,14 @@ fn a_backup_that_could_not_be_restored_is_refused() {
 }
 
 #[test]
+fn a_random_root_password_is_refused_with_its_replacement() {
+    let keys = "image: 'mysql:8.4.6', placement: n-1, volumes: '/a:/var/lib/mysql', backup: {schedule: '@daily'}, \
+                environment: {MYSQL_RANDOM_ROOT_PASSWORD: 1}";
+    let errors = rancher_topology::load(&file("/b", keys)).unwrap_err();
+    assert_says(errors[0].help.as_ref().unwrap(), "set `MYSQL_ROOT_PASSWORD` to a secret");
+}
+
+#[test]
 fn a_pattern_or_a_region_that_cannot_work_is_refused() {
     let excluding =
         |pattern: &str| format!("{DB}, backup: {{schedule: '@daily', copy: stopped, exclude: '{pattern}'}}");

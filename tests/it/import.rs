@@ -67,7 +67,7 @@ fn each_form_has_its_place_in_the_topology() {
         ("ports: ['10.0.1.10:80:80']", "still answers only there"),
         ("pull_policy: missing, depends_on: {b: {required: true, restart: false}}", "after: b"),
         (
-            "volumes: [{type: bind, source: /a, target: /b, x-note: 1, bind: {create_host_path: true}}]",
+            "volumes: [{type: bind, source: /a, target: /b, x-note: 1, bind: {create_host_path: yes}}]",
             "volumes: /a:/b",
         ),
         ("volumes_from: [b]", "volumes: shop_own:/data"),
@@ -96,7 +96,7 @@ fn each_form_has_its_place_in_the_topology() {
         ("deploy: {replicas: 3}", "scale: 3 naming: numbered"),
         ("deploy: {restart_policy: {condition: on-failure, max_attempts: 2}}", "restart-limit: 2"),
         ("cpu_quota: 50000, mem_limit: 0", "cpus: \"0.5\""),
-        ("tty: true", "for a migration restart: \"no\""),
+        ("tty: true", "# Compose's default"),
         ("healthcheck: {test: [CMD, up]}", "health: {probe: {command: [up]}, timeout: 30s}"),
         ("healthcheck: {disable: true}", "health: none"),
         ("depends_on: {b: {condition: service_healthy}}", "health: image"),
@@ -527,6 +527,12 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("environment: {FILTER: com.docker.compose.project=shop}", "`environment` of `a`", true),
         ("environment: {COMPOSE_PROJECT_NAME: shop}", "`environment` of `a`", true),
         ("environment: [NOT_SET_ANYWHERE]", "without a value (NOT_SET_ANYWHERE)", true),
+        ("environment: ['PASSWORD:correct-horse']", "correct-horse", false),
+        ("restart: unless-stopped", "starts again at boot", true),
+        ("restart: always", "starts again at boot", false),
+        ("volumes: ['/srv/a:/a']", "`disposable`", true),
+        ("volumes: ['/srv/a:/a:ro']", "`disposable`", false),
+        ("container_name: fixed", "names of their services", false),
         ("environment: [EMPTY=]", "without a value", false),
         ("command: watch --label com.example.team=b", "`command` of `a`", false),
         ("environment: {ORIGIN: fill-this-in, APP_KEY: fill-this-in}", "ORIGIN of `a`", true),
@@ -608,13 +614,13 @@ fn a_changed_default_is_named_exactly_if_it_is_rendered() {
     // A remark, its trace in the compose file, and the keys with and without that change.
     for (remark, trace, changed, unchanged) in [
         (
-            "logs of `a` keep three files of 10 MB",
+            "logs of `a` go to three local files of 10 MB",
             r#""max-size": "10m" "max-file": "3""#,
             "",
             "logging: {driver: local}",
         ),
         (
-            "the wait of `a`",
+            "in place of `always`",
             "unless-stopped",
             "depends_on: {b: {condition: service_healthy}}",
             "depends_on: [b]",
@@ -636,5 +642,14 @@ networks: {{fixed: {{ipam: {{config: [{{subnet: 172.30.0.0/24}}]}}}}}}"
             assert_eq!(imported.ran.err.contains(remark), is_changed, "{keys}: {}", imported.ran.err);
             assert!(!imported.ran.err.contains("172.30."), "{}", imported.ran.err);
         }
+    }
+}
+
+#[test]
+fn a_mount_that_becomes_a_copy_is_named() {
+    for (mode, is_copy) in [("ro", true), ("rw", false)] {
+        let compose = format!("services: {{a: {{image: 'a:1', volumes: ['./a.conf:/a.conf:{mode}']}}}}");
+        let told = import_files(&[("compose.yaml", compose.as_bytes()), ("a.conf", b"size 1")], "").ran.err;
+        assert_eq!(told.contains("the `files` of `a` are copies"), is_copy, "{told}");
     }
 }

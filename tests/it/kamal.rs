@@ -70,6 +70,10 @@ fn each_key_keeps_its_meaning() {
         ("{servers: {web: {options: {ulimit: 'nofile=1024:2048'}}}}", "1024:2048"),
         ("{servers: {web: {options: {publish: '4001:4001/udp'}}}}", "traffic-to: web:4001/udp"),
         ("{accessories: {db: {options: {health-cmd: pg_isready, health-retries: 7}}}}", "unhealthy: 7"),
+        (
+            "{deploy_timeout: 301, servers: {job: {hosts: [203.0.113.17], options: {health-cmd: up}}}}",
+            "timeout: 30s, start-period: 301s",
+        ),
         ("{proxy: {ssl: false}}", "https: false"),
         (
             "{proxy: {host: 'a.example.com,b.example.com', path_prefix: /api}}",
@@ -129,6 +133,7 @@ fn no_key_vanishes() {
 fn a_difference_is_named() {
     for (keys, heading, expected) in [
         ("{}", "To", "uncommitted"),
+        ("{servers: {job: [203.0.113.17]}}", "To", "no longer wait for the primary"),
         ("{}", "Different", "`builder.arch`"),
         ("{servers: {job: [203.0.113.17]}}", "Different", "in an update of `job`, the old version stops"),
         ("{servers: {web: {proxy: false}}}", "Not", "`proxy`: no role"),

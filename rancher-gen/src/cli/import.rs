@@ -206,7 +206,9 @@ fn summary(args: &Args, imported: &Imported) -> String {
         if args.out == Path::new("-") { "the topology" } else { &file },
         counted(report.topology.as_ref().map_or(0, |own| own.nodes.len()), "node")
     );
-    if let Some(path) = args.secrets.as_ref().filter(|_| secrets > 0) {
+    if let Some(path) = &args.secrets
+        && secrets > 0
+    {
         let _ =
             writeln!(text, "wrote {}: {}; keep it out of Git", path.display(), counted(secrets, "secret"));
     }

@@ -4,22 +4,33 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::document::Restart;
 use rancher_topology::topology::{Service, Topology};
 
 use crate::answers::failure::words::listed;
 use crate::output::compose::{later, stacks};
+use crate::output::guard::waits_for_data;
 
 pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
-    let mut lines = vec![
-        "containers get other labels `com.docker.compose.*`, and by default the names of their services: check your scripts"
-            .to_owned(),
-    ];
+    let changed = match containers(topology, |service| service.options.container_name.is_none()) {
+        Some(_) => "the names of their services, and other labels",
+        None => "other labels",
+    };
+    let mut lines = vec![format!("containers get {changed} `com.docker.compose.*`: check your scripts")];
     let waiting = waiting_for_health(topology);
-    if let Some(names) = containers(topology, |service| waiting.contains(service.name.as_str())) {
-        lines.push(format!(
-            "the wait of {names} for health checks has no time limit, and also applies at boot. \
-             For that, Docker gets `unless-stopped` in place of `always`"
-        ));
+    let waits = |service: &Service| waiting.contains(service.name.as_str());
+    if let Some(names) = containers(topology, waits) {
+        lines.push(format!("{names} will wait for healthy dependencies at boot too, without a time limit"));
+    }
+    if containers(topology, |service| waits(service) && *service.restart == Restart::Always).is_some() {
+        lines.push(
+            "a unit starts the containers that wait, so Docker gets `unless-stopped` in place of `always`"
+                .to_owned(),
+        );
+    }
+    let has_copy = |service: &Service| service.files.iter().any(|file| file.source.is_some());
+    if let Some(names) = containers(topology, has_copy) {
+        lines.push(format!("the `files` of {names} are copies that `deploy` sends, so edits at their old paths on the node have no effect"));
     }
     lines.extend(from_plain_docker(topology));
     lines
@@ -27,7 +38,7 @@ pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
 
 pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
     let mut lines = vec![
-        "containers get the names of their services, and neither Kamal's labels nor its variables, such as KAMAL_VERSION"
+        "containers get the names of their services, and none of Kamal's host names, labels and variables, such as KAMAL_VERSION"
             .to_owned(),
     ];
     let is_role = |service: &Service| service.build.is_some();
@@ -53,7 +64,7 @@ fn from_plain_docker(topology: &Topology) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some(names) = containers(topology, |service| service.logging.is_assumed()) {
         lines.push(format!(
-            "the logs of {names} keep three files of 10 MB. With `logging: {{}}`, Docker's settings apply"
+            "the logs of {names} go to three local files of 10 MB, whatever daemon.json says. `logging` changes that"
         ));
     }
     let ranges = new_ranges(topology);
@@ -63,7 +74,13 @@ fn from_plain_docker(topology: &Topology) -> Vec<String> {
             listed(&ranges)
         ));
     }
-    lines.push("the firewall drops ping, so a monitor has to check a port".to_owned());
+    if containers(topology, |service| !service.is_job() && *service.restart != Restart::Always).is_some() {
+        lines.push("a container that was stopped starts again at boot, whatever its `restart` is".to_owned());
+    }
+    if waits_for_data(topology) {
+        lines.push("a service waits if its volume or folder has gone, and does not start empty. List caches under `disposable`".to_owned());
+    }
+    lines.push("the firewall drops ping, and Docker starts only if the firewall has loaded".to_owned());
     lines
 }
 

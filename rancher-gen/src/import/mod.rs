@@ -262,6 +262,9 @@ fn heading(options: &Options, projects: &[(usize, Project)], files: &Files) -> S
             );
         }
     }
+    if options.hosts.is_empty() {
+        text.push_str("\nThe images were not read. If one keeps data in an anonymous volume, the take-over asks for an entry in `volumes`.");
+    }
     for (title, lines) in files.remarks() {
         let _ = write!(text, "\n\n{title}\n  {}", lines.join("\n  "));
     }

@@ -65,6 +65,11 @@ pub(super) fn guarded_data(topology: &Topology, node: NodeId) -> Vec<GuardedData
     guarded
 }
 
+/// Returns whether any service waits for a folder or a volume that is missing.
+pub(crate) fn waits_for_data(topology: &Topology) -> bool {
+    topology.node_ids().flat_map(|node| guarded_data(topology, node)).any(|data| data.need != "mount")
+}
+
 fn need_of(topology: &Topology, service: ServiceId) -> &'static str {
     // The installer decides whether a node of Kubernetes may join without its data.
     if topology.is_of_kubernetes(service) {

@@ -14,7 +14,7 @@ pub mod ansible;
 mod charts;
 pub mod compose;
 pub mod docs;
-mod guard;
+pub(crate) mod guard;
 pub(crate) mod haproxy;
 mod held;
 pub mod install;

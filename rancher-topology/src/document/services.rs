@@ -469,7 +469,7 @@ pub enum Restart {
     Always,
     /// Restart the container if it failed.
     OnFailure,
-    /// Restart the container unless it was stopped manually.
+    /// Restart the container unless it was stopped manually. The next boot starts it in any case.
     UnlessStopped,
     /// Never restart the container.
     No,

@@ -170,6 +170,9 @@ fn mount(item: &Value, folder: &str) -> Option<Value> {
         let options: Vec<String> = options.into_iter().flatten().collect();
         (item["type"].text().unwrap_or("volume"), item["source"].word(), item["target"].word(), options)
     };
+    if target.is_empty() {
+        return None;
+    }
     // These options are the default.
     let is_needed = |option: &&String| !matches!(option.as_str(), "" | "rw");
     let options = options.iter().filter(is_needed).cloned().collect::<Vec<_>>().join(",");
@@ -181,7 +184,7 @@ fn mount(item: &Value, folder: &str) -> Option<Value> {
     for (key, text) in fields {
         long.set(key, item.with(text));
     }
-    (!target.is_empty()).then_some(long)
+    Some(long)
 }
 
 /// Returns the modes of a mount in the short form. Compose takes the last of each kind, and ignores unknown ones.

@@ -37,7 +37,8 @@ const REASONS: [(&str, &str); 22] = [
 
 /// Lists all that is left of a section after its conversion.
 pub(super) fn leave_out_rest(path: &str, rest: &Value, files: &mut Files) {
-    let reason = REASONS.iter().find(|(end, _)| path.ends_with(end)).map(|(_, reason)| *reason);
+    let ends_with = |end: &str| path == end || path.ends_with(&format!(".{end}"));
+    let reason = REASONS.iter().find(|(end, _)| ends_with(end)).map(|(_, reason)| *reason);
     match &rest.kind {
         Kind::Null => {}
         Kind::Map(entries) if reason.is_none() || entries.is_empty() => {
@@ -88,6 +89,10 @@ impl Converter<'_> {
                 );
                 self.files.doubt(None, text);
             }
+        }
+        if self.services.iter().filter(|service| service.is_role()).count() > 1 {
+            let text = "the other roles no longer wait for the primary one. If that migrates at its start, write a job, and name it in `after`";
+            self.files.doubt(None, text);
         }
         for service in &self.services {
             for (volume, earlier) in shared_volumes(service, &self.finished) {

@@ -60,7 +60,7 @@ impl Converter<'_> {
             }
         }
         if !self.services.iter().any(|service| service.is_role() && service.has_proxy) {
-            for key in ["proxy", "asset_path", "deploy_timeout"] {
+            for key in ["proxy", "asset_path"] {
                 if !shared[key].is_null() && !shared[key].is_false() {
                     self.files.leave_out(shared[key].place, format!("`{key}`: no role is behind the proxy"));
                 }
@@ -133,6 +133,10 @@ impl Converter<'_> {
             if let Some(path) = assets.text().and_then(|text| text.split(':').next()) {
                 service.new.set("assets", assets.with(path));
             }
+        } else if let Some(health) = service.new.get_mut("health")
+            && health["start-period"].is_null()
+        {
+            set_written(health, "start-period", duration(shared["deploy_timeout"].clone()));
         }
         leave_out_rest(&format!("servers.{}", service.key), &role, self.files);
     }

@@ -14,7 +14,9 @@ use std::collections::{BTreeSet, HashMap};
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::Layout;
 use rancher_topology::document::compose::{SERVICE_KEYS, Support, service_key};
-use rancher_topology::foreign::{HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command, literal};
+use rancher_topology::foreign::{
+    HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command, is_random, literal,
+};
 
 pub(super) use self::build::between;
 use super::compose::{Files, Kind, Map, Project, Value, is_for_job, joined, words};
@@ -165,7 +167,8 @@ impl Converter<'_> {
                 Some(Support::Same) => service.new.set(&key.replace('_', "-"), value.clone()),
                 Some(Support::Renamed(own)) => service.new.set(own, value.clone()),
                 Some(Support::Ignored(_))
-                    if key == "pull_policy" && !matches!(value.word(), "missing" | "if_not_present") =>
+                    if key == "pull_policy"
+                        && !matches!(value.word(), "missing" | "if_not_present" | "build") =>
                 {
                     let reason =
                         "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`";
@@ -340,7 +343,7 @@ impl Converter<'_> {
             }
             let value = other.as_ref().unwrap_or(written);
             if value.is_null() {
-                self.unset_variables.insert(key.to_owned());
+                self.note_unset_variable(service, key, written);
             } else {
                 // Sample settings give several accounts one password, each in a separate line.
                 let is_own_setting = self.site.project.variables.written.contains_key(key);
@@ -359,6 +362,15 @@ impl Converter<'_> {
             }
         }
         service.new.set("environment", service.old["environment"].with(all));
+    }
+
+    fn note_unset_variable(&mut self, service: &Service<'_>, key: &str, entry: &Value) {
+        // A mistyped entry, such as `PASSWORD:value`, has its secret in the name.
+        if key.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_') && !is_random(key) {
+            self.unset_variables.insert(key.to_owned());
+        } else {
+            self.leave_out(service, entry, "an entry in `environment`", "it has no value");
+        }
     }
 
     fn labels_and_logging(&mut self, service: &mut Service<'_>) {
@@ -486,7 +498,7 @@ impl Converter<'_> {
                 self.comment(
                     service,
                     "restart",
-                    "Compose's default, but it also starts at boot. Remove it from a server; write `job: true` for a migration",
+                    "Compose's default. Remove this line to restart after a crash; write `job: true` for a migration",
                 );
             }
         } else if restart.word() != "always" {

@@ -156,9 +156,10 @@ impl Converter<'_> {
         }
         if self.site.survey.is_none() {
             let text = format!(
-                "`{}` uses the host's network, and the firewall closes each of its ports that `visitors` does not list. \
-                 `ss -tulnp` on the host shows them",
-                service.key
+                "`{}` uses the host's network, and the firewall closes each of its ports that no endpoint names. \
+                 `ss -tulnp` on the host shows them. Add each to its `listen`, and under `endpoints`, as in \
+                 `visitors: {{addresses: internet, traffic-to: {}:443}}`",
+                service.key, service.name
             );
             self.files.doubt(service.old["network_mode"].place, text);
         }

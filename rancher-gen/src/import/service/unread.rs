@@ -1,4 +1,4 @@
-//! Lists the nested keys that no conversion reads. The tables name the known keys, so a new key of Compose cannot vanish.
+//! Lists the nested keys that no conversion reads. The tables name the known keys, so a new key at these paths is listed too.
 
 use crate::import::compose::{Files, Kind, Value};
 
@@ -44,7 +44,7 @@ pub(super) fn in_sections(project: &Value, files: &mut Files) {
 fn consequence(path: &str) -> &'static str {
     match path.split('.').collect::<Vec<_>>()[..] {
         ["depends_on", .., "restart"] => "an update of that service does not restart this one",
-        ["depends_on", .., "required"] => "`after` also waits for a service that fails",
+        ["depends_on", .., "required"] => "a topology has no optional dependencies",
         [.., "create_host_path"] => "a missing folder is created",
         _ => "a topology has no such key",
     }
@@ -78,6 +78,10 @@ fn matching<'v>(root: &'v Value, pattern: &str) -> Vec<(String, &'v Value)> {
 fn is_known(key: &str, value: &Value, known: &str) -> bool {
     // `docker compose config` adds empty mappings.
     let is_empty = value.is_null() || matches!(&value.kind, Kind::Map(entries) if entries.is_empty());
-    let setting = format!("{key}={}", value.word().to_ascii_lowercase());
+    let setting = if value.is_true() || value.is_false() {
+        format!("{key}={}", value.is_true())
+    } else {
+        format!("{key}={}", value.word())
+    };
     is_empty || key.starts_with("x-") || known.split(' ').any(|entry| entry == key || entry == setting)
 }
