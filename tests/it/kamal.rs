@@ -49,6 +49,7 @@ fn each_key_keeps_its_meaning() {
         ("{}", "aliases: shop-db"),
         ("{servers: {web: [ann@203.0.113.17]}}", "/home/ann/shop-db/data:"),
         ("{servers: {web: {options: {network: shared}}}}", "network: [default, shared]"),
+        ("{servers: {web: {options: {network: shared}}}}", "with Docker's defaults"),
         ("{image: ghcr.io/ann/shop}", "image: ghcr.io/ann/shop"),
         ("{volumes: ['$PWD:/a', '../b:/b']}", "[/root:/a, /b:/b]"),
         ("{builder: {context: 'https://example.com/a.git'}}", "https://example.com/a.git"),
@@ -276,5 +277,18 @@ proptest! {
             Ok(imported) => prop_assert!(imported.report.topology.is_some(), "{}", imported.text),
             Err(message) => prop_assert!(message.contains("nothing was written"), "{message}"),
         }
+    }
+}
+
+#[test]
+fn a_proxy_with_a_public_address_is_named() {
+    for (keys, is_named) in [
+        ("{}", true),
+        ("{proxy: null}", true),
+        ("{servers: {web: [shop.example.com]}}", true),
+        ("{servers: {web: [10.0.1.10]}}", false),
+        ("{servers: {web: {proxy: false}}}", false),
+    ] {
+        assert_eq!(remarks(&with(keys), "To").contains("`mesh: wireguard`"), is_named, "{keys}");
     }
 }

@@ -50,7 +50,7 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.write("Dockerfile", "FROM example/shop:1.0.0\nRUN mkdir /assets && touch /assets/new.css\n");
     laptop.write("deploy.yml", DEPLOY_YML);
     laptop.write("../secrets.env", "POSTGRES_PASSWORD=words\nROBOT=ann\nTOKEN=made-up\n");
-    laptop.ends_with(0, "import deploy.yml");
+    assert_says(&laptop.ends_with(0, "import deploy.yml"), "Add `mesh: wireguard`");
     let imported = laptop.read("topology.yaml");
 
     laptop.write(
@@ -63,7 +63,7 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.write("../setup", KAMAL_SETUP);
     on_server("bash <../setup");
 
-    laptop.write("topology.yaml", &imported);
+    laptop.write("topology.yaml", &format!("{imported}mesh: wireguard\n"));
     let refusal = laptop.ends_with(1, "deploy --trial --yes --secrets ../secrets.env");
     assert_says(&refusal, "`takes-over: [shop-db]`");
     let take_over = || {
@@ -83,6 +83,9 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.ends_with(0, "deploy --trial --yes --secrets ../secrets.env --accept take-over-data");
     let directions = laptop.ends_with(0, "trial up");
     assert_eq!(laptop.page(&directions), "version 1.0.0");
+    let proxy_address =
+        |directions: &str| laptop.follow(directions, "curl", "--silent --fail --header 'Show-Peer: 1'");
+    assert_says(&proxy_address(&directions), "10.213.");
     assert_says(&laptop.ends_with(0, "exec --trial web report"), "orders: 1");
     assert_says(&laptop.ends_with(0, "exec --trial job -- cat /storage/upload"), "photo");
     laptop.ends_with(0, "exec --trial web -- psql -U postgres -c 'insert into orders values (2)'");
@@ -92,7 +95,10 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.ends_with(0, "import deploy.yml --out any.yaml");
     laptop.write("topology.yaml", &laptop.read("any.yaml"));
     take_over();
-    assert_eq!(laptop.page(&laptop.ends_with(0, "trial up")), "version 1.0.0");
+    let directions = laptop.ends_with(0, "trial up");
+    assert_eq!(laptop.page(&directions), "version 1.0.0");
+    // This file has no mesh.
+    assert_eq!(proxy_address(&directions), "203.0.113.17");
 
     on_server("/var/lib/rancher-gen/folder/install.sh --hand-back");
     eventually("both orders in Kamal's containers", || {

@@ -25,6 +25,7 @@ pub(super) fn unfold(file: &mut Value, folder: &str, files: &mut Files) {
         for (key, value) in service.map_mut().into_iter().flatten().filter(|(_, value)| !value.is_null()) {
             if key == "volumes" {
                 note_unknown_modes(value, files);
+                note_required_paths(value, files);
             }
             match unfolded(key, value, folder) {
                 Ok(Some(kind)) => value.kind = kind,
@@ -220,6 +221,18 @@ fn note_unknown_modes(mounts: &Value, files: &mut Files) {
                 format!("Compose ignores the unknown mode `{mode}` of the mount at {target}{result}"),
             );
         }
+    }
+}
+
+/// A topology has only the short form of a mount, for which Docker creates a missing path.
+fn note_required_paths(mounts: &Value, files: &mut Files) {
+    let is_required =
+        |mount: &Value| mount["type"].word() == "bind" && mount["bind"]["create_host_path"].is_null();
+    if mounts.items().iter().any(is_required) {
+        files.doubt(
+            None,
+            "if the source of a mount with `type: bind` is missing on a new node, it becomes an empty folder",
+        );
     }
 }
 

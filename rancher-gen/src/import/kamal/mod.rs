@@ -158,6 +158,9 @@ impl Converter<'_> {
             }
             services.insert(service.name, service.new);
         }
+        for name in self.bridges.keys() {
+            layout.comment(&["bridges", name], "A guess: a new server gets this network with Docker's defaults. Compare `docker network inspect`.");
+        }
         let mut sections = Value::default();
         sections.set("services", Value::new(services));
         sections.set("registries", Value::new(self.registries));
@@ -166,6 +169,7 @@ impl Converter<'_> {
         let frame =
             |services: &Value, layout: &mut Layout| servers.document(name, &hosts, services, &closed, layout);
         let checked = draft::check(sections, &layout, frame, files)?;
+        proxy::remark_on_public_address(&checked.topology, files);
         files.differences = differences::from_kamal(&checked.topology);
         Ok(Converted {
             checked,

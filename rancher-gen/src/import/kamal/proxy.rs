@@ -3,12 +3,14 @@
 use std::collections::HashSet;
 use std::net::IpAddr;
 
+use rancher_topology::Topology;
 use rancher_topology::foreign::SITES;
 
 use super::remarks::leave_out_rest;
 use super::servers::node_names;
 use super::{Converter, Service, duration, set_written};
-use crate::import::compose::{Map, Value};
+use crate::import::addresses::is_public;
+use crate::import::compose::{Files, Map, Value};
 use crate::import::service::traffic::published;
 
 /// Our default `idle-timeout`.
@@ -35,6 +37,7 @@ impl Converter<'_> {
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
                         If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove any `https: false`. \
+                        The application then sees only the visitor, so remove its own check for the CDN's addresses. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
         }
@@ -205,6 +208,16 @@ impl Converter<'_> {
             "listeners",
             proxy.with_fields(&[("listen", "80/http"), ("forward", &format!("{FORWARDED_PORT}/http"))]),
         );
+    }
+}
+
+/// kamal-proxy connects from a private address of its Docker network, which Rack and Rails trust by default.
+pub(super) fn remark_on_public_address(topology: &Topology, files: &mut Files) {
+    let mut servers = topology.load_balancers.iter().flat_map(|balancer| &balancer.targets);
+    if servers.any(|server| is_public(topology[*server].address)) {
+        let text = "our proxy connects from the server's public address, which Rails then takes for the visitor's, also in rate limits. \
+                    Add `mesh: wireguard` for a private one, or let the application trust it";
+        files.doubt(None, text);
     }
 }
 

@@ -6,11 +6,10 @@ use crate::import::compose::{Files, Kind, Value, joined, split};
 
 const ONLY_FOR_KAMAL: &str = "it concerns only the program Kamal";
 
-const PUBLIC_PROXY: &str =
-    "our proxy takes the ports 80 and 443 of all addresses. They are public, unless you write `behind`";
+const PUBLIC_PROXY: &str = "our proxy listens on all addresses. It is public, unless you write `behind`";
 
 /// The reasons for leaving out a key, by the end of its path.
-const REASONS: [(&str, &str); 22] = [
+const REASONS: [(&str, &str); 23] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
     ("builder.cache", "write `cache-from` and `cache-to` under `build`, without a token"),
     ("proxy.run.http_port", "write the port as `listen` of a listener under `load-balancers`"),
@@ -18,6 +17,7 @@ const REASONS: [(&str, &str); 22] = [
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
     ("options.mount", "write it under `volumes` or `tmpfs`"),
+    ("options.pull", "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`"),
     ("proxy.buffering", "our proxy passes requests and responses on as they arrive, at any size"),
     ("proxy.logging", "our proxy logs no headers"),
     ("proxy.run.bind_ips", PUBLIC_PROXY),

@@ -32,8 +32,8 @@ impl Converter<'_> {
         let source = &format!("./{source}");
         let path = Path::new(&self.site.project.folder).join(source);
         let is_read_only = only_reads(options, target);
-        // Docker creates a missing folder for data.
-        if !is_read_only && !path.exists() {
+        // Docker creates a missing folder for data. A name with an extension is more likely a file, which a new node needs.
+        if !is_read_only && !path.exists() && path.extension().is_none() {
             return false;
         }
         let obstacle = if !is_read_only {
