@@ -12,17 +12,15 @@ use crate::output::compose::{later, stacks};
 use crate::output::guard::waits_for_data;
 
 pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
-    let changed = match containers(topology, |service| service.options.container_name.is_none()) {
-        Some(_) => "the names of their services, and other labels",
-        None => "other labels",
-    };
+    let keeps_names = topology.services.iter().all(|service| service.options.container_name.is_some());
+    let changed = if keeps_names { "other labels" } else { "the names of their services, and other labels" };
     let mut lines = vec![format!("containers get {changed} `com.docker.compose.*`: check your scripts")];
     let waiting = waiting_for_health(topology);
     let waits = |service: &Service| waiting.contains(service.name.as_str());
     if let Some(names) = containers(topology, waits) {
         lines.push(format!("{names} will wait for healthy dependencies at boot too, without a time limit"));
     }
-    if containers(topology, |service| waits(service) && *service.restart == Restart::Always).is_some() {
+    if topology.services.iter().any(|service| waits(service) && *service.restart == Restart::Always) {
         lines.push(
             "a unit starts the containers that wait, so Docker gets `unless-stopped` in place of `always`"
                 .to_owned(),

@@ -1,4 +1,4 @@
-//! `aliases`, of which those for `exec` become the `commands` of a service.
+//! `aliases`. An alias for `exec` becomes one of the `commands` of a service.
 
 use rancher_topology::foreign::command_has_secret;
 

@@ -3,6 +3,7 @@
 use super::{Converter, Service};
 use crate::import::Options;
 use crate::import::compose::{Files, Kind, Value, joined, split};
+use crate::import::service::PULLING;
 
 const ONLY_FOR_KAMAL: &str = "it concerns only the program Kamal";
 
@@ -17,7 +18,7 @@ const REASONS: [(&str, &str); 23] = [
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
     ("options.mount", "write it under `volumes` or `tmpfs`"),
-    ("options.pull", "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`"),
+    ("options.pull", PULLING),
     ("proxy.buffering", "our proxy passes requests and responses on as they arrive, at any size"),
     ("proxy.logging", "our proxy logs no headers"),
     ("proxy.run.bind_ips", PUBLIC_PROXY),

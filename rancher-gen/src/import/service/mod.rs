@@ -32,6 +32,10 @@ const CONVERTED: &str = "build command configs cpu_period cpu_quota depends_on d
 const LIMITS: [&str; 7] =
     ["cpus", "cpu-shares", "mem-limit", "mem-reservation", "memswap-limit", "pids-limit", "shm-size"];
 
+/// The reason for leaving out a policy for pulling.
+pub(super) const PULLING: &str =
+    "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`";
+
 /// The parts of the topology that all projects add to.
 #[derive(Default)]
 pub(super) struct Draft {
@@ -170,9 +174,7 @@ impl Converter<'_> {
                     if key == "pull_policy"
                         && !matches!(value.word(), "missing" | "if_not_present" | "build") =>
                 {
-                    let reason =
-                        "a node pulls an image that it lacks, and others only with `deploy --pull SERVICE`";
-                    self.leave_out(service, value, "`pull_policy`", reason);
+                    self.leave_out(service, value, "`pull_policy`", PULLING);
                 }
                 Some(Support::Ignored(_)) => {}
                 Some(Support::Converted(advice)) => {
