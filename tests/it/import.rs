@@ -96,7 +96,7 @@ fn each_form_has_its_place_in_the_topology() {
         ("deploy: {replicas: 3}", "scale: 3 naming: numbered"),
         ("deploy: {restart_policy: {condition: on-failure, max_attempts: 2}}", "restart-limit: 2"),
         ("cpu_quota: 50000, mem_limit: 0", "cpus: \"0.5\""),
-        ("tty: true", "# Compose's default"),
+        ("tty: true", "restart: \"no\" # Compose's default"),
         ("healthcheck: {test: [CMD, up]}", "health: {probe: {command: [up]}, timeout: 30s}"),
         ("healthcheck: {disable: true}", "health: none"),
         ("depends_on: {b: {condition: service_healthy}}", "health: image"),
@@ -624,6 +624,12 @@ fn a_changed_default_is_named_exactly_if_it_is_rendered() {
         ),
         (
             "in place of `always`",
+            "unless-stopped",
+            "depends_on: {b: {condition: service_healthy}}",
+            "depends_on: [b]",
+        ),
+        (
+            "`a` will wait for healthy dependencies",
             "unless-stopped",
             "depends_on: {b: {condition: service_healthy}}",
             "depends_on: [b]",

@@ -224,7 +224,7 @@ fn note_unknown_modes(mounts: &Value, files: &mut Files) {
     }
 }
 
-/// A topology has only the short form of a mount, for which Docker creates a missing path.
+/// A topology has only the short form of a mount. With that form, Docker creates a missing path.
 fn note_required_paths(mounts: &Value, files: &mut Files) {
     let is_required =
         |mount: &Value| mount["type"].word() == "bind" && mount["bind"]["create_host_path"].is_null();
