@@ -135,6 +135,19 @@ fn a_difference_is_named() {
     for (keys, heading, expected) in [
         ("{}", "To", "uncommitted"),
         ("{servers: {job: [203.0.113.17]}}", "To", "no longer wait for the primary"),
+        (
+            "{deploy_timeout: 301, servers: {job: [203.0.113.17]}}",
+            "To",
+            "`job` needs `health: {probe: image, start-period: 301s}`",
+        ),
+        (
+            "{deploy_timeout: 301, servers: {job: {hosts: [203.0.113.17], options: {health-start-period: 9s}}}}",
+            "To",
+            "of `job`, in place of `deploy_timeout`",
+        ),
+        ("{accessories: {db: {options: {pull: always}}}}", "To", "is now `deploy --pull db`"),
+        ("{accessories: {db: {options: {pull: never}}}}", "Not", "`options.pull`"),
+        ("{}", "Different", "the server gets WireGuard"),
         ("{}", "Different", "`builder.arch`"),
         ("{servers: {job: [203.0.113.17]}}", "Different", "in an update of `job`, the old version stops"),
         ("{servers: {web: {proxy: false}}}", "Not", "`proxy`: no role"),
@@ -281,14 +294,19 @@ proptest! {
 }
 
 #[test]
-fn a_proxy_with_a_public_address_is_named() {
-    for (keys, is_named) in [
-        ("{}", true),
-        ("{proxy: null}", true),
-        ("{servers: {web: [shop.example.com]}}", true),
-        ("{servers: {web: [10.0.1.10]}}", false),
-        ("{servers: {web: {proxy: false}}}", false),
+fn a_proxy_with_a_public_address_gets_a_private_one_or_is_named() {
+    for (keys, has_mesh, is_named) in [
+        ("{}", true, false),
+        ("{proxy: null}", true, false),
+        ("{servers: {web: [shop.example.com]}}", true, false),
+        ("{accessories: {db: {port: '203.0.113.17:5432:5432'}}}", true, false),
+        ("{servers: {job: [203.0.113.18]}}", false, true),
+        ("{servers: {web: [10.0.1.10]}}", false, false),
+        ("{servers: {web: {proxy: false}}}", false, false),
     ] {
-        assert_eq!(remarks(&with(keys), "To").contains("`mesh: wireguard`"), is_named, "{keys}");
+        let imported = with(keys);
+        assert_eq!(imported.text.contains("\nmesh: "), has_mesh, "{keys}");
+        assert_eq!(remarks(&imported, "To").contains("`mesh: wireguard`"), is_named, "{keys}");
+        assert!(!imported.text.contains("not reviewed yet"), "{}", imported.text);
     }
 }

@@ -161,6 +161,10 @@ fn check_routes(get: &dyn Fn(&str) -> String) {
         (&format!("http://shop.example.com/ {forged}"), "308"),
         ("http://shop.example.com/ --interface 203.0.113.9", "308"),
         (&format!("http://shop.example.com/ {forged} --interface 203.0.113.9"), "x-forwarded-for: 192.0.2.1"),
+        (
+            &format!("http://shop.example.com/ {forged} --interface 203.0.113.9"),
+            "x-forwarded-for: 203.0.113.9",
+        ),
         (&format!("http://news.example.com/ {forged} --interface 203.0.113.9"), "blog got"),
     ] {
         has(&get(request), answer);

@@ -8,7 +8,7 @@ use rancher_topology::document::Restart;
 use rancher_topology::topology::{Service, Topology};
 
 use crate::answers::failure::words::listed;
-use crate::output::compose::{later, stacks};
+use crate::output::compose::{later, policy_for_docker, stacks};
 use crate::output::guard::waits_for_data;
 
 pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
@@ -20,7 +20,11 @@ pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
     if let Some(names) = containers(topology, waits) {
         lines.push(format!("{names} will wait for healthy dependencies at boot too, without a time limit"));
     }
-    if topology.services.iter().any(|service| waits(service) && *service.restart == Restart::Always) {
+    if topology
+        .services
+        .iter()
+        .any(|service| policy_for_docker(*service.restart, waits(service)) != *service.restart)
+    {
         lines.push(
             "a unit starts the containers that wait, so Docker gets `unless-stopped` in place of `always`"
                 .to_owned(),
@@ -53,6 +57,12 @@ pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
     }
     if !topology.load_balancers.is_empty() {
         lines.push("our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health".to_owned());
+    }
+    if let Some(mesh) = &topology.wireguard {
+        lines.push(format!(
+            "the server gets WireGuard, so that the proxy connects from a private address in {}",
+            *mesh.cidr
+        ));
     }
     lines.extend(from_plain_docker(topology));
     lines

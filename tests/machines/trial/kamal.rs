@@ -50,20 +50,23 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.write("Dockerfile", "FROM example/shop:1.0.0\nRUN mkdir /assets && touch /assets/new.css\n");
     laptop.write("deploy.yml", DEPLOY_YML);
     laptop.write("../secrets.env", "POSTGRES_PASSWORD=words\nROBOT=ann\nTOKEN=made-up\n");
-    assert_says(&laptop.ends_with(0, "import deploy.yml"), "Add `mesh: wireguard`");
+    laptop.ends_with(0, "import deploy.yml");
     let imported = laptop.read("topology.yaml");
 
     laptop.write(
         "topology.yaml",
         &[imported.split_once("\nload-balancers:").unwrap().0, IDLE_SERVICES].concat(),
     );
+    // Kamal's server has never had a mesh.
+    let remove_mesh = || laptop.edit("topology.yaml", "\nmesh: ", "\n# mesh: ");
+    remove_mesh();
     let login = laptop.ends_with(0, "trial up");
     let on_server = |command: &str| laptop.follow(&login, "ssh", command);
     laptop.ends_with(0, "uninstall --trial --yes");
     laptop.write("../setup", KAMAL_SETUP);
     on_server("bash <../setup");
 
-    laptop.write("topology.yaml", &format!("{imported}mesh: wireguard\n"));
+    laptop.write("topology.yaml", &imported);
     let refusal = laptop.ends_with(1, "deploy --trial --yes --secrets ../secrets.env");
     assert_says(&refusal, "`takes-over: [shop-db]`");
     let take_over = || {
@@ -94,10 +97,10 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.edit("deploy.yml", "ssl: true, host: shop.example.com, ", "");
     laptop.ends_with(0, "import deploy.yml --out any.yaml");
     laptop.write("topology.yaml", &laptop.read("any.yaml"));
+    remove_mesh();
     take_over();
     let directions = laptop.ends_with(0, "trial up");
     assert_eq!(laptop.page(&directions), "version 1.0.0");
-    // This file has no mesh.
     assert_eq!(proxy_address(&directions), "203.0.113.17");
 
     on_server("/var/lib/rancher-gen/folder/install.sh --hand-back");

@@ -153,6 +153,14 @@ impl Converter<'_> {
                 "stop-timeout" if new["stop-grace-period"].is_null() => {
                     new.set("stop-grace-period", duration(value.clone()));
                 }
+                // `deploy` updates accessories too, so a pull each time would upgrade them with every release.
+                "pull" if value.word() == "always" && service.container.is_some() => {
+                    let text = format!(
+                        "`kamal accessory reboot {}` pulled the newest image. That command is now `deploy --pull {}`",
+                        service.key, service.name
+                    );
+                    self.files.doubt(value.place, text);
+                }
                 "ulimit" => value.items().iter().for_each(|limit| add_ulimit(new, limit)),
                 "health-cmd" => {
                     let mut probe = value.with(Map::new());

@@ -15,7 +15,7 @@ const MOST_SERVICES: usize = 200;
 
 #[derive(Default)]
 pub(super) struct Deployment {
-    /// Empty for the first deployment.
+    /// The name in `--with`.
     pub(super) name: String,
     /// The value of `service`.
     pub(super) application: String,
@@ -68,13 +68,18 @@ impl Deployment {
         if path.is_empty() { ".".to_owned() } else { path }
     }
 
+    /// The first deployment has no name, so its services and secrets get no prefix.
+    pub(super) const fn is_first(&self) -> bool {
+        self.name.is_empty()
+    }
+
     pub(super) fn service(&self, key: &str) -> String {
-        if self.name.is_empty() { key.to_owned() } else { format!("{}-{key}", self.name) }
+        if self.is_first() { key.to_owned() } else { format!("{}-{key}", self.name) }
     }
 
     /// Kamal has a file of secrets for each deployment, so staging's DATABASE_URL is not production's.
     pub(super) fn secret(&self, name: &str) -> String {
-        if self.name.is_empty() { name.to_owned() } else { format!("{}_{name}", secret_name(&self.name)) }
+        if self.is_first() { name.to_owned() } else { format!("{}_{name}", secret_name(&self.name)) }
     }
 }
 

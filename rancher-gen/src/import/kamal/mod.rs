@@ -166,6 +166,7 @@ impl Converter<'_> {
         sections.set("registries", Value::new(self.registries));
         sections.set("load-balancers", Value::new(self.balancers));
         sections.set("bridges", Value::new(self.bridges));
+        proxy::keep_address_private(&hosts, &mut sections, &mut layout);
         let frame =
             |services: &Value, layout: &mut Layout| servers.document(name, &hosts, services, &closed, layout);
         let checked = draft::check(sections, &layout, frame, files)?;

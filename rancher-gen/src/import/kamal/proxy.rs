@@ -4,10 +4,11 @@ use std::collections::HashSet;
 use std::net::IpAddr;
 
 use rancher_topology::Topology;
+use rancher_topology::document::Layout;
 use rancher_topology::foreign::SITES;
 
 use super::remarks::leave_out_rest;
-use super::servers::node_names;
+use super::servers::{ListedHost, node_names};
 use super::{Converter, Service, duration, set_written};
 use crate::import::addresses::is_public;
 use crate::import::compose::{Files, Map, Value};
@@ -37,7 +38,7 @@ impl Converter<'_> {
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
                         If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove any `https: false`. \
-                        The application then sees only the visitor, so remove its own check for the CDN's addresses. \
+                        The application then sees only the visitor, so if it checks the CDN's address itself, write `trusted-proxies` instead. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
         }
@@ -211,7 +212,20 @@ impl Converter<'_> {
     }
 }
 
-/// kamal-proxy connects from a private address of its Docker network, which Rack and Rails trust by default.
+/// kamal-proxy connects from a private address, which Rack and Rails trust by default. The mesh gives our proxy one too.
+///
+/// Between several servers, the mesh needs an open port and changes their connections, so the user decides there.
+pub(super) fn keep_address_private(hosts: &[ListedHost], sections: &mut Value, layout: &mut Layout) {
+    let has_proxy = sections["load-balancers"].entries().next().is_some();
+    if has_proxy && matches!(hosts, [host] if is_public(host.address)) {
+        sections.set("mesh", Value::new("wireguard"));
+        layout.comment(
+            &["mesh"],
+            "This gives the proxy a private address, as in Kamal. Rails would take a public one for the visitor's.",
+        );
+    }
+}
+
 pub(super) fn remark_on_public_address(topology: &Topology, files: &mut Files) {
     let mut servers = topology.load_balancers.iter().flat_map(|balancer| &balancer.targets);
     if servers.any(|server| is_public(topology[*server].address)) {

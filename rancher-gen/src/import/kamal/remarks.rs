@@ -78,7 +78,7 @@ impl Converter<'_> {
 
     pub(super) fn remark_on_services(&mut self) {
         let name = &self.deployment.name;
-        if !name.is_empty() {
+        if !self.deployment.is_first() {
             self.files.doubt(None, "`rollback` takes back the last healthy release, whichever application or destination it was for");
             self.files
                 .doubt(None, format!("each secret NAME of {name} is now {}", self.deployment.secret("NAME")));

@@ -53,7 +53,7 @@ struct Server {
 
 /// An entry of `hosts`.
 pub(super) struct ListedHost {
-    address: Ipv4Addr,
+    pub(super) address: Ipv4Addr,
     ssh: String,
     pub(super) is_placeholder: bool,
 }

@@ -1,4 +1,4 @@
-//! Roles and accessories, each of which becomes a service.
+//! Converts each role and each accessory to a service.
 
 use std::collections::BTreeSet;
 
@@ -133,12 +133,28 @@ impl Converter<'_> {
             if let Some(path) = assets.text().and_then(|text| text.split(':').next()) {
                 service.new.set("assets", assets.with(path));
             }
-        } else if let Some(health) = service.new.get_mut("health")
-            && health["start-period"].is_null()
-        {
-            set_written(health, "start-period", duration(shared["deploy_timeout"].clone()));
+        } else {
+            self.wait_for_worker(service, &shared["deploy_timeout"]);
         }
         leave_out_rest(&format!("servers.{}", service.key), &role, self.files);
+    }
+
+    /// Kamal waits `deploy_timeout` for Docker's health check, which can also be in the image.
+    fn wait_for_worker(&mut self, service: &mut Service, deploy_timeout: &Value) {
+        let timeout = duration(deploy_timeout.clone());
+        let Some(time) = timeout.text() else { return };
+        let text = match service.new.get_mut("health") {
+            Some(health) if health["start-period"].is_null() => return health.set("start-period", timeout),
+            Some(_) => format!(
+                "`deploy` waits for the start period and the retries of `{}`, in place of `deploy_timeout`",
+                service.name
+            ),
+            None => format!(
+                "if the image has a HEALTHCHECK, `{}` needs `health: {{probe: image, start-period: {time}}}` to keep its `deploy_timeout`",
+                service.name
+            ),
+        };
+        self.files.doubt(timeout.place, text);
     }
 
     fn accessory(&mut self, key: &str, mut accessory: Value, shared: &Value) {

@@ -44,7 +44,7 @@ pub use start::Order;
 pub(crate) use start::later;
 pub(super) use start::needs;
 use twin::Twin;
-pub(crate) use view::Logging;
+pub(crate) use view::{Logging, policy_for_docker};
 
 use super::{Context, Output, RenderError, Rendering};
 use crate::tree::Mode;

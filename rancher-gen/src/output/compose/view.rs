@@ -193,7 +193,7 @@ pub(super) fn stand_in(
     for service in &mut file.services {
         service.key = Raw::word("rancher-gen-stand-in");
         service.ports = ports.iter().map(|entry| plain(entry)).collect::<Result<_, _>>()?;
-        service.restart = restart(Restart::No, None, false);
+        service.restart = restart(Restart::No, None);
         (service.aliases, service.labels) = Default::default();
     }
     Ok(file)
@@ -220,7 +220,7 @@ pub(super) fn scratch(
         service.volumes.splice(..volumes.len(), volumes.iter().cloned());
         service.options.retain(|line| !REPLACED.iter().any(|start| line.as_str().starts_with(start)));
         service.options.push(Raw::quoted(Format::Compose, &[Piece::Checked("oom_score_adj: 1000")])?);
-        service.restart = restart(Restart::No, None, false);
+        service.restart = restart(Restart::No, None);
         (service.ports, service.expose, service.labels, service.health, service.logging) = Default::default();
     }
     Ok(file)
@@ -288,7 +288,10 @@ fn service(
         options: options::lines(topology, instance, dialect)?,
         privileged: service.privileged,
         stdin: service.stdin,
-        restart: restart(stack.restart(topology, instance), service.options.restart_limit, waits),
+        restart: restart(
+            policy_for_docker(stack.restart(topology, instance), waits),
+            service.options.restart_limit,
+        ),
         health: match &service.health {
             Some(health) if health::runs_in_container(service, dialect) && !health.is_of_image() => {
                 Some(HealthCheck {
@@ -337,10 +340,13 @@ fn label(
     Ok((Raw::key(key)?, value))
 }
 
-fn restart(policy: Restart, limit: Option<u16>, waits: bool) -> String {
+/// With `always`, Docker would start a container at boot without waiting for the health checks.
+pub(crate) fn policy_for_docker(policy: Restart, waits: bool) -> Restart {
+    if waits && policy == Restart::Always { Restart::UnlessStopped } else { policy }
+}
+
+fn restart(policy: Restart, limit: Option<u16>) -> String {
     match (policy, limit) {
-        // With `always`, Docker would start the container at boot without waiting for the health checks.
-        (Restart::Always, _) if waits => "unless-stopped",
         (Restart::Always, _) => "always",
         (Restart::OnFailure, Some(limit)) => return format!("on-failure:{limit}"),
         (Restart::OnFailure, None) => "on-failure",
