@@ -202,7 +202,7 @@ fn add_endpoints(
     add_admins_and_visitors(file, admins, services, closed, layout)?;
     if !others.is_empty() {
         let comment = format!(
-            "These listen on the host now: {}. Its old firewall was not read, so remove those that it blocks.",
+            "These listen on the host now: {}. Its old firewall was not read, so remove the ports that it blocks.",
             owners.join(", ")
         );
         layout.comment(&["endpoints", "others"], &comment);

@@ -235,8 +235,8 @@ fn last_healthy(survey: &Survey) -> &[Build] {
     survey.history.versions.first().map_or(&[], |version| &version.builds)
 }
 
-/// Returns the recorded builds that all containers of the users run. After `--skip` or a failure, those of the last
-/// deployment can differ from the last healthy ones.
+/// Returns the recorded builds that all containers of the users run. After `--skip` or a failure, the last
+/// deployment's builds can differ from the last healthy ones.
 fn running(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
     let mut ids = Vec::new();
     for (_, machine) in survey.members() {

@@ -226,13 +226,16 @@ fn note_unknown_modes(mounts: &Value, files: &mut Files) {
 
 /// A topology has only the short form of a mount. With that form, Docker creates a missing path.
 fn note_required_paths(mounts: &Value, files: &mut Files) {
-    let is_required =
-        |mount: &Value| mount["type"].word() == "bind" && mount["bind"]["create_host_path"].is_null();
-    if mounts.items().iter().any(is_required) {
-        files.doubt(
-            None,
-            "if the source of a mount with `type: bind` is missing on a new node, it becomes an empty folder",
-        );
+    for mount in mounts.items().iter().filter(|mount| mount["type"].word() == "bind") {
+        let creates = &mount["bind"]["create_host_path"];
+        if creates.is_null() {
+            files.doubt(
+                None,
+                "if the source of a mount with `type: bind` is missing on a new node, it becomes an empty folder",
+            );
+        } else if !creates.is_true() {
+            files.leave_out(creates.place, "`volumes.bind.create_host_path`: a missing folder is created");
+        }
     }
 }
 

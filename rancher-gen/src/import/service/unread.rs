@@ -1,6 +1,6 @@
 //! Lists the nested keys that no conversion reads. The tables name the known keys, so a new key at these paths is listed too.
 
-use crate::import::compose::{Files, Kind, Value};
+use crate::import::compose::{Files, Kind, Place, Value};
 
 /// A path, in which `*` is any name, and the keys there that are converted or have no effect on a Linux host.
 /// `KEY=VALUE` accepts only that value. A list has the path of its items.
@@ -16,7 +16,7 @@ const OF_SERVICE: &[Known] = &[
     ("deploy.restart_policy", "condition max_attempts"),
     ("secrets", "source target uid gid mode"),
     ("volumes", "type source target options read_only consistency bind volume tmpfs image"),
-    ("volumes.bind", "propagation selinux create_host_path=true recursive=enabled"),
+    ("volumes.bind", "propagation selinux create_host_path recursive=enabled"),
     ("volumes.tmpfs", "size mode"),
     ("volumes.volume", "nocopy subpath"),
 ];
@@ -30,32 +30,38 @@ const OF_PROJECT: &[Known] = &[
 ];
 
 pub(super) fn in_service(name: &str, service: &Value, files: &mut Files) {
-    for (path, value) in unread(service, OF_SERVICE) {
-        files.leave_out(value.place, format!("`{path}` of `{name}`: {}", consequence(&path)));
+    for Unread { path, place, consequence } in unread(service, OF_SERVICE) {
+        files.leave_out(place, format!("`{path}` of `{name}`: {consequence}"));
     }
 }
 
 pub(super) fn in_sections(project: &Value, files: &mut Files) {
-    for (path, value) in unread(project, OF_PROJECT) {
-        files.leave_out(value.place, format!("`{path}`: {}", consequence(&path)));
+    for Unread { path, place, consequence } in unread(project, OF_PROJECT) {
+        files.leave_out(place, format!("`{path}`: {consequence}"));
     }
 }
 
-fn consequence(path: &str) -> &'static str {
-    match path.split('.').collect::<Vec<_>>()[..] {
-        ["depends_on", .., "restart"] => "an update of that service does not restart this one",
-        ["depends_on", .., "required"] => "a topology has no optional dependencies",
-        [.., "create_host_path"] => "a missing folder is created",
+struct Unread {
+    path: String,
+    place: Option<Place>,
+    consequence: &'static str,
+}
+
+fn consequence(pattern: &str, key: &str) -> &'static str {
+    match (pattern, key) {
+        ("depends_on.*", "restart") => "an update of that service does not restart this one",
+        ("depends_on.*", "required") => "a topology has no optional dependencies",
         _ => "a topology has no such key",
     }
 }
 
-fn unread<'v>(root: &'v Value, table: &[Known]) -> Vec<(String, &'v Value)> {
+fn unread(root: &Value, table: &[Known]) -> Vec<Unread> {
     let mut found = Vec::new();
     for (pattern, known) in table {
         for (prefix, mapping) in matching(root, pattern) {
             for (key, value) in mapping.entries().filter(|(key, value)| !is_known(key, value, known)) {
-                found.push((format!("{prefix}{key}"), value));
+                let path = format!("{prefix}{key}");
+                found.push(Unread { path, place: value.place, consequence: consequence(pattern, key) });
             }
         }
     }

@@ -38,7 +38,7 @@ impl Forms<'_> {
         let probe = format!("{{http: {{port: {number}, path: {}}}}}", word(self.path(path)?));
         let mut correction = Correction::to([("probe", probe)]).for_review();
         let key = self.span(self.entry(health, port_position).0);
-        // The location of an alias is that of its anchor.
+        // An alias has its anchor's location.
         if self.span(port).start < key.end {
             return None;
         }

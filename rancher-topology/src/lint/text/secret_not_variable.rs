@@ -1,4 +1,4 @@
-//! A secret that is mounted as a file, although its name is that of a variable.
+//! A secret that is mounted as a file, although it is named like a variable.
 
 use std::collections::HashSet;
 
@@ -10,7 +10,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Note,
     summary: "`secrets` mounts a file that no setting of the service names.",
     reason: "`secrets` sets no variable. A program that expects one starts without it, often with its default password. \
-             If the program reads `/run/secrets` by itself, nothing is wrong.",
+             If the program reads `/run/secrets`, nothing is wrong.",
     source: "Compose Specification, \"secrets\".",
     bad: "\
 services:
