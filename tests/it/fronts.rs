@@ -136,3 +136,21 @@ fn a_site_behind_a_tunnel_is_not_called_private() {
         "| `https://example.com` | everyone, through tunnel |",
     );
 }
+
+#[test]
+fn only_a_listener_without_a_destination_takes_the_plain_sites() {
+    for (listener, ports) in [
+        ("{listen: 8080/http}", &[8080][..]),
+        ("{listen: 8080/http, forward: 9000/http}", &[8080, 80]),
+        ("{listen: 8080/http, redirect: 80/http}", &[8080, 80]),
+        ("{listen: 8080/http, rules: [{path: /a, forward: 9000/http}]}", &[8080, 80]),
+    ] {
+        let keys = format!("listeners: {listener}, scheme: internal, trusted-proxies: 127.0.0.1");
+        let report =
+            validate(&CLUB.replace("behind: cdn", &keys).replace("domain:", "https: false, domain:"));
+        let findings = format!("{:#?}", report.findings);
+        let listeners = &report.topology.expect(&findings).load_balancers[0].listeners;
+        assert_eq!(listeners.iter().map(|listener| listener.listen.port).collect::<Vec<_>>(), ports);
+        assert!(!findings.contains("balancer-without-clients"), "{findings}");
+    }
+}

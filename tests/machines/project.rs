@@ -1,4 +1,4 @@
-//! A site that serves a folder of its project, behind a tunnel. The tunnel's container is the client.
+//! A site that serves files of its project, behind a tunnel or the node's own web server.
 
 use std::fs::{self, File};
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -29,13 +29,19 @@ services:
     files: {/site: {source: site}}
 ";
 
-#[test]
-fn a_folder_follows_releases_and_only_the_tunnel_names_the_visitor() {
-    let mut pair = Pair::new(1);
+fn node_with_image() -> Pair {
+    let pair = Pair::new(1);
     let cluster = &pair.cluster;
     cluster.wait_for("n-1", "docker info");
     cluster.run("n-1", "systemctl unmask haproxy");
     run(cluster.machines["n-1"].command(IMAGE).stdin(File::open(installed("docker/bin/busybox")).unwrap()));
+    pair
+}
+
+#[test]
+fn a_folder_follows_releases_and_only_the_tunnel_names_the_visitor() {
+    let mut pair = node_with_image();
+    let cluster = &pair.cluster;
     let site = cluster.desk().join("site");
     for folder in ["cgi-bin", "logos"] {
         fs::create_dir_all(site.join(folder)).unwrap();
@@ -78,4 +84,42 @@ fn a_folder_follows_releases_and_only_the_tunnel_names_the_visitor() {
         "n-1",
         "docker exec tunnel /busybox wget -qO- --header Host:club.test http://sites/ | grep ^2",
     );
+}
+
+#[test]
+fn a_web_server_on_the_node_keeps_port_80() {
+    const BEHIND_OWN_SERVER: &str = "name: club
+nodes: {n: {os: debian-12, engine: docker-20.10, hosts: {n-1: 10.50.1.11}}}
+endpoints: {admins: {addresses: 10.50.1.70, traffic-to: 'n:22'}, visitors: {addresses: 10.50.1.99, traffic-to: 'n:80'}}
+load-balancers: {sites: {listeners: {listen: 8080/http}, scheme: internal, trusted-proxies: 127.0.0.1}}
+services:
+  web:
+    image: box:1
+    command: /busybox httpd -f -p 8000 -h /site
+    stop-signal: KILL
+    domain: club.test
+    https: false
+    listen: 8000
+    health: /
+    environment: {VERSION: first}
+    files: {/site/cgi-bin/index.cgi: {source: page, mode: '0755'}}
+";
+    const OWN_SERVER: &str = r"printf 'listen own\nmode http\nbind :80\noption forwardfor\nserver sites 127.0.0.1:8080\n' >/run/own.cfg
+        systemd-run --unit own-server haproxy -db -n 100 -f /run/own.cfg";
+    let pair = node_with_image();
+    let cluster = &pair.cluster;
+    cluster.run("n-1", OWN_SERVER);
+    let page = "#!/busybox sh\nprintf 'Status: 200 OK\\r\\n\\r\\n'; echo $VERSION $HTTP_X_REAL_IP\n";
+    fs::write(cluster.desk().join("page"), page).unwrap();
+    let visit = |port: u16| {
+        let mut curl = cluster.stranger.command("curl");
+        curl.args(["-qs", "--max-time", "5", "--noproxy", "*", "-HHost:club.test"]);
+        String::from_utf8(curl.arg(format!("http://10.50.1.11:{port}/")).output().unwrap().stdout).unwrap()
+    };
+
+    for version in ["first", "second"] {
+        cluster.deploy(&BEHIND_OWN_SERVER.replace("first", version), "");
+        assert_eq!(visit(80), format!("{version} 10.50.1.99\n"));
+        assert_eq!(visit(8080), "");
+    }
 }

@@ -54,6 +54,11 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if is_classic || cx.topology.is_proxy_of_database(id) || has_rule(cx, id) || has_client(cx, id) {
             continue;
         }
+        // A web server on the node is a client that needs no rule.
+        let mut trusted = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);
+        if trusted.any(|range| range.addr().is_loopback()) {
+            continue;
+        }
         let own = &balancer.name;
         let rule = if !balancer.listening_nodes().is_empty() {
             ". For everyone, write `scheme: internet-facing`"

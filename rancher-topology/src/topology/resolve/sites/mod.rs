@@ -147,7 +147,8 @@ pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
         }
     }
     serve(balancer, HTTPS, &secure, is_on_aws);
-    serve(balancer, HTTP, &plain, is_on_aws);
+    let plain_port = plain_port(balancer);
+    serve(balancer, plain_port, &plain, is_on_aws);
     for site in &all {
         let service = document.services.get_mut(site.name);
         if let Some(Probe::Http(probe)) =
@@ -161,6 +162,17 @@ pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
         }
     }
     Some(document)
+}
+
+/// A written HTTP listener without a destination takes the plain sites, so that another server can have port 80.
+fn plain_port(balancer: &LoadBalancer) -> ListenerPort {
+    let unused = balancer.listeners.iter().find(|listener| {
+        listener.listen.protocol == ListenerProtocol::Http
+            && listener.stated_forward().is_none()
+            && listener.redirect.is_none()
+            && listener.rules.is_empty()
+    });
+    unused.map_or(HTTP, |listener| listener.listen.value)
 }
 
 /// Adds the names, redirects and rules of some sites to a listener.
