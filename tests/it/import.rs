@@ -56,6 +56,7 @@ fn each_form_has_its_place_in_the_topology() {
         ("domainname: example.com", "domainname: example.com"),
         ("device_cgroup_rules: ['c 189:* rwm']", "c 189:* rwm"),
         ("user: '1000:'", "1000"),
+        ("user: ':'", r#"user: "0""#),
         ("user: ':1000'", "0:1000"),
         ("ports: ['80', '8080:80']", r#"["8080:80", "80:80"]"#),
         ("user: keeper, environment: {PASSWORD: keeper}", "user: keeper"),
@@ -131,7 +132,8 @@ fn each_loss_is_listed_with_its_line() {
         ("deploy: {resources: {reservations: {cpus: 1}}}", "`deploy.resources.reservations.cpus` of `a`"),
         ("mem_limit: plenty", "`mem-limit` of `a`"),
         ("ports: ['80:80/sctp']", "`publish` of `a`"),
-        ("user: ':'", "`user` of `a`: it is empty"),
+        ("user: ':'", "Docker runs that as root"),
+        ("build: .", "To run the published image, remove `build`"),
         ("network_mode: container:vpn", "the service has no network"),
         ("environment: {A: $NOT_SET_ANYWHERE}", "the variable NOT_SET_ANYWHERE is not set"),
         ("environment: {MODE: 0755}", "YAML changes the unquoted value of MODE"),
@@ -535,6 +537,9 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("restart: always", "starts again at boot", false),
         ("volumes: ['/srv/a:/a']", "`disposable`", true),
         ("volumes: ['/srv/a:/a:ro']", "`disposable`", false),
+        ("build: .", "as `up --build` does", true),
+        ("build: ., pull_policy: build", "remove `build`", false),
+        ("environment: [discovery.type]", "discovery.type", true),
         ("container_name: fixed", "names of their services", false),
         ("environment: [EMPTY=]", "without a value", false),
         ("command: watch --label com.example.team=b", "`command` of `a`", false),
@@ -660,5 +665,13 @@ fn a_mount_that_becomes_a_copy_is_named() {
         let compose = format!("services: {{a: {{image: 'a:1', volumes: ['./a.conf:/a.conf:{mode}']}}}}");
         let told = import_files(&[("compose.yaml", compose.as_bytes()), ("a.conf", b"size 1")], "").ran.err;
         assert_eq!(told.contains("the `files` of `a` are copies"), is_copy, "{told}");
+    }
+}
+
+#[test]
+fn a_push_that_compose_never_made_is_named() {
+    for (image, is_pushed) in [("ghcr.io/vendor/a:1", true), ("vendor/a:1", false)] {
+        let told = import(&format!("services: {{a: {{image: '{image}', build: .}}}}")).ran.err;
+        assert_eq!(told.contains("pushes the build of `a`"), is_pushed, "{told}");
     }
 }

@@ -76,6 +76,10 @@ fn each_key_keeps_its_meaning() {
             "timeout: 30s, start-period: 301s",
         ),
         ("{proxy: {ssl: false}}", "https: false"),
+        ("{proxy: {ssl: false, run: {http_port: 8080, https_port: 8443}}}", "{listen: 8080/http}"),
+        ("{proxy: {ssl: false, host: null, run: {http_port: 8080}}}", "{listen: 8080/http, forward:"),
+        ("{proxy: {ssl: false, run: {bind_ips: [127.0.0.1]}}}", "scheme: internal access-log"),
+        ("{proxy: {ssl: false, run: {publish: false}}}", "scheme: internal access-log"),
         (
             "{proxy: {host: 'a.example.com,b.example.com', path_prefix: /api}}",
             "[a.example.com/api, b.example.com/api] strip-path: true",
@@ -108,6 +112,7 @@ fn no_key_vanishes() {
         "ssh",
         "proxy",
         "proxy healthcheck",
+        "proxy run",
         "registry",
         "builder",
         "boot",
@@ -147,6 +152,12 @@ fn a_difference_is_named() {
         ),
         ("{accessories: {db: {options: {pull: always}}}}", "To", "is now `deploy --pull db`"),
         ("{accessories: {db: {options: {pull: never}}}}", "Not", "`options.pull`"),
+        ("{servers: {web: {options: {env-file: /srv/app.env}}}}", "To", "into single quotes"),
+        ("{registry: {server: 123456789012.dkr.ecr.eu-west-1.amazonaws.com}}", "To", "pass a new TOKEN"),
+        ("{}", "To", "--skip-push"),
+        ("{servers: {web: {proxy: false}}}", "To", "`servers:443`"),
+        ("{proxy: {run: {https_port: 8443}}}", "Not", "use the ports 80 and 443"),
+        ("{proxy: {run: {bind_ips: [127.0.0.1, 203.0.113.17]}}}", "Not", "It is public"),
         ("{}", "Different", "the server gets WireGuard"),
         ("{}", "Different", "`builder.arch`"),
         ("{servers: {job: [203.0.113.17]}}", "Different", "in an update of `job`, the old version stops"),
@@ -299,13 +310,15 @@ fn a_proxy_with_a_public_address_gets_a_private_one_or_is_named() {
         ("{}", true, false),
         ("{proxy: null}", true, false),
         ("{servers: {web: [shop.example.com]}}", true, false),
-        ("{accessories: {db: {port: '203.0.113.17:5432:5432'}}}", true, false),
+        ("{accessories: {db: {port: '203.0.113.17:5432:5432'}}}", false, true),
+        ("{servers: {web: {options: {publish: '51820:51820/udp'}}}}", true, false),
+        ("{servers: {web: {options: {publish: '51800-51850:51800-51850/udp'}}}}", false, true),
         ("{servers: {job: [203.0.113.18]}}", false, true),
         ("{servers: {web: [10.0.1.10]}}", false, false),
         ("{servers: {web: {proxy: false}}}", false, false),
     ] {
         let imported = with(keys);
-        assert_eq!(imported.text.contains("\nmesh: "), has_mesh, "{keys}");
+        assert_eq!(imported.text.contains("\nmesh:"), has_mesh, "{keys}");
         assert_eq!(remarks(&imported, "To").contains("`mesh: wireguard`"), is_named, "{keys}");
         assert!(!imported.text.contains("not reviewed yet"), "{}", imported.text);
     }

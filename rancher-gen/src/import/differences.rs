@@ -13,8 +13,20 @@ use crate::output::guard::waits_for_data;
 
 pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
     let keeps_names = topology.services.iter().all(|service| service.options.container_name.is_some());
-    let changed = if keeps_names { "other labels" } else { "the names of their services, and other labels" };
-    let mut lines = vec![format!("containers get {changed} `com.docker.compose.*`: check your scripts")];
+    let changed =
+        if keeps_names { "different values" } else { "the names of their services, and different values" };
+    let mut lines =
+        vec![format!("containers get {changed} for the labels `com.docker.compose.*`: check your scripts")];
+    if let Some(names) = containers(topology, |service| service.build.is_some()) {
+        lines.push(format!(
+            "`deploy` builds {names} on your machine whenever the source has changed, as `up --build` does"
+        ));
+    }
+    if let Some(names) =
+        containers(topology, |service| service.build.is_some() && !service.is_sent_directly())
+    {
+        lines.push(format!("`deploy` pushes the build of {names} to the registry in `image`. Without `image`, it sends the build over ssh"));
+    }
     let waiting = waiting_for_health(topology);
     let waits = |service: &Service| waiting.contains(service.name.as_str());
     if let Some(names) = containers(topology, waits) {
@@ -60,8 +72,8 @@ pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
     }
     if let Some(mesh) = &topology.wireguard {
         lines.push(format!(
-            "the server gets WireGuard, so that the proxy connects from a private address in {}",
-            *mesh.cidr
+            "the server gets WireGuard on {}/udp, so that the proxy connects from {}. Docker's new networks get its smaller MTU",
+            *mesh.port, *mesh.cidr
         ));
     }
     lines.extend(from_plain_docker(topology));
@@ -82,7 +94,11 @@ fn from_plain_docker(topology: &Topology) -> Vec<String> {
             listed(&ranges)
         ));
     }
-    if containers(topology, |service| !service.is_job() && *service.restart != Restart::Always).is_some() {
+    if topology
+        .services
+        .iter()
+        .any(|service| service.is_container() && !service.is_job() && *service.restart != Restart::Always)
+    {
         lines.push("a container that was stopped starts again at boot, whatever its `restart` is".to_owned());
     }
     if waits_for_data(topology) {

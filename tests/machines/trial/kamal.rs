@@ -58,8 +58,7 @@ fn a_server_keeps_its_data_and_the_way_back() {
         &[imported.split_once("\nload-balancers:").unwrap().0, IDLE_SERVICES].concat(),
     );
     // Kamal's server has never had a mesh.
-    let remove_mesh = || laptop.edit("topology.yaml", "\nmesh: ", "\n# mesh: ");
-    remove_mesh();
+    laptop.edit("topology.yaml", "\nmesh:", "\nx-mesh:");
     let login = laptop.ends_with(0, "trial up");
     let on_server = |command: &str| laptop.follow(&login, "ssh", command);
     laptop.ends_with(0, "uninstall --trial --yes");
@@ -97,13 +96,13 @@ fn a_server_keeps_its_data_and_the_way_back() {
     laptop.edit("deploy.yml", "ssl: true, host: shop.example.com, ", "");
     laptop.ends_with(0, "import deploy.yml --out any.yaml");
     laptop.write("topology.yaml", &laptop.read("any.yaml"));
-    remove_mesh();
     take_over();
     let directions = laptop.ends_with(0, "trial up");
     assert_eq!(laptop.page(&directions), "version 1.0.0");
-    assert_eq!(proxy_address(&directions), "203.0.113.17");
+    assert_says(&proxy_address(&directions), "10.213.");
 
     on_server("/var/lib/rancher-gen/folder/install.sh --hand-back");
+    assert!(!on_server("ip link").contains("rgen-mesh"));
     eventually("both orders in Kamal's containers", || {
         on_server("docker exec shop-web-1a2b /script report").contains("orders: 2")
     });

@@ -25,7 +25,7 @@ pub(super) fn unfold(file: &mut Value, folder: &str, files: &mut Files) {
         for (key, value) in service.map_mut().into_iter().flatten().filter(|(_, value)| !value.is_null()) {
             if key == "volumes" {
                 note_unknown_modes(value, files);
-                note_required_paths(value, files);
+                note_required_paths(name, value, files);
             }
             match unfolded(key, value, folder) {
                 Ok(Some(kind)) => value.kind = kind,
@@ -225,7 +225,7 @@ fn note_unknown_modes(mounts: &Value, files: &mut Files) {
 }
 
 /// A topology has only the short form of a mount. With that form, Docker creates a missing path.
-fn note_required_paths(mounts: &Value, files: &mut Files) {
+fn note_required_paths(service: &str, mounts: &Value, files: &mut Files) {
     for mount in mounts.items().iter().filter(|mount| mount["type"].word() == "bind") {
         let creates = &mount["bind"]["create_host_path"];
         if creates.is_null() {
@@ -234,7 +234,10 @@ fn note_required_paths(mounts: &Value, files: &mut Files) {
                 "if the source of a mount with `type: bind` is missing on a new node, it becomes an empty folder",
             );
         } else if !creates.is_true() {
-            files.leave_out(creates.place, "`volumes.bind.create_host_path`: a missing folder is created");
+            files.leave_out(
+                creates.place,
+                format!("`volumes.bind.create_host_path` of `{service}`: a missing folder is created"),
+            );
         }
     }
 }

@@ -39,7 +39,8 @@ impl Converter<'_> {
             );
             add_cache(&mut build, &mut builder, &server, image.word());
             let text = format!(
-                "`deploy` pushes with your own `docker login {}`. Without `image` and `registries`, it needs no registry",
+                "`deploy` pushes the tag `rancher-gen-BUILD` with your own `docker login {}`. Without `image` and `registries`, it needs no registry. \
+                 For an image from CI, as with --skip-push, remove `build`, and use `deploy --image`",
                 host_of(&server)
             );
             self.files.doubt(registry.place, text);
@@ -96,6 +97,12 @@ impl Converter<'_> {
         );
         login.set("password", password.with_fields(&[("secret", &name)]));
         let host = host_of(&server);
+        if host.contains(".dkr.ecr.") {
+            let text = format!(
+                "a password for ECR expires after twelve hours, so pass a new {name} to each `deploy`"
+            );
+            self.files.doubt(password.place, text);
+        }
         if self.registries.contains_key(host) {
             self.files.doubt(
                 registry.place,

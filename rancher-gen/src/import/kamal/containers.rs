@@ -125,6 +125,7 @@ impl Converter<'_> {
         if options.entries().next().is_none() {
             return leave_out_rest("options", options, self.files);
         }
+        let is_role = service.is_role();
         for (option, value) in options.entries() {
             // Kamal passes an option without a value as a flag.
             let value = &if value.is_null() { value.with("true") } else { value.clone() };
@@ -149,12 +150,18 @@ impl Converter<'_> {
                     }
                 }
                 "entrypoint" => new.push("entrypoint", value.clone()),
+                "env-file" => {
+                    new.set("env-file", value.clone());
+                    let text = "`docker run` took the values in this file literally, and Compose does not. \
+                                Before the switch, put each value with `$`, `#`, quotes or outer spaces into single quotes";
+                    self.files.doubt(value.place, text);
+                }
                 "gpus" => new.set("gpus", value.clone()),
                 "stop-timeout" if new["stop-grace-period"].is_null() => {
                     new.set("stop-grace-period", duration(value.clone()));
                 }
                 // `deploy` updates accessories too, so a pull each time would upgrade them with every release.
-                "pull" if value.word() == "always" && service.container.is_some() => {
+                "pull" if value.word() == "always" && !is_role => {
                     let text = format!(
                         "`kamal accessory reboot {}` pulled the newest image. That command is now `deploy --pull {}`",
                         service.key, service.name

@@ -10,6 +10,7 @@ mod containers;
 mod deployment;
 mod mounts;
 mod proxy;
+mod proxy_addresses;
 mod read;
 mod remarks;
 mod servers;
@@ -166,11 +167,11 @@ impl Converter<'_> {
         sections.set("registries", Value::new(self.registries));
         sections.set("load-balancers", Value::new(self.balancers));
         sections.set("bridges", Value::new(self.bridges));
-        proxy::keep_address_private(&hosts, &mut sections, &mut layout);
+        proxy_addresses::keep_source_private(&hosts, &mut sections, &mut layout);
         let frame =
             |services: &Value, layout: &mut Layout| servers.document(name, &hosts, services, &closed, layout);
         let checked = draft::check(sections, &layout, frame, files)?;
-        proxy::remark_on_public_address(&checked.topology, files);
+        proxy_addresses::remark_on_result(&checked.topology, files);
         files.differences = differences::from_kamal(&checked.topology);
         Ok(Converted {
             checked,

@@ -3,15 +3,12 @@
 use std::collections::HashSet;
 use std::net::IpAddr;
 
-use rancher_topology::Topology;
-use rancher_topology::document::Layout;
 use rancher_topology::foreign::SITES;
 
 use super::remarks::leave_out_rest;
-use super::servers::{ListedHost, node_names};
+use super::servers::node_names;
 use super::{Converter, Service, duration, set_written};
-use crate::import::addresses::is_public;
-use crate::import::compose::{Files, Map, Value};
+use crate::import::compose::{Map, Value};
 use crate::import::service::traffic::published;
 
 /// Our default `idle-timeout`.
@@ -37,7 +34,7 @@ impl Converter<'_> {
         let has_tls = !proxy["ssl"].is_null() && !proxy["ssl"].is_false();
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
-                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove any `https: false`. \
+                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if visitors use HTTPS. \
                         The application then sees only the visitor, so if it checks the CDN's address itself, write `trusted-proxies` instead. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
@@ -46,7 +43,12 @@ impl Converter<'_> {
         let has_domain = hosts.iter().any(|host| host.word().parse::<IpAddr>().is_err());
         let name = if has_domain { SITES.to_owned() } else { format!("{}-proxy", service.name) };
         let mut balancer = self.balancers.shift_remove(&name).unwrap_or_else(|| proxy.with(Map::new()));
+        let mut run = proxy.take("run");
+        let listen = if has_tls { None } else { self.plain_port(&mut run) };
         if has_domain {
+            if let Some(listen) = &listen {
+                add_listener(&mut balancer, proxy.with_fields(&[("listen", listen)]));
+            }
             add_domains(&mut service.new, &hosts, &mut proxy);
             self.tls(&mut service.new, &mut balancer, &mut proxy);
         } else {
@@ -57,7 +59,12 @@ impl Converter<'_> {
                 );
             }
             self.serve_any_host(service, &mut balancer, &mut proxy, &port);
+            let (listen, forward) =
+                (listen.as_deref().unwrap_or("80/http"), format!("{FORWARDED_PORT}/http"));
+            add_listener(&mut balancer, proxy.with_fields(&[("listen", listen), ("forward", &forward)]));
         }
+        self.keep_proxy_closed(&mut run, &mut balancer);
+        leave_out_rest("proxy.run", &run, self.files);
         balancer.set("access-log", proxy.with("all"));
         // Deployments share the load balancer, and none may lose its requests earlier.
         let mut drain_timeout = duration(shared["drain_timeout"].clone());
@@ -167,8 +174,8 @@ impl Converter<'_> {
         } else if let (Some(chain), Some(key)) =
             (ssl["certificate_pem"].text(), ssl["private_key_pem"].text())
         {
-            balancer.set(
-                "listeners",
+            add_listener(
+                balancer,
                 ssl.with_fields(&[("listen", "443/https"), ("certificate-secret", "SITE_PEM")]),
             );
             let text = format!(
@@ -205,33 +212,13 @@ impl Converter<'_> {
         ]);
         balancer.set("placement", node_names(&service.servers));
         balancer.set("targets", node_names(&service.servers));
-        balancer.set(
-            "listeners",
-            proxy.with_fields(&[("listen", "80/http"), ("forward", &format!("{FORWARDED_PORT}/http"))]),
-        );
     }
 }
 
-/// kamal-proxy connects from a private address, which Rack and Rails trust by default. The mesh gives our proxy one too.
-///
-/// Between several servers, the mesh needs an open port and changes their connections, so the user decides there.
-pub(super) fn keep_address_private(hosts: &[ListedHost], sections: &mut Value, layout: &mut Layout) {
-    let has_proxy = sections["load-balancers"].entries().next().is_some();
-    if has_proxy && matches!(hosts, [host] if is_public(host.address)) {
-        sections.set("mesh", Value::new("wireguard"));
-        layout.comment(
-            &["mesh"],
-            "This gives the proxy a private address, as in Kamal. Rails would take a public one for the visitor's.",
-        );
-    }
-}
-
-pub(super) fn remark_on_public_address(topology: &Topology, files: &mut Files) {
-    let mut servers = topology.load_balancers.iter().flat_map(|balancer| &balancer.targets);
-    if servers.any(|server| is_public(topology[*server].address)) {
-        let text = "our proxy connects from the server's public address, which Rails then takes for the visitor's, also in rate limits. \
-                    Add `mesh: wireguard` for a private one, or let the application trust it";
-        files.doubt(None, text);
+/// Each service of a proxy repeats its settings.
+fn add_listener(balancer: &mut Value, listener: Value) {
+    if balancer["listeners"].items().iter().all(|known| known["listen"].word() != listener["listen"].word()) {
+        balancer.push("listeners", listener);
     }
 }
 

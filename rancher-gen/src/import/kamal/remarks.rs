@@ -7,13 +7,14 @@ use crate::import::service::PULLING;
 
 const ONLY_FOR_KAMAL: &str = "it concerns only the program Kamal";
 
-const PUBLIC_PROXY: &str = "our proxy listens on all addresses. It is public, unless you write `behind`";
+const USUAL_PORTS: &str = "sites with HTTPS use the ports 80 and 443";
 
 /// The reasons for leaving out a key, by the end of its path.
 const REASONS: [(&str, &str); 23] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
     ("builder.cache", "write `cache-from` and `cache-to` under `build`, without a token"),
-    ("proxy.run.http_port", "write the port as `listen` of a listener under `load-balancers`"),
+    ("proxy.run.http_port", USUAL_PORTS),
+    ("proxy.run.https_port", USUAL_PORTS),
     ("builder.pack", "`deploy` needs a Dockerfile. Or build the image yourself, and remove `build`"),
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
@@ -21,8 +22,7 @@ const REASONS: [(&str, &str); 23] = [
     ("options.pull", PULLING),
     ("proxy.buffering", "our proxy passes requests and responses on as they arrive, at any size"),
     ("proxy.logging", "our proxy logs no headers"),
-    ("proxy.run.bind_ips", PUBLIC_PROXY),
-    ("proxy.run.publish", PUBLIC_PROXY),
+    ("proxy.run.bind_ips", "our proxy listens on all addresses. It is public, unless you write `behind`"),
     ("proxy.ssl_redirect", "a site with HTTPS redirects plain requests, unless `behind` names their sender"),
     ("readiness_delay", "`deploy` watches a new container for five seconds, or waits for its `health`"),
     ("retain_containers", "the nodes keep the present version and five earlier ones"),

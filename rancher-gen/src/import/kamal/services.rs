@@ -143,18 +143,22 @@ impl Converter<'_> {
     fn wait_for_worker(&mut self, service: &mut Service, deploy_timeout: &Value) {
         let timeout = duration(deploy_timeout.clone());
         let Some(time) = timeout.text() else { return };
-        let text = match service.new.get_mut("health") {
-            Some(health) if health["start-period"].is_null() => return health.set("start-period", timeout),
-            Some(_) => format!(
-                "`deploy` waits for the start period and the retries of `{}`, in place of `deploy_timeout`",
-                service.name
-            ),
-            None => format!(
-                "if the image has a HEALTHCHECK, `{}` needs `health: {{probe: image, start-period: {time}}}` to keep its `deploy_timeout`",
-                service.name
-            ),
-        };
-        self.files.doubt(timeout.place, text);
+        let name = &service.name;
+        match service.new.get_mut("health") {
+            Some(health) if health["start-period"].is_null() => health.set("start-period", timeout),
+            Some(_) => {
+                let text = format!(
+                    "`deploy` waits for the start period and the retries of `{name}`, in place of `deploy_timeout`"
+                );
+                self.files.doubt(timeout.place, text);
+            }
+            None => {
+                let text = format!(
+                    "if the image has a HEALTHCHECK, `{name}` needs `health: {{probe: image, start-period: {time}}}` to keep its `deploy_timeout`"
+                );
+                self.files.doubt(timeout.place, text);
+            }
+        }
     }
 
     fn accessory(&mut self, key: &str, mut accessory: Value, shared: &Value) {

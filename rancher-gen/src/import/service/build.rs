@@ -75,6 +75,13 @@ impl Converter<'_> {
             self.leave_out(service, old, "`build`", "its context seems to have a secret");
             return false;
         }
+        if !service.old["image"].is_null() && service.old["pull_policy"].word() != "build" {
+            let text = format!(
+                "Compose can pull the `image` of `{}`, and `deploy` always builds it. To run the published image, remove `build`",
+                service.key
+            );
+            self.files.doubt(old.place, text);
+        }
         new.set("args", old["args"].with(args));
         service.new.set("build", new);
         true

@@ -225,7 +225,14 @@ impl Converter<'_> {
         // Unset variables in `${UID}:${GID}` leave the colon.
         match user.word().trim_end_matches(':') {
             "" if user.word().is_empty() => {}
-            "" => self.leave_out(service, user, "`user`", "it is empty, so the image's user applies"),
+            "" => {
+                service.new.set("user", user.with("0"));
+                let text = format!(
+                    "the `user` of `{}` is only a colon, perhaps for unset variables. Docker runs that as root",
+                    service.key
+                );
+                self.files.doubt(user.place, text);
+            }
             group if group.starts_with(':') => {
                 service.new.set("user", user.with(format!("0{group}")));
                 self.comment(
@@ -368,7 +375,7 @@ impl Converter<'_> {
 
     fn note_unset_variable(&mut self, service: &Service<'_>, key: &str, entry: &Value) {
         // A mistyped entry, such as `PASSWORD:value`, has its secret in the name.
-        if key.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_') && !is_random(key) {
+        if key.chars().all(|sign| sign.is_ascii_alphanumeric() || "_.-".contains(sign)) && !is_random(key) {
             self.unset_variables.insert(key.to_owned());
         } else {
             self.leave_out(service, entry, "an entry in `environment`", "it has no value");

@@ -92,11 +92,6 @@ fn omit_network(file: &mut Value) {
 
 /// Uses the short forms that `forms` reads.
 fn shorten(file: &mut Value, only_subnet: Option<&str>) {
-    if let Some(mesh) = file.at(&["mesh"])
-        && let Some(kind) = mesh.entries().filter(|all| all.len() == 1).map(|all| all[0].clone())
-    {
-        *mesh = kind;
-    }
     for pool in file.values_at("nodes") {
         for host in pool.values_at("hosts") {
             if let Some(address) = host.entries().filter(|all| all.len() == 1).map(|all| all[0].clone()) {
