@@ -180,6 +180,8 @@ fn a_password_needs_tls_on_the_internet() {
         (RENTED, "https: false, clients: vpn", "", false),
         (RENTED, "https: false", "trusted-proxies: 10.0.0.254", false),
         (RENTED, "https: false", "scheme: internal", false),
+        (RENTED, "https: false", "scheme: internal, trusted-proxies: 127.0.0.1", false),
+        (RENTED, "https: false", "trusted-proxies: 127.0.0.1", true),
     ] {
         let web =
             format!("image: 'club:1.0.0', domain: [a.example.com, b.example.com/b], {PASSWORD}, {keys}");

@@ -151,6 +151,7 @@ fn only_a_listener_without_a_destination_takes_the_plain_sites() {
         let findings = format!("{:#?}", report.findings);
         let listeners = &report.topology.expect(&findings).load_balancers[0].listeners;
         assert_eq!(listeners.iter().map(|listener| listener.listen.port).collect::<Vec<_>>(), ports);
+        assert!(listeners.last().unwrap().rules.iter().any(|rule| rule.hosts == ["example.com"]));
         assert!(!findings.contains("balancer-without-clients"), "{findings}");
     }
 }

@@ -100,6 +100,7 @@ services:
     domain: club.test
     https: false
     listen: 8000
+    redirect-from: www.club.test
     health: /
     environment: {VERSION: first}
     files: {/site/cgi-bin/index.cgi: {source: page, mode: '0755'}}
@@ -111,15 +112,15 @@ services:
     cluster.run("n-1", OWN_SERVER);
     let page = "#!/busybox sh\nprintf 'Status: 200 OK\\r\\n\\r\\n'; echo $VERSION $HTTP_X_REAL_IP\n";
     fs::write(cluster.desk().join("page"), page).unwrap();
-    let visit = |port: u16| {
+    let visit = |url: &str| {
         let mut curl = cluster.stranger.command("curl");
-        curl.args(["-qs", "--max-time", "5", "--noproxy", "*", "-HHost:club.test"]);
-        String::from_utf8(curl.arg(format!("http://10.50.1.11:{port}/")).output().unwrap().stdout).unwrap()
+        curl.args(["-qsL", "--max-time", "5", "--noproxy", "*", "--connect-to", "::10.50.1.11:", url]);
+        String::from_utf8(curl.output().unwrap().stdout).unwrap()
     };
 
     for version in ["first", "second"] {
         cluster.deploy(&BEHIND_OWN_SERVER.replace("first", version), "");
-        assert_eq!(visit(80), format!("{version} 10.50.1.99\n"));
-        assert_eq!(visit(8080), "");
+        assert_eq!(visit("http://www.club.test/"), format!("{version} 10.50.1.99\n"));
+        assert_eq!(visit("http://club.test:8080/"), "");
     }
 }

@@ -67,6 +67,13 @@ impl Haproxy {
             [.., last] => last,
         }
     }
+
+    /// Returns whether a trusted proxy runs on HAProxy's own node, and connects to a loopback address.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn trusts_loopback(&self) -> bool {
+        self.trusted_proxies.iter().any(|range| range.addr().is_loopback())
+    }
 }
 
 impl LoadBalancer {

@@ -85,6 +85,14 @@ pub(super) fn differences(topology: &Topology, system: &str, random_secrets: &[S
     for front in topology.load_balancers.iter().flat_map(LoadBalancer::fronts) {
         sentences.push(format!("{front} is not part of the trial. Your requests come from one of its addresses, and can name a visitor in X-Forwarded-For."));
     }
+    for (id, _) in
+        topology.haproxies().filter(|(_, proxy)| proxy.fronts.is_empty() && proxy.trusts_loopback())
+    {
+        sentences.push(format!(
+            "The node's own web server is not part of the trial. If {0} is internal, your requests need an endpoint with `traffic-to: {0}`.",
+            topology[id].name
+        ));
+    }
     if !random_secrets.is_empty() {
         sentences.push(format!(
             "These secrets have random values: {}. --secrets FILE sets others.",

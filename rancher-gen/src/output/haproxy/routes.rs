@@ -1,7 +1,7 @@
 //! The rules of a listener in `haproxy.cfg`: their conditions, their settings and their backends.
 
 use rancher_topology::Topology;
-use rancher_topology::topology::{Listener, ListenerRule, LoadBalancer, RuleSettings};
+use rancher_topology::topology::{Haproxy, Listener, ListenerRule, LoadBalancer, RuleSettings};
 use serde::Serialize;
 
 use super::backends::{backend_id, has_fallback};
@@ -128,13 +128,19 @@ fn maintenance_page(settings: &RuleSettings) -> Option<Body> {
     })
 }
 
-pub(super) fn host_redirects(listener: &Listener, was_secure: bool) -> Vec<HostRedirect> {
+pub(super) fn host_redirects(haproxy: &Haproxy, listener: &Listener, was_secure: bool) -> Vec<HostRedirect> {
     let (scheme, usual_port) = if is_https(listener) { ("https", 443) } else { ("http", 80) };
     let port = listener.listen.port;
     let port = if port == usual_port { String::new() } else { format!(":{port}") };
+    // A proxy in front can end TLS and has its own port, so the visitor keeps its scheme.
+    let is_relative = !is_https(listener) && (!haproxy.fronts.is_empty() || haproxy.trusts_loopback());
     let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
         host: redirect.from.to_string(),
-        prefix: format!("{scheme}://{}{port}", redirect.to),
+        prefix: if is_relative {
+            format!("//{}", redirect.to)
+        } else {
+            format!("{scheme}://{}{port}", redirect.to)
+        },
         strict_transport: strict_transport(listener, &redirect.to.to_string()),
         was_secure,
     });

@@ -73,8 +73,11 @@ fn is_used_over_the_internet(
     let has_public = |ranges: &[IpNet]| {
         ranges.iter().any(|range| !is_private(range) && !topology.network.contains(*range))
     };
-    if !haproxy.trusted_proxies.is_empty() {
-        return has_public(&haproxy.trusted_proxies);
+    // A proxy on the node sends nothing over a network, but other clients can still connect directly.
+    let remote_proxies: Vec<IpNet> =
+        haproxy.trusted_proxies.iter().copied().filter(|range| !range.addr().is_loopback()).collect();
+    if !remote_proxies.is_empty() || !haproxy.fronts.is_empty() {
+        return has_public(&remote_proxies);
     }
     if !rule.settings.clients.is_empty() {
         return has_public(&rule.settings.client_ranges());

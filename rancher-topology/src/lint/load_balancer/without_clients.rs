@@ -4,7 +4,7 @@ use crate::diagnostic::Severity;
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::Member;
-use crate::topology::LoadBalancerId;
+use crate::topology::{Haproxy, LoadBalancerId};
 
 macro_rules! with_balancer {
     ($clients:literal) => {
@@ -55,8 +55,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             continue;
         }
         // A web server on the node is a client that needs no rule.
-        let mut trusted = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);
-        if trusted.any(|range| range.addr().is_loopback()) {
+        if balancer.haproxy.as_ref().is_some_and(Haproxy::trusts_loopback) {
             continue;
         }
         let own = &balancer.name;
