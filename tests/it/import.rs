@@ -539,7 +539,7 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("volumes: ['/srv/a:/a:ro']", "`disposable`", false),
         ("build: .", "as `up --build` does", true),
         ("build: ., pull_policy: build", "remove `build`", false),
-        ("environment: [discovery.type]", "discovery.type", true),
+        ("deploy: {mode: replicated, replicas: 2}", "`deploy.mode`", false),
         ("container_name: fixed", "names of their services", false),
         ("environment: [EMPTY=]", "without a value", false),
         ("command: watch --label com.example.team=b", "`command` of `a`", false),
@@ -576,12 +576,12 @@ fn a_guessed_connection_never_ends_a_wait_for_health() {
 
 #[test]
 fn two_accounts_with_one_sample_password_are_named() {
-    let compose = b"services: {a: {image: 'a:1', environment: {ROOT_PASSWORD: $ROOT_PASSWORD, APP_PASSWORD: $APP_PASSWORD}}}";
+    let compose = b"services: {a: {image: 'a:1', environment: {ROOT_PASSWORD: $ROOT_PASSWORD, ADMIN_PASSWORD: $APP_PASSWORD}}}";
     let imported = import_files(
         &[("compose.yaml", compose), (".env", b"ROOT_PASSWORD=changeme\nAPP_PASSWORD=changeme\n")],
         "",
     );
-    assert_says(&imported.ran.err, "APP_PASSWORD of `a` has the value of the secret ROOT_PASSWORD");
+    assert_says(&imported.ran.err, ".env:1: ROOT_PASSWORD, APP_PASSWORD have the same value");
 }
 
 #[test]
@@ -674,4 +674,10 @@ fn a_push_that_compose_never_made_is_named() {
         let told = import(&format!("services: {{a: {{image: '{image}', build: .}}}}")).ran.err;
         assert_eq!(told.contains("pushes the build of `a`"), is_pushed, "{told}");
     }
+}
+
+#[test]
+fn the_rules_of_a_job_are_named() {
+    let compose = "services: {a: {image: 'a:1', depends_on: {b: {condition: service_completed_successfully}}}, b: {image: 'b:1'}}";
+    assert_says(&import(compose).ran.err, "the jobs (`b`) run once for each version");
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use proptest::prelude::*;
 use rancher_gen::import::{Imported, Options, import};
-use rancher_topology::validate;
+use rancher_topology::prelude::{Severity, validate};
 
 use crate::support::arbitrary::broken::broken;
 use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
@@ -56,7 +56,7 @@ fn each_key_keeps_its_meaning() {
         ("env:\n  A: :info\n  B: 12:30", r#"{A: info, B: "45000"}"#),
         ("{proxy: null, servers: {api: {hosts: [203.0.113.18], proxy: true}}}", "api-proxy:"),
         ("{}", "image: docker.io/ann/shop"),
-        ("{}", "health: {probe: {http: {port: 80, path: /up}}}"),
+        ("{}", "health: {probe: {http: {port: 80, path: /up}}, timeout: 5s}"),
         ("{}", "traffic-to: db:5432/tcp"),
         ("{ssh: {user: app, port: 2222}}", "ssh://app@203.0.113.17:2222"),
         ("{ssh: {port: 2222}}", "traffic-to: servers:2222/tcp"),
@@ -78,8 +78,6 @@ fn each_key_keeps_its_meaning() {
         ("{proxy: {ssl: false}}", "https: false"),
         ("{proxy: {ssl: false, run: {http_port: 8080, https_port: 8443}}}", "{listen: 8080/http}"),
         ("{proxy: {ssl: false, host: null, run: {http_port: 8080}}}", "{listen: 8080/http, forward:"),
-        ("{proxy: {ssl: false, run: {bind_ips: [127.0.0.1]}}}", "scheme: internal access-log"),
-        ("{proxy: {ssl: false, run: {publish: false}}}", "scheme: internal access-log"),
         (
             "{proxy: {host: 'a.example.com,b.example.com', path_prefix: /api}}",
             "[a.example.com/api, b.example.com/api] strip-path: true",
@@ -155,6 +153,11 @@ fn a_difference_is_named() {
         ("{servers: {web: {options: {env-file: /srv/app.env}}}}", "To", "into single quotes"),
         ("{registry: {server: 123456789012.dkr.ecr.eu-west-1.amazonaws.com}}", "To", "pass a new TOKEN"),
         ("{}", "To", "--skip-push"),
+        (
+            "{proxy: {ssl: false, run: {https_port: 8443}}, accessories: {db: {proxy: {ssl: true, host: a.example.com}}}}",
+            "Not",
+            "use the ports 80 and 443",
+        ),
         ("{servers: {web: {proxy: false}}}", "To", "`servers:443`"),
         ("{proxy: {run: {https_port: 8443}}}", "Not", "use the ports 80 and 443"),
         ("{proxy: {run: {bind_ips: [127.0.0.1, 203.0.113.17]}}}", "Not", "It is public"),
@@ -188,6 +191,14 @@ fn a_file_that_cannot_be_converted_is_refused() {
         ("{volumes: ['/srv/$USER:/data']}", "the absolute path"),
         ("{primary_role: app}", "`app` has no server"),
         ("{proxy: null, accessories: {db: {proxy: {host: db.example.com}}}}", "cannot share its proxy"),
+        (
+            "{servers: {api: {hosts: [203.0.113.18], proxy: {host: a.example.com, run: {publish: false}}}}}",
+            "share one proxy",
+        ),
+        (
+            "{proxy: {run: {http_port: 81}}, servers: {api: {hosts: [203.0.113.18], proxy: {host: a.example.com, run: {http_port: 82}}}}}",
+            "share one proxy",
+        ),
         ("{traefik: {args: {}}}", "Kamal 1"),
     ] {
         assert_says(&import_files(&[BASE, keys]).unwrap_err(), expected);
@@ -321,5 +332,19 @@ fn a_proxy_with_a_public_address_gets_a_private_one_or_is_named() {
         assert_eq!(imported.text.contains("\nmesh:"), has_mesh, "{keys}");
         assert_eq!(remarks(&imported, "To").contains("`mesh: wireguard`"), is_named, "{keys}");
         assert!(!imported.text.contains("not reviewed yet"), "{}", imported.text);
+    }
+}
+
+#[test]
+fn a_closed_proxy_stays_closed() {
+    for (run, verb) in [
+        ("bind_ips: [127.0.0.1, '::1']", "cannot"),
+        ("publish: false", "cannot"),
+        ("publish: true, http_port: 80", "can"),
+    ] {
+        let imported = with(&format!("{{proxy: {{run: {{{run}}}}}}}"));
+        let report = validate(&format!("{}assert: [internet {verb} reach sites]\n", imported.text));
+        assert_ne!(report.worst(), Some(Severity::Error), "{run}: {:#?}", report.findings);
+        assert_eq!(remarks(&imported, "Not"), "", "{run}");
     }
 }

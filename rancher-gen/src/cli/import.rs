@@ -13,7 +13,7 @@ use rancher_gen::remote::quoted;
 use rancher_topology::prelude::{Name, Severity};
 
 /// The most remarks under one heading on the terminal. The file has all of them.
-const MOST_SHOWN: usize = 12;
+const MOST_SHOWN: usize = 20;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -223,8 +223,11 @@ fn summary(args: &Args, imported: &Imported) -> String {
 fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &str) -> String {
     let mut text = String::new();
     if !imported.secrets.is_empty() {
-        let _ =
-            writeln!(text, "these values were text, and are secrets now: {}", imported.secrets.join(", "));
+        let _ = writeln!(
+            text,
+            "these values, or the passwords inside them, are secrets now: {}",
+            imported.secrets.join(", ")
+        );
         if args.secrets.is_none() {
             text.push_str("to get the values of the new secrets, import again with --secrets FILE\n");
         }

@@ -153,7 +153,8 @@ impl Converter<'_> {
                 "env-file" => {
                     new.set("env-file", value.clone());
                     let text = "`docker run` took the values in this file literally, and Compose does not. \
-                                Before the switch, put each value with `$`, `#`, quotes or outer spaces into single quotes";
+                                If a value has `$`, `#`, quotes or outer spaces, use a copy of the file that puts it into single quotes. \
+                                A secret of the same name now wins over the file";
                     self.files.doubt(value.place, text);
                 }
                 "gpus" => new.set("gpus", value.clone()),

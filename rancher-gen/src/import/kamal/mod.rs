@@ -44,6 +44,7 @@ struct Converter<'c> {
     bridges: Map,
     registries: Map,
     balancers: Map,
+    bound: Option<proxy_addresses::BoundServers>,
     /// The services with their entries of `publish` that are only for the proxy.
     closed: BTreeSet<[String; 2]>,
 }
@@ -96,6 +97,7 @@ pub(super) fn convert(options: &Options, read: Read<'_>, files: &mut Files) -> R
         bridges: Map::new(),
         registries: Map::new(),
         balancers: Map::new(),
+        bound: None,
         closed: BTreeSet::new(),
     };
     for (deployment, config) in deployments {
@@ -103,6 +105,7 @@ pub(super) fn convert(options: &Options, read: Read<'_>, files: &mut Files) -> R
         converter.convert_deployment(config, options);
     }
     converter.join_sites();
+    converter.apply_binding();
     converter.traffic();
     converter.finish(&name)
 }

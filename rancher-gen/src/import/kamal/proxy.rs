@@ -29,12 +29,13 @@ impl Converter<'_> {
             service.new.push("listen", proxy.with(other.to_string()));
         }
         self.health(service, &mut proxy, shared);
+        self.read_binding(service, proxy.take("run"));
 
         let forwards_headers = proxy.take("forward_headers");
         let has_tls = !proxy["ssl"].is_null() && !proxy["ssl"].is_false();
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
-                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if visitors use HTTPS. \
+                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if that connects to port 443. \
                         The application then sees only the visitor, so if it checks the CDN's address itself, write `trusted-proxies` instead. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
@@ -43,12 +44,7 @@ impl Converter<'_> {
         let has_domain = hosts.iter().any(|host| host.word().parse::<IpAddr>().is_err());
         let name = if has_domain { SITES.to_owned() } else { format!("{}-proxy", service.name) };
         let mut balancer = self.balancers.shift_remove(&name).unwrap_or_else(|| proxy.with(Map::new()));
-        let mut run = proxy.take("run");
-        let listen = if has_tls { None } else { self.plain_port(&mut run) };
         if has_domain {
-            if let Some(listen) = &listen {
-                add_listener(&mut balancer, proxy.with_fields(&[("listen", listen)]));
-            }
             add_domains(&mut service.new, &hosts, &mut proxy);
             self.tls(&mut service.new, &mut balancer, &mut proxy);
         } else {
@@ -59,12 +55,7 @@ impl Converter<'_> {
                 );
             }
             self.serve_any_host(service, &mut balancer, &mut proxy, &port);
-            let (listen, forward) =
-                (listen.as_deref().unwrap_or("80/http"), format!("{FORWARDED_PORT}/http"));
-            add_listener(&mut balancer, proxy.with_fields(&[("listen", listen), ("forward", &forward)]));
         }
-        self.keep_proxy_closed(&mut run, &mut balancer);
-        leave_out_rest("proxy.run", &run, self.files);
         balancer.set("access-log", proxy.with("all"));
         // Deployments share the load balancer, and none may lose its requests earlier.
         let mut drain_timeout = duration(shared["drain_timeout"].clone());
@@ -152,7 +143,8 @@ impl Converter<'_> {
         }
         let mut check = proxy.take("healthcheck");
         let path = format!("/{}", check.take_text_or("path", "up").trim_start_matches('/'));
-        let mut health = proxy.with_fields(&[("probe", &path)]);
+        // The proxy's own timeout is shorter than Kamal's.
+        let mut health = proxy.with_fields(&[("probe", &path), ("timeout", "5s")]);
         for key in ["interval", "timeout"] {
             set_written(&mut health, key, duration(check.take(key)));
         }
@@ -174,8 +166,8 @@ impl Converter<'_> {
         } else if let (Some(chain), Some(key)) =
             (ssl["certificate_pem"].text(), ssl["private_key_pem"].text())
         {
-            add_listener(
-                balancer,
+            balancer.set(
+                "listeners",
                 ssl.with_fields(&[("listen", "443/https"), ("certificate-secret", "SITE_PEM")]),
             );
             let text = format!(
@@ -212,13 +204,10 @@ impl Converter<'_> {
         ]);
         balancer.set("placement", node_names(&service.servers));
         balancer.set("targets", node_names(&service.servers));
-    }
-}
-
-/// Each service of a proxy repeats its settings.
-fn add_listener(balancer: &mut Value, listener: Value) {
-    if balancer["listeners"].items().iter().all(|known| known["listen"].word() != listener["listen"].word()) {
-        balancer.push("listeners", listener);
+        balancer.set(
+            "listeners",
+            proxy.with_fields(&[("listen", "80/http"), ("forward", &format!("{FORWARDED_PORT}/http"))]),
+        );
     }
 }
 

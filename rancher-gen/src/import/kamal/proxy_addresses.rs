@@ -1,47 +1,105 @@
 //! The ports and addresses on which the proxy listens, and the address from which it connects.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use rancher_topology::Topology;
 use rancher_topology::document::Layout;
 use rancher_topology::scalar::Publish;
 
-use super::Converter;
+use super::remarks::leave_out_rest;
 use super::servers::ListedHost;
+use super::{Converter, Service, set_below};
 use crate::import::addresses::is_public;
-use crate::import::compose::{Files, Value};
+use crate::import::compose::{Files, Place, Value};
 
 /// The server can have a VPN on WireGuard's usual port.
 const MESH_PORT: u16 = 51830;
 
+const DIFFERENT_BINDINGS: &str = "the sites of a topology share one proxy, so all need the same ports and addresses in `proxy.run`. \
+                                  Import each group of servers into its own file";
+
 const OWN_WEB_SERVER: &str = "If the server has its own web server or Traefik, add `servers:80` and `servers:443` to an endpoint, \
                               or the firewall closes them";
 
-impl Converter<'_> {
-    /// Returns the `listen` of a proxy without TLS, if `proxy.run` moves it away from port 80.
-    pub(super) fn plain_port(&mut self, run: &mut Value) -> Option<String> {
-        // Without TLS, this port serves nothing.
-        run.take("https_port");
-        let written = run.take("http_port");
-        let port = written.text().filter(|port| *port != "80")?;
-        self.files.doubt(written.place, format!("all sites without HTTPS use port {port}. {OWN_WEB_SERVER}"));
-        Some(format!("{port}/http"))
-    }
+/// The keys of `proxy.run` that say where kamal-proxy listens. They apply to all services of a server.
+#[derive(Default, PartialEq)]
+struct Binding {
+    /// `None` is the usual port.
+    http_port: Option<String>,
+    https_port: Option<String>,
+    /// Only its own server reaches the proxy.
+    is_closed: bool,
+}
 
-    /// A proxy that only its own server reaches must not become public.
-    pub(super) fn keep_proxy_closed(&mut self, run: &mut Value, balancer: &mut Value) {
-        let is_unpublished = run.take("publish").is_false();
-        let addresses = run["bind_ips"].items();
-        let is_loopback =
-            |address: &Value| address.word().parse().is_ok_and(|address: IpAddr| address.is_loopback());
-        if is_unpublished || !addresses.is_empty() && addresses.iter().all(is_loopback) {
+/// The first unusual binding, and all servers that have it.
+pub(super) struct BoundServers {
+    binding: Binding,
+    place: Option<Place>,
+    servers: BTreeSet<usize>,
+}
+
+impl Converter<'_> {
+    pub(super) fn read_binding(&mut self, service: &Service, mut run: Value) {
+        let mut port =
+            |key: &str, usual: &str| Some(run.take_text_or(key, usual)).filter(|port| port != usual);
+        let (http_port, https_port) = (port("http_port", "80"), port("https_port", "443"));
+        let is_closed = run.take("publish").is_false() || are_loopback(run["bind_ips"].items());
+        if is_closed {
             run.take("bind_ips");
-            balancer.set("scheme", run.with("internal"));
-            let text = "our proxy listens on all addresses, so `scheme: internal` closes it in the firewall. \
-                        Name a tunnel in `behind`, or write `trusted-proxies: 127.0.0.1` for a web server on the node";
-            self.files.doubt(run.place, text);
+        }
+        leave_out_rest("proxy.run", &run, self.files);
+        let binding = Binding { http_port, https_port, is_closed };
+        if binding == Binding::default() {
+            return;
+        }
+        match &mut self.bound {
+            Some(bound) if bound.binding == binding => bound.servers.extend(&service.servers),
+            Some(_) => self.files.error(run.place, DIFFERENT_BINDINGS),
+            None => {
+                self.bound =
+                    Some(BoundServers { binding, place: run.place, servers: service.servers.clone() })
+            }
         }
     }
+
+    pub(super) fn apply_binding(&mut self) {
+        let Some(BoundServers { binding, place, servers }) = self.bound.take() else { return };
+        if self.finished.iter().any(|service| service.has_proxy && !service.servers.is_subset(&servers)) {
+            return self.files.error(place, DIFFERENT_BINDINGS);
+        }
+        let has_https = self
+            .finished
+            .iter()
+            .any(|service| !service.new["domain"].is_null() && service.new["https"].is_null());
+        if has_https && (binding.http_port.is_some() || binding.https_port.is_some()) {
+            self.files
+                .leave_out(place, "the ports of `proxy.run`: sites with HTTPS use the ports 80 and 443");
+        } else if let Some(port) = binding.http_port {
+            for balancer in self.balancers.values_mut() {
+                let listen = balancer.with(format!("{port}/http"));
+                set_below(balancer, "listeners", "listen", listen);
+            }
+            self.files.doubt(
+                place,
+                format!("our proxy uses port {port} too, for sites without HTTPS. {OWN_WEB_SERVER}"),
+            );
+        }
+        if binding.is_closed {
+            for balancer in self.balancers.values_mut() {
+                balancer.set("scheme", balancer.with("internal"));
+            }
+            let text = "our proxy takes its ports on all addresses of the server, so `scheme: internal` closes them in the firewall. \
+                        Name a tunnel in `behind`, or write `trusted-proxies: 127.0.0.1` for a web server on the node";
+            self.files.doubt(place, text);
+        }
+    }
+}
+
+fn are_loopback(addresses: &[Value]) -> bool {
+    let is_loopback =
+        |address: &Value| address.word().parse().is_ok_and(|address: IpAddr| address.is_loopback());
+    !addresses.is_empty() && addresses.iter().all(is_loopback)
 }
 
 /// kamal-proxy connects from a private address, which Rack and Rails trust by default. The mesh gives our proxy one too.

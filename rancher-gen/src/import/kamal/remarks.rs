@@ -7,14 +7,10 @@ use crate::import::service::PULLING;
 
 const ONLY_FOR_KAMAL: &str = "it concerns only the program Kamal";
 
-const USUAL_PORTS: &str = "sites with HTTPS use the ports 80 and 443";
-
 /// The reasons for leaving out a key, by the end of its path.
-const REASONS: [(&str, &str); 23] = [
+const REASONS: [(&str, &str); 22] = [
     ("boot.limit", "`deploy` chooses its batches, or takes --at-once"),
     ("builder.cache", "write `cache-from` and `cache-to` under `build`, without a token"),
-    ("proxy.run.http_port", USUAL_PORTS),
-    ("proxy.run.https_port", USUAL_PORTS),
     ("builder.pack", "`deploy` needs a Dockerfile. Or build the image yourself, and remove `build`"),
     ("env.tags", "write one service for each group of servers"),
     ("error_pages_path", "name one of its pages as `error-page`, for 502, 503 and 504"),
@@ -26,6 +22,7 @@ const REASONS: [(&str, &str); 23] = [
     ("proxy.ssl_redirect", "a site with HTTPS redirects plain requests, unless `behind` names their sender"),
     ("readiness_delay", "`deploy` watches a new container for five seconds, or waits for its `health`"),
     ("retain_containers", "the nodes keep the present version and five earlier ones"),
+    ("ssh.key_data", "give the key to `ssh-add` before `deploy`"),
     ("secrets_path", "`deploy` takes --secrets"),
     ("require_destination", "the file has only the destinations that you named"),
     ("builder.local", "`deploy` uses your current builder"),

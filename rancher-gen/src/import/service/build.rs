@@ -75,7 +75,8 @@ impl Converter<'_> {
             self.leave_out(service, old, "`build`", "its context seems to have a secret");
             return false;
         }
-        if !service.old["image"].is_null() && service.old["pull_policy"].word() != "build" {
+        if !service.old["image"].is_null() && !matches!(service.old["pull_policy"].word(), "build" | "never")
+        {
             let text = format!(
                 "Compose can pull the `image` of `{}`, and `deploy` always builds it. To run the published image, remove `build`",
                 service.key

@@ -21,7 +21,7 @@ use rancher_topology::foreign::{
 pub(super) use self::build::between;
 use super::compose::{Files, Kind, Map, Project, Value, is_for_job, joined, words};
 use super::host::{Container, Survey};
-use super::secrets::{Secrets, can_match_by_chance};
+use super::secrets::{Secrets, can_match_by_chance, note_shared_values};
 use crate::answers::failure::words::listed;
 
 /// The keys that this module converts by their meaning.
@@ -95,6 +95,7 @@ struct Service<'s> {
 
 pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
     draft.secrets.learn(site.project);
+    note_shared_values(site.project, files);
     let services = &site.project.file["services"];
     let waits = || services.entries().flat_map(|(_, service)| service["depends_on"].entries());
     let mut converter = Converter {
@@ -354,11 +355,9 @@ impl Converter<'_> {
             if value.is_null() {
                 self.note_unset_variable(service, key, written);
             } else {
-                // Sample settings give several accounts one password, each in a separate line.
-                let is_own_setting = self.site.project.variables.written.contains_key(key);
                 let converted = self.draft.secrets.variable(key, value, service.name);
                 if let Some(secret) = converted["secret"].text().filter(|secret| *secret != key)
-                    && (can_match_by_chance(key, value.word()) || is_own_setting)
+                    && can_match_by_chance(key, value.word())
                 {
                     let text = format!(
                         "{key} of `{}` has the value of the secret {secret}, so it now refers to that secret. \
@@ -375,7 +374,7 @@ impl Converter<'_> {
 
     fn note_unset_variable(&mut self, service: &Service<'_>, key: &str, entry: &Value) {
         // A mistyped entry, such as `PASSWORD:value`, has its secret in the name.
-        if key.chars().all(|sign| sign.is_ascii_alphanumeric() || "_.-".contains(sign)) && !is_random(key) {
+        if key.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_') && !is_random(key) {
             self.unset_variables.insert(key.to_owned());
         } else {
             self.leave_out(service, entry, "an entry in `environment`", "it has no value");

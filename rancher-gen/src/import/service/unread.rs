@@ -9,7 +9,7 @@ type Known = (&'static str, &'static str);
 const OF_SERVICE: &[Known] = &[
     ("configs", "source target uid gid mode"),
     ("depends_on.*", "condition required=true restart=false"),
-    ("deploy", "replicas resources restart_policy"),
+    ("deploy", "mode=replicated replicas resources restart_policy"),
     ("deploy.resources", "limits reservations"),
     ("deploy.resources.limits", "cpus memory pids"),
     ("deploy.resources.reservations", "memory devices"),
