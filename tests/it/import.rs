@@ -581,7 +581,7 @@ fn two_accounts_with_one_sample_password_are_named() {
         &[("compose.yaml", compose), (".env", b"ROOT_PASSWORD=changeme\nAPP_PASSWORD=changeme\n")],
         "",
     );
-    assert_says(&imported.ran.err, ".env:1: ROOT_PASSWORD, APP_PASSWORD have the same value");
+    assert_says(&imported.ran.err, "ADMIN_PASSWORD, ROOT_PASSWORD now share the secret ROOT_PASSWORD");
 }
 
 #[test]

@@ -76,6 +76,10 @@ fn each_key_keeps_its_meaning() {
             "timeout: 30s, start-period: 301s",
         ),
         ("{proxy: {ssl: false}}", "https: false"),
+        (
+            "{proxy: {ssl: false, run: {http_port: 8080}}, servers: {job: [203.0.113.18]}}",
+            "{listen: 8080/http}",
+        ),
         ("{proxy: {ssl: false, run: {http_port: 8080, https_port: 8443}}}", "{listen: 8080/http}"),
         ("{proxy: {ssl: false, host: null, run: {http_port: 8080}}}", "{listen: 8080/http, forward:"),
         (
@@ -193,11 +197,11 @@ fn a_file_that_cannot_be_converted_is_refused() {
         ("{proxy: null, accessories: {db: {proxy: {host: db.example.com}}}}", "cannot share its proxy"),
         (
             "{servers: {api: {hosts: [203.0.113.18], proxy: {host: a.example.com, run: {publish: false}}}}}",
-            "share one proxy",
+            "the same ports and addresses",
         ),
         (
             "{proxy: {run: {http_port: 81}}, servers: {api: {hosts: [203.0.113.18], proxy: {host: a.example.com, run: {http_port: 82}}}}}",
-            "share one proxy",
+            "the same ports and addresses",
         ),
         ("{traefik: {args: {}}}", "Kamal 1"),
     ] {
@@ -338,7 +342,7 @@ fn a_proxy_with_a_public_address_gets_a_private_one_or_is_named() {
 #[test]
 fn a_closed_proxy_stays_closed() {
     for (run, verb) in [
-        ("bind_ips: [127.0.0.1, '::1']", "cannot"),
+        ("bind_ips: [127.0.0.1, '[::1]']", "cannot"),
         ("publish: false", "cannot"),
         ("publish: true, http_port: 80", "can"),
     ] {

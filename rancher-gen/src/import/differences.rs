@@ -28,7 +28,9 @@ pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
         lines.push(format!("`deploy` pushes the build of {names} to the registry in `image`. Without `image`, it sends the build over ssh"));
     }
     if let Some(names) = containers(topology, Service::is_job) {
-        lines.push(format!("the jobs ({names}) run once for each version and for at most an hour, and no longer with each `up`"));
+        lines.push(format!(
+            "the jobs ({names}) run once for each version, not with each `up`. Their `time-limit` is an hour"
+        ));
     }
     let waiting = waiting_for_health(topology);
     let waits = |service: &Service| waiting.contains(service.name.as_str());

@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::foreign::{self, literal};
 
-use super::compose::{Files, Project, Value, words};
+use super::compose::{Project, Value, words};
 
 /// A shorter value is too likely to be a part of another text by chance.
 const SHORTEST: usize = 6;
@@ -30,24 +30,6 @@ pub(super) struct Secrets {
 
 /// The place of a secret in a list of arguments, and the name of its setting.
 type Found<'t> = (usize, Range<usize>, &'t str);
-
-/// Sample settings give several accounts one password, and equal values become one secret.
-pub(super) fn note_shared_values(project: &Project, files: &mut Files) {
-    let written = &project.variables.written;
-    let mut names_by_value: IndexMap<&str, Vec<&str>> = IndexMap::new();
-    for (name, value) in written {
-        if is_secret(name, value.word()) || is_generated(value.word()) {
-            names_by_value.entry(value.word()).or_default().push(name);
-        }
-    }
-    for names in names_by_value.values().filter(|names| names.len() > 1) {
-        let text = format!(
-            "{} have the same value, so they become one secret. If that is a placeholder, give each its own value, and import again",
-            names.join(", ")
-        );
-        files.doubt(written[names[0]].place, text);
-    }
-}
 
 impl Secrets {
     /// Finds the secret values of a project, before its texts are converted.

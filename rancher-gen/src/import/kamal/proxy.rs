@@ -35,7 +35,7 @@ impl Converter<'_> {
         let has_tls = !proxy["ssl"].is_null() && !proxy["ssl"].is_false();
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
-                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if that connects to port 443. \
+                        If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if the CDN connects to port 443. \
                         The application then sees only the visitor, so if it checks the CDN's address itself, write `trusted-proxies` instead. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);

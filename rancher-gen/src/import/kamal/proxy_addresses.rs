@@ -16,8 +16,8 @@ use crate::import::compose::{Files, Place, Value};
 /// The server can have a VPN on WireGuard's usual port.
 const MESH_PORT: u16 = 51830;
 
-const DIFFERENT_BINDINGS: &str = "the sites of a topology share one proxy, so all need the same ports and addresses in `proxy.run`. \
-                                  Import each group of servers into its own file";
+const DIFFERENT_BINDINGS: &str = "`import` needs the same ports and addresses in `proxy.run` for all sites. \
+                                  Make them equal, or import servers that differ into separate files";
 
 const OWN_WEB_SERVER: &str = "If the server has its own web server or Traefik, add `servers:80` and `servers:443` to an endpoint, \
                               or the firewall closes them";
@@ -58,16 +58,25 @@ impl Converter<'_> {
             Some(_) => self.files.error(run.place, DIFFERENT_BINDINGS),
             None => {
                 self.bound =
-                    Some(BoundServers { binding, place: run.place, servers: service.servers.clone() })
+                    Some(BoundServers { binding, place: run.place, servers: service.servers.clone() });
             }
         }
     }
 
+    /// Call this after `join_sites`, which decides which sites have HTTPS.
     pub(super) fn apply_binding(&mut self) {
         let Some(BoundServers { binding, place, servers }) = self.bound.take() else { return };
         if self.finished.iter().any(|service| service.has_proxy && !service.servers.is_subset(&servers)) {
-            return self.files.error(place, DIFFERENT_BINDINGS);
+            self.files.error(place, DIFFERENT_BINDINGS);
+            return;
         }
+        self.keep_ports(&binding, place);
+        if binding.is_closed {
+            self.close_proxy(place);
+        }
+    }
+
+    fn keep_ports(&mut self, binding: &Binding, place: Option<Place>) {
         let has_https = self
             .finished
             .iter()
@@ -75,30 +84,32 @@ impl Converter<'_> {
         if has_https && (binding.http_port.is_some() || binding.https_port.is_some()) {
             self.files
                 .leave_out(place, "the ports of `proxy.run`: sites with HTTPS use the ports 80 and 443");
-        } else if let Some(port) = binding.http_port {
+        } else if let Some(port) = &binding.http_port {
             for balancer in self.balancers.values_mut() {
                 let listen = balancer.with(format!("{port}/http"));
                 set_below(balancer, "listeners", "listen", listen);
             }
             self.files.doubt(
                 place,
-                format!("our proxy uses port {port} too, for sites without HTTPS. {OWN_WEB_SERVER}"),
+                format!("our proxy keeps port {port}, as long as no site has HTTPS. {OWN_WEB_SERVER}"),
             );
         }
-        if binding.is_closed {
-            for balancer in self.balancers.values_mut() {
-                balancer.set("scheme", balancer.with("internal"));
-            }
-            let text = "our proxy takes its ports on all addresses of the server, so `scheme: internal` closes them in the firewall. \
-                        Name a tunnel in `behind`, or write `trusted-proxies: 127.0.0.1` for a web server on the node";
-            self.files.doubt(place, text);
+    }
+
+    fn close_proxy(&mut self, place: Option<Place>) {
+        for balancer in self.balancers.values_mut() {
+            balancer.set("scheme", balancer.with("internal"));
         }
+        let text = "our proxy takes its ports on all addresses of the server, so `scheme: internal` closes them in the firewall. \
+                    Name a tunnel in `behind`, or write `trusted-proxies: 127.0.0.1` for a web server on the node";
+        self.files.doubt(place, text);
     }
 }
 
 fn are_loopback(addresses: &[Value]) -> bool {
-    let is_loopback =
-        |address: &Value| address.word().parse().is_ok_and(|address: IpAddr| address.is_loopback());
+    let is_loopback = |address: &Value| {
+        address.word().trim_matches(['[', ']']).parse().is_ok_and(|address: IpAddr| address.is_loopback())
+    };
     !addresses.is_empty() && addresses.iter().all(is_loopback)
 }
 

@@ -9,7 +9,7 @@ mod project_files;
 pub(super) mod traffic;
 mod unread;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::Layout;
@@ -21,7 +21,7 @@ use rancher_topology::foreign::{
 pub(super) use self::build::between;
 use super::compose::{Files, Kind, Map, Project, Value, is_for_job, joined, words};
 use super::host::{Container, Survey};
-use super::secrets::{Secrets, can_match_by_chance, note_shared_values};
+use super::secrets::{Secrets, can_match_by_chance};
 use crate::answers::failure::words::listed;
 
 /// The keys that this module converts by their meaning.
@@ -95,7 +95,6 @@ struct Service<'s> {
 
 pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
     draft.secrets.learn(site.project);
-    note_shared_values(site.project, files);
     let services = &site.project.file["services"];
     let waits = || services.entries().flat_map(|(_, service)| service["depends_on"].entries());
     let mut converter = Converter {
@@ -125,6 +124,7 @@ pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
         converter.draft.services.insert(service.name.to_owned(), service.new);
     }
     converter.traffic();
+    converter.note_shared_secrets();
     let unset = Vec::from_iter(converter.unset_variables);
     if !unset.is_empty() {
         let text = format!(
@@ -370,6 +370,24 @@ impl Converter<'_> {
             }
         }
         service.new.set("environment", service.old["environment"].with(all));
+    }
+
+    /// Sample settings give several accounts one password, and equal values become one secret.
+    fn note_shared_secrets(&mut self) {
+        let mut variables: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for (name, value) in self.draft.services.values().flat_map(|service| service["environment"].entries())
+        {
+            if let Some(secret) = value["secret"].text() {
+                variables.entry(secret).or_default().insert(name);
+            }
+        }
+        for (secret, names) in variables.into_iter().filter(|(_, names)| names.len() > 1) {
+            let text = format!(
+                "{} now share the secret {secret}. If its value is only a placeholder, give each account its own, and import again",
+                Vec::from_iter(names).join(", ")
+            );
+            self.files.doubt(None, text);
+        }
     }
 
     fn note_unset_variable(&mut self, service: &Service<'_>, key: &str, entry: &Value) {

@@ -58,14 +58,14 @@ pub(super) fn proxy(
     let backends = listener.target_groups.iter().map(|group| backend(topology, balancer, listener, group));
     let backends = backends.collect::<Result<Vec<_>, _>>()?;
     let mut all = routes(topology, balancer, listener, false)?;
-    let mut redirects = host_redirects(own, listener, false);
+    let mut redirects = host_redirects(balancer, listener, false);
     // A redirect would send the client of a proxy that terminates TLS back to where it came from.
     let secure =
         balancer.listeners.iter().find(|other| Some(other.listen) == listener.redirect && is_https(other));
     if let Some(secure) = secure.filter(|_| !own.trusted_proxies.is_empty() && !is_https(listener)) {
         all.extend(routes(topology, balancer, secure, true)?);
         all.push(Route::to_default_of(topology, balancer, secure)?);
-        redirects.extend(host_redirects(own, secure, true));
+        redirects.extend(host_redirects(balancer, secure, true));
     }
     let idle = balancer.idle_timeout.milliseconds;
     Ok(Proxy {

@@ -1,7 +1,8 @@
 //! The rules of a listener in `haproxy.cfg`: their conditions, their settings and their backends.
 
 use rancher_topology::Topology;
-use rancher_topology::topology::{Haproxy, Listener, ListenerRule, LoadBalancer, RuleSettings};
+use rancher_topology::document::Scheme;
+use rancher_topology::topology::{Listener, ListenerRule, LoadBalancer, RuleSettings};
 use serde::Serialize;
 
 use super::backends::{backend_id, has_fallback};
@@ -128,12 +129,16 @@ fn maintenance_page(settings: &RuleSettings) -> Option<Body> {
     })
 }
 
-pub(super) fn host_redirects(haproxy: &Haproxy, listener: &Listener, was_secure: bool) -> Vec<HostRedirect> {
+pub(super) fn host_redirects(
+    balancer: &LoadBalancer,
+    listener: &Listener,
+    was_secure: bool,
+) -> Vec<HostRedirect> {
     let (scheme, usual_port) = if is_https(listener) { ("https", 443) } else { ("http", 80) };
     let port = listener.listen.port;
     let port = if port == usual_port { String::new() } else { format!(":{port}") };
     // A proxy in front can end TLS and has its own port, so the visitor keeps its scheme.
-    let is_relative = !is_https(listener) && (!haproxy.fronts.is_empty() || haproxy.trusts_loopback());
+    let is_relative = !is_https(listener) && is_behind_front(balancer);
     let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
         host: redirect.from.to_string(),
         prefix: if is_relative {
@@ -145,6 +150,11 @@ pub(super) fn host_redirects(haproxy: &Haproxy, listener: &Listener, was_secure:
         was_secure,
     });
     redirects.collect()
+}
+
+fn is_behind_front(balancer: &LoadBalancer) -> bool {
+    let Some(haproxy) = &balancer.haproxy else { return false };
+    !haproxy.fronts.is_empty() || haproxy.trusts_loopback() && *balancer.scheme == Scheme::Internal
 }
 
 fn strict_transport(listener: &Listener, host: &String) -> Option<String> {
