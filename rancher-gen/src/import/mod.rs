@@ -236,6 +236,7 @@ fn convert(options: &Options, nodes: &[Node], projects: &[(usize, Project)], fil
         };
         service::convert(&site, &mut draft, files);
     }
+    service::note_shared_secrets(&draft, files);
     draft
 }
 

@@ -1,4 +1,4 @@
-//! The ports and addresses on which the proxy listens, and the address from which it connects.
+//! The proxy's ports, its listening addresses and its source address.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

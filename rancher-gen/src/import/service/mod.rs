@@ -124,7 +124,6 @@ pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
         converter.draft.services.insert(service.name.to_owned(), service.new);
     }
     converter.traffic();
-    converter.note_shared_secrets();
     let unset = Vec::from_iter(converter.unset_variables);
     if !unset.is_empty() {
         let text = format!(
@@ -138,6 +137,23 @@ pub(super) fn convert(site: &Site<'_>, draft: &mut Draft, files: &mut Files) {
         if !["name", "version", "services", "networks", "volumes", "secrets", "configs"].contains(&key) {
             files.leave_out(value.place, format!("the section `{key}`"));
         }
+    }
+}
+
+/// Sample settings give several accounts one password, and equal values become one secret.
+pub(super) fn note_shared_secrets(draft: &Draft, files: &mut Files) {
+    let mut variables: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for (name, value) in draft.services.values().flat_map(|service| service["environment"].entries()) {
+        if let Some(secret) = value["secret"].text() {
+            variables.entry(secret).or_default().insert(name);
+        }
+    }
+    for (secret, names) in variables.into_iter().filter(|(_, names)| names.len() > 1) {
+        let text = format!(
+            "{} now share the secret {secret}. If its value is only a placeholder, give each account its own, and import again",
+            Vec::from_iter(names).join(", ")
+        );
+        files.doubt(None, text);
     }
 }
 
@@ -370,24 +386,6 @@ impl Converter<'_> {
             }
         }
         service.new.set("environment", service.old["environment"].with(all));
-    }
-
-    /// Sample settings give several accounts one password, and equal values become one secret.
-    fn note_shared_secrets(&mut self) {
-        let mut variables: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-        for (name, value) in self.draft.services.values().flat_map(|service| service["environment"].entries())
-        {
-            if let Some(secret) = value["secret"].text() {
-                variables.entry(secret).or_default().insert(name);
-            }
-        }
-        for (secret, names) in variables.into_iter().filter(|(_, names)| names.len() > 1) {
-            let text = format!(
-                "{} now share the secret {secret}. If its value is only a placeholder, give each account its own, and import again",
-                Vec::from_iter(names).join(", ")
-            );
-            self.files.doubt(None, text);
-        }
     }
 
     fn note_unset_variable(&mut self, service: &Service<'_>, key: &str, entry: &Value) {
