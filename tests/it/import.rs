@@ -576,12 +576,16 @@ fn a_guessed_connection_never_ends_a_wait_for_health() {
 
 #[test]
 fn two_accounts_with_one_sample_password_are_named() {
-    let compose = b"services: {a: {image: 'a:1', environment: {ROOT_PASSWORD: $ROOT_PASSWORD, ADMIN_PASSWORD: $APP_PASSWORD}}}";
+    let compose = b"services: {a: {image: 'a:1', environment: {ROOT_PASSWORD: $ROOT_PASSWORD, ADMIN_PASSWORD: $APP_PASSWORD, APP_PASSWORD: $APP_PASSWORD}}}";
     let imported = import_files(
         &[("compose.yaml", compose), (".env", b"ROOT_PASSWORD=changeme\nAPP_PASSWORD=changeme\n")],
         "",
     );
-    assert_says(&imported.ran.err, "ADMIN_PASSWORD, ROOT_PASSWORD now share the secret ROOT_PASSWORD");
+    assert_says(&imported.ran.err, "APP_PASSWORD of `a` has the value of the secret ROOT_PASSWORD");
+    assert_says(
+        &imported.ran.err,
+        "ADMIN_PASSWORD, APP_PASSWORD, ROOT_PASSWORD now share the secret ROOT_PASSWORD",
+    );
 }
 
 #[test]

@@ -371,9 +371,11 @@ impl Converter<'_> {
             if value.is_null() {
                 self.note_unset_variable(service, key, written);
             } else {
+                // Sample settings give several accounts one password, each in a separate line.
+                let is_own_setting = self.site.project.variables.written.contains_key(key);
                 let converted = self.draft.secrets.variable(key, value, service.name);
                 if let Some(secret) = converted["secret"].text().filter(|secret| *secret != key)
-                    && can_match_by_chance(key, value.word())
+                    && (can_match_by_chance(key, value.word()) || is_own_setting)
                 {
                     let text = format!(
                         "{key} of `{}` has the value of the secret {secret}, so it now refers to that secret. \
