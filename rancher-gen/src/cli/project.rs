@@ -1,7 +1,7 @@
 //! The files that `source` names, and the boundary of the project.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -30,7 +30,13 @@ impl SourceArgs {
         let folder = input.folder();
         let folder = folder.canonicalize().unwrap_or(folder);
         let root = folder.ancestors().find(|above| above.join(".git").exists()).unwrap_or(&folder).to_owned();
-        Project { folder, root, refuses_outside: self.refuse_outside_sources, paths: RefCell::default() }
+        Project {
+            folder,
+            root,
+            refuses_outside: self.refuse_outside_sources,
+            paths: RefCell::default(),
+            archives: RefCell::default(),
+        }
     }
 }
 
@@ -42,6 +48,8 @@ pub(super) struct Project {
     root: PathBuf,
     refuses_outside: bool,
     paths: RefCell<BTreeSet<PathBuf>>,
+    /// The packed folders. Each environment and each round of `--fix` asks for them again.
+    archives: RefCell<BTreeMap<PathBuf, String>>,
 }
 
 impl Project {
@@ -68,6 +76,15 @@ impl Project {
     pub(super) fn take_paths(&self) -> BTreeSet<PathBuf> {
         self.paths.take()
     }
+
+    fn archive(&self, folder: PathBuf) -> io::Result<String> {
+        if let Some(archive) = self.archives.borrow().get(&folder) {
+            return Ok(archive.clone());
+        }
+        let archive = rancher_gen::tree::pack(&folder)?;
+        self.archives.borrow_mut().insert(folder, archive.clone());
+        Ok(archive)
+    }
 }
 
 impl Sources for Project {
@@ -91,7 +108,7 @@ impl Sources for Project {
                 let reason = "it contains the topology file, and so can contain your secrets";
                 return Err(io::Error::new(io::ErrorKind::InvalidData, reason));
             }
-            return rancher_gen::tree::pack(&path).map(String::into_bytes);
+            return self.archive(path).map(String::into_bytes);
         }
         // Opening a named pipe would block until it has a writer.
         if !std::fs::metadata(&path)?.is_file() {

@@ -126,13 +126,11 @@ fn sites_of(listener: &Listener, address: Ipv4Addr) -> Vec<Site<'_>> {
     let is_literal = |pattern: &str| !pattern.contains(['*', '?']);
     let mut sites = Vec::new();
     for rule in &listener.rules {
-        let page = rule.paths.first().map_or("/", |path| path.trim_end_matches('*'));
-        // A gRPC server has no pages, and can answer a request for one in any way.
-        let path = if listener.group_of(rule).is_http2 { Haproxy::READY_PATH } else { page };
+        let path = listener.path_to_check(rule);
         if let Some(host) = rule.hosts.iter().find(|host| is_literal(host))
             && path.starts_with('/')
             && is_literal(path)
-            && listener.is_decided_by(rule, host, page)
+            && listener.is_decided_by(rule, host, rule.first_page())
         {
             sites.push(Site { address, listener, rule: Some(rule), host: host.clone(), path });
         }
@@ -168,19 +166,12 @@ impl Site<'_> {
         services.map(|service| service.name.as_str()).collect()
     }
 
-    fn scheme(&self) -> &'static str {
-        if self.listener.listen.protocol == ListenerProtocol::Https { "https" } else { "http" }
-    }
-
     fn request(&self, path: &str) -> String {
-        format!("{} {} {} {} {path}", self.address, self.listener.listen.port, self.scheme(), self.host)
+        let listen = self.listener.listen;
+        format!("{} {} {} {} {path}", self.address, listen.port, listen.protocol.as_str(), self.host)
     }
 
     fn url(&self) -> String {
-        let (scheme, Self { host, path, .. }) = (self.scheme(), self);
-        match (scheme, self.listener.listen.port) {
-            ("http", 80) | ("https", 443) => format!("{scheme}://{host}{path}"),
-            (_, port) => format!("{scheme}://{host}:{port}{path}"),
-        }
+        self.listener.origin(&self.host) + self.path
     }
 }

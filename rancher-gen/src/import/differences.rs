@@ -49,7 +49,7 @@ pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
     }
     let has_copy = |service: &Service| service.files.iter().any(|file| file.source.is_some());
     if let Some(names) = containers(topology, has_copy) {
-        lines.push(format!("the `files` of {names} are copies that `deploy` sends, so edits at their old paths on the node have no effect"));
+        lines.push(format!("the `files` of {names} are read-only copies that `deploy` sends, so edits at their old paths on the node have no effect"));
     }
     lines.extend(from_plain_docker(topology));
     lines

@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use super::{Listener, ListenerRule, LoadBalancerId, RuleSettings, ServiceId, TargetGroup, Topology};
+use super::{
+    Haproxy, Listener, ListenerRule, LoadBalancerId, RuleSettings, ServiceId, TargetGroup, Topology,
+};
 use crate::collections::CollectBTree as _;
-use crate::scalar::{Ports, Protocol};
+use crate::scalar::{ListenerProtocol, Ports, Protocol};
 
 /// The ports on which the ingress controller of Kubernetes serves Rancher.
 const RANCHER_PORTS: [u16; 2] = [80, 443];
@@ -67,6 +69,26 @@ impl Listener {
     pub fn is_decided_by(&self, rule: &ListenerRule, host: &str, path: &str) -> bool {
         self.rules.iter().find(|first| first.takes(host, path)).is_some_and(|first| std::ptr::eq(first, rule))
     }
+
+    /// Returns the start of its URLs for a host, such as `https://example.com:8443`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn origin(&self, host: &str) -> String {
+        match (self.listen.protocol, self.listen.port) {
+            (ListenerProtocol::Http, 80) => format!("http://{host}"),
+            (ListenerProtocol::Http, port) => format!("http://{host}:{port}"),
+            (ListenerProtocol::Https, 443) => format!("https://{host}"),
+            (ListenerProtocol::Https, port) => format!("https://{host}:{port}"),
+            (_, port) => format!("tcp://{host}:{port}"),
+        }
+    }
+
+    /// Returns the path that shows whether a rule works. A gRPC server has no pages, so the proxy answers for it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn path_to_check<'r>(&self, rule: &'r ListenerRule) -> &'r str {
+        if self.group_of(rule).is_http2 { Haproxy::READY_PATH } else { rule.first_page() }
+    }
 }
 
 impl ListenerRule {
@@ -74,6 +96,13 @@ impl ListenerRule {
     #[must_use]
     pub fn takes(&self, host: &str, path: &str) -> bool {
         accepts(&self.hosts, host) && accepts(&self.paths, path)
+    }
+
+    /// Returns its first path, without a final wildcard.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn first_page(&self) -> &str {
+        self.paths.first().map_or("/", |path| path.trim_end_matches('*'))
     }
 
     /// Returns true if the rule takes every path of its hosts.

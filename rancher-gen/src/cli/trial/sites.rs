@@ -31,15 +31,11 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
     let mut sites = Vec::new();
     for (balancer, proxy) in topology.haproxies() {
         for listener in &topology[balancer].listeners {
-            let (scheme, usual_port) = match listener.listen.protocol {
-                ListenerProtocol::Http => ("http", 80),
-                ListenerProtocol::Https => ("https", 443),
-                // The drill only connects, which shows that the address has moved to another proxy.
-                ListenerProtocol::Tcp | ListenerProtocol::Ssl => ("tcp", 0),
-                _ => continue,
-            };
+            // For TCP, the drill only connects, which shows that the address has moved to another proxy.
+            if matches!(listener.listen.protocol, ListenerProtocol::Udp | ListenerProtocol::TcpUdp) {
+                continue;
+            }
             let port = listener.listen.port;
-            let suffix = if port == usual_port { String::new() } else { format!(":{port}") };
             let any_client = clients.allowed_at(Endpoint::LoadBalancer(balancer), port);
             let default_rule = listener.default_group().map(|_| None);
             for rule in listener.rules.iter().map(Some).chain(default_rule) {
@@ -50,18 +46,15 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
                 } else {
                     (any_client, admitted)
                 };
-                let path =
-                    rule.and_then(|rule| rule.paths.first()).map_or("/", |path| path.trim_end_matches('*'));
-                // A gRPC server has no pages.
-                let is_grpc = rule.is_some_and(|rule| listener.group_of(rule).is_http2);
-                let path = if is_grpc { Haproxy::READY_PATH } else { path };
+                let path = example_of(rule.map_or("/", |rule| listener.path_to_check(rule)));
                 for host in hosts(listener, rule, &addresses(topology, proxy)) {
-                    if rule.is_some_and(|rule| {
-                        !is_grpc && !listener.is_decided_by(rule, &host, &example_of(path))
-                    }) {
+                    if let Some(rule) = rule
+                        && path != Haproxy::READY_PATH
+                        && !listener.is_decided_by(rule, &host, &path)
+                    {
                         continue;
                     }
-                    let url = format!("{scheme}://{host}{suffix}{}", example_of(path));
+                    let url = listener.origin(&host) + &path;
                     let node =
                         topology.node_ids().find(|node| outer_address(topology, *node).to_string() == host);
                     sites.push(Site {

@@ -134,9 +134,6 @@ pub(super) fn host_redirects(
     listener: &Listener,
     was_secure: bool,
 ) -> Vec<HostRedirect> {
-    let (scheme, usual_port) = if is_https(listener) { ("https", 443) } else { ("http", 80) };
-    let port = listener.listen.port;
-    let port = if port == usual_port { String::new() } else { format!(":{port}") };
     // A proxy in front can end TLS and has its own port, so the visitor keeps its scheme.
     let is_relative = !is_https(listener) && is_behind_front(balancer);
     let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
@@ -144,7 +141,7 @@ pub(super) fn host_redirects(
         prefix: if is_relative {
             format!("//{}", redirect.to)
         } else {
-            format!("{scheme}://{}{port}", redirect.to)
+            listener.origin(&redirect.to.to_string())
         },
         strict_transport: strict_transport(listener, &redirect.to.to_string()),
         was_secure,
