@@ -75,10 +75,10 @@ pub use crate::topology::external::is_private;
 pub use crate::topology::files::is_windows_script;
 pub use crate::topology::nodes::is_ssh_destination;
 
-/// Returns whether the name or the text of a file suggests that it has a secret.
+/// Returns whether one of a file's paths, or its text, suggests that it has a secret.
 #[must_use]
-pub fn file_has_secret(name: &str, text: &str) -> bool {
-    crate::topology::is_secret_file(name)
+pub fn file_has_secret(paths: &[String], text: &str) -> bool {
+    paths.iter().any(|path| crate::topology::is_secret_path(path))
         || text.contains("PRIVATE KEY-----")
         || secret::in_file(text).is_some()
 }

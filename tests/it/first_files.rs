@@ -50,6 +50,16 @@ fn a_clear_form_is_accepted() {
 }
 
 #[test]
+fn the_address_for_outside_clients_hides_no_closed_port() {
+    for address in ["SERVERURL: 10.0.0.2", "SERVER_URL: 'http://10.0.0.2:81'"] {
+        let text = with_services(&format!(
+            "game: {{image: 'game:1.0.0', publish: '81:81', environment: {{{address}}}}}"
+        ));
+        assert_eq!(only_finding(&text).id, "publish-closed");
+    }
+}
+
+#[test]
 fn one_cause_has_one_finding_whose_edit_ends_it() {
     let subnets = "network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}, b: {cidr: 10.0.2.0/24}}}\n";
     let site = "image: 'web:1.0.0', domain: shop.example.com";
@@ -67,6 +77,19 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
         ),
         (with_pool("hosts: {a: 10.0.0.2}").replace("'app:22'", "ssh"), "`app:22`"),
         (with_services(&format!("web: {{{site}, port: 2368, health: /up}}")), "`listen`"),
+        (with_services("db: {image: 'db:1.0.0', port: '127.0.0.1:81:80'}"), "`publish: \"127.0.0.1:81:80\"`"),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', aliases: {console: 'app exec -i --reuse \"bin/rails c\"', logs: app logs}}",
+            ),
+            "`commands: {console: bin/rails c}`. `commands` takes only",
+        ),
+        (
+            with_services(
+                "web: {image: 'web:1.0.0', aliases: {up: deploy -d test, sh: 'app exec \"sh\" -r job'}}",
+            ),
+            "remove the key. `commands` takes only",
+        ),
         (with_services(&format!("web: {{{site}, listen: 80, health: /up, scale: 2}}")), "`scale: 1`"),
         (
             with_services(&format!("web: {{{site}, publish: ['127.0.0.1:2222:22', '127.0.0.1:81:81']}}")),

@@ -65,16 +65,25 @@ fn import_ships_configuration_and_explains_each_path_that_stays() {
         ("./conf:/etc/web:ro", ""),
         ("./conf/sites/main.conf:/etc/web.conf:ro", ""),
         ("./conf:/docker-entrypoint-initdb.d", ""),
-        ("./conf:/etc/web", "it is not read-only"),
+        (
+            "./conf:/etc/web",
+            "it is not read-only. Copy it to any new node. If no container writes to it, add `:ro`",
+        ),
+        ("./data:/var/lib/web", "./data stays a path on the node"),
         ("./conf:/etc/web:ro, ./conf/sites:/out", "another mount can write to it"),
         ("./conf:/etc/web:ro, /srv/cache:/etc/web/cache", "it overlaps another mount"),
         ("./absent:/etc/web:ro", "it is missing here"),
         (".:/etc/web:ro", "it is not a part of the project's folder"),
         ("./tls:/etc/tls:ro", "site.key seems to have a secret"),
+        ("./home:/root:ro", "config seems to have a secret"),
+        ("./home/.kube/config:/config:ro", "config seems to have a secret"),
+        ("./conf:/root/.aws:ro", "seems to have a secret"),
     ] {
         let project = project("");
         fs::create_dir(project.0.path().join("tls")).unwrap();
         project.write("tls/site.key", "");
+        fs::create_dir_all(project.0.path().join("home/.kube")).unwrap();
+        project.write("home/.kube/config", "kind: Config");
         project.write(
             "compose.yaml",
             &format!("name: club\nservices: {{web: {{image: 'web:1', volumes: [{volumes}]}}}}"),

@@ -532,7 +532,8 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("environment: ['PASSWORD:correct-horse']", "correct-horse", false),
         ("volumes: [{type: bind, source: /a, target: /a}]", "becomes an empty folder", true),
         ("volumes: ['./key.pem:/key.pem']", "stays a path on the node", true),
-        ("volumes: ['./data:/data']", "To check", false),
+        ("volumes: ['./data:/data']", "./data stays a path on the node", true),
+        ("volumes: ['./data:/data']", "add `:ro`", false),
         ("restart: unless-stopped", "starts again at boot", true),
         ("restart: always", "starts again at boot", false),
         ("volumes: ['/srv/a:/a']", "`disposable`", true),
@@ -543,8 +544,12 @@ fn a_setting_that_can_change_its_meaning_is_named() {
         ("container_name: fixed", "names of their services", false),
         ("environment: [EMPTY=]", "without a value", false),
         ("command: watch --label com.example.team=b", "`command` of `a`", false),
-        ("environment: {ORIGIN: fill-this-in, APP_KEY: fill-this-in}", "ORIGIN of `a`", true),
-        ("environment: {DB_PASSWORD: fill-this-in, PGPASSWORD: fill-this-in}", "PASSWORD of `a`", false),
+        ("environment: {ORIGIN: fill-this-in, APP_KEY: fill-this-in}", "ORIGIN has the value", true),
+        (
+            "environment: {DB_PASSWORD: fill-this-in, PGPASSWORD: fill-this-in}",
+            "PASSWORD has the value",
+            false,
+        ),
     ] {
         let told = import(&format!("services: {{a: {{image: 'a:1', {keys}}}}}")).ran.err;
         assert_eq!(told.contains(remark), is_named, "{keys}: {told}");
@@ -581,10 +586,34 @@ fn two_accounts_with_one_sample_password_are_named() {
         &[("compose.yaml", compose), (".env", b"ROOT_PASSWORD=changeme\nAPP_PASSWORD=changeme\n")],
         "",
     );
-    assert_says(&imported.ran.err, "APP_PASSWORD of `a` has the value of the secret ROOT_PASSWORD");
+    assert_says(&imported.ran.err, "APP_PASSWORD has the value of the secret ROOT_PASSWORD");
     assert_says(
         &imported.ran.err,
-        "ADMIN_PASSWORD, APP_PASSWORD, ROOT_PASSWORD now share the secret ROOT_PASSWORD",
+        "ADMIN_PASSWORD, APP_PASSWORD, ROOT_PASSWORD have one value, and so share the secret ROOT_PASSWORD",
+    );
+}
+
+#[test]
+fn a_variable_is_not_reported_for_its_own_secret() {
+    let compose = b"services: {a: {image: 'a:1', environment: [_APP_PASSWORD]}}";
+    let imported = import_files(&[("compose.yaml", compose), (".env", b"_APP_PASSWORD=changeme\n")], "");
+    assert_says(&imported.text, "\"_APP_PASSWORD\": {secret: APP_PASSWORD}");
+    assert!(!imported.ran.err.contains("has the value of"), "{}", imported.ran.err);
+}
+
+#[test]
+fn a_job_needs_no_volume_for_the_server_in_its_image() {
+    let imported = import(
+        "services:
+  prepare: {image: 'clickhouse/clickhouse-server:25.5.6', command: [bash, -c, 'true']}
+  web: {image: 'web:1', depends_on: {prepare: {condition: service_completed_successfully}}}",
+    );
+    let report = rancher_topology::validate(&imported.text);
+    assert!(report.topology.is_some());
+    assert!(
+        report.findings.iter().all(|finding| finding.id != "data-without-volume"),
+        "{:#?}",
+        report.findings
     );
 }
 
@@ -668,7 +697,7 @@ fn a_mount_that_becomes_a_copy_is_named() {
     for (mode, is_copy) in [("ro", true), ("rw", false)] {
         let compose = format!("services: {{a: {{image: 'a:1', volumes: ['./a.conf:/a.conf:{mode}']}}}}");
         let told = import_files(&[("compose.yaml", compose.as_bytes()), ("a.conf", b"size 1")], "").ran.err;
-        assert_eq!(told.contains("the `files` of `a` are copies"), is_copy, "{told}");
+        assert_eq!(told.contains("the `files` of `a` are read-only copies"), is_copy, "{told}");
     }
 }
 

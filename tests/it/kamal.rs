@@ -50,6 +50,8 @@ fn each_key_keeps_its_meaning() {
         ("{servers: {web: [ann@203.0.113.17]}}", "/home/ann/shop-db/data:"),
         ("{servers: {web: {options: {network: shared}}}}", "network: [default, shared]"),
         ("{servers: {web: {options: {network: shared}}}}", "with Docker's defaults"),
+        ("{servers: {job: {hosts: [203.0.113.17], options: {network: host}}}}", "network: host"),
+        ("{accessories: {db: {options: {network: host}}}}", "network: host"),
         ("{image: ghcr.io/ann/shop}", "image: ghcr.io/ann/shop"),
         ("{volumes: ['$PWD:/a', '../b:/b']}", "[/root:/a, /b:/b]"),
         ("{builder: {context: 'https://example.com/a.git'}}", "https://example.com/a.git"),
@@ -167,6 +169,10 @@ fn a_difference_is_named() {
         ("{proxy: {run: {bind_ips: [127.0.0.1, 203.0.113.17]}}}", "Not", "It is public"),
         ("{}", "Different", "the server gets WireGuard"),
         ("{}", "Different", "`builder.arch`"),
+        ("{}", "Different", "X-Request-ID"),
+        ("{asset_path: /assets}", "Different", "the `assets` of `web` are read-only"),
+        ("{accessories: {db: {network: host}}}", "Different", "the host's ports of `db`"),
+        ("{proxy: {ssl: false}}", "To", "closes the ports to everyone else"),
         ("{servers: {job: [203.0.113.17]}}", "Different", "in an update of `job`, the old version stops"),
         ("{servers: {web: {proxy: false}}}", "Not", "`proxy`: no role"),
         ("{minimum_version: 2.0.0}", "Not", "`minimum_version`"),
@@ -203,6 +209,7 @@ fn a_file_that_cannot_be_converted_is_refused() {
             "{proxy: {run: {http_port: 81}}, servers: {api: {hosts: [203.0.113.18], proxy: {host: a.example.com, run: {http_port: 82}}}}}",
             "the same ports and addresses",
         ),
+        ("{proxy: {run: {http_port: abc}}}", "is no port"),
         ("{traefik: {args: {}}}", "Kamal 1"),
     ] {
         assert_says(&import_files(&[BASE, keys]).unwrap_err(), expected);
@@ -282,6 +289,21 @@ fn deployments_on_one_server_keep_their_secrets_data_and_releases_apart() {
     assert_says(&text, "domain: test.example.com traffic-to: db:5432/tcp");
 
     assert_says(&with_staging("volumes: ['./shop-db/data:/data']"), "`test-web` writes to the data of `db`");
+
+    let renderer = "servers: {ssr: {hosts: [203.0.113.17], options: {network-alias: pages}}}\nenv: {SSR_URL: 'http://pages:81'}";
+    fs::write(folder.path().join("live.yml"), renderer).unwrap();
+    fs::write(
+        folder.path().join("both.yml"),
+        format!("{renderer}\nservice: test\nproxy: {{host: test.example.com}}"),
+    )
+    .unwrap();
+    let words = ["import", "deploy.yml", "live.yml", "--with", "test=deploy.yml,both.yml", "--out", "-"];
+    let text = rancher_gen(folder.path(), &words).out;
+    assert_eq!(
+        [" ssr:81/tcp", "test-ssr:81/tcp"].map(|target| text.replace('[', " ").matches(target).count()),
+        [1, 1],
+        "{text}"
+    );
 
     let text = with_staging("registry: {server: ghcr.io}\ndrain_timeout: 5");
     assert_says(&text, "ghcr.io: {user: ann, password: {secret: TEST_TOKEN}}");

@@ -123,4 +123,10 @@ services:
         assert_eq!(visit("http://www.club.test/"), format!("{version} 10.50.1.99\n"));
         assert_eq!(visit("http://club.test:8080/"), "");
     }
+
+    // A client that connects directly keeps the proxy's port.
+    cluster.deploy(&BEHIND_OWN_SERVER.replace("'n:80'", "['n:80', sites]"), "");
+    assert_eq!(visit("http://www.club.test/"), "first 10.50.1.99\n");
+    cluster.run("n-1", "systemctl stop own-server");
+    assert_eq!(visit("http://www.club.test:8080/"), "first 10.50.1.99\n");
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::document::Restart;
-use rancher_topology::topology::{Service, Topology};
+use rancher_topology::topology::{Service, ServiceNetwork, Topology};
 
 use crate::answers::failure::words::listed;
 use crate::output::compose::{later, policy_for_docker, stacks};
@@ -13,10 +13,12 @@ use crate::output::guard::waits_for_data;
 
 pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
     let keeps_names = topology.services.iter().all(|service| service.options.container_name.is_some());
-    let changed =
-        if keeps_names { "different values" } else { "the names of their services, and different values" };
-    let mut lines =
-        vec![format!("containers get {changed} for the labels `com.docker.compose.*`: check your scripts")];
+    let renamed = if keeps_names {
+        ""
+    } else {
+        "containers without `container_name` get the names of their services, and "
+    };
+    let mut lines = vec![format!("{renamed}the labels `com.docker.compose.*` change: check your scripts")];
     if let Some(names) = containers(topology, |service| service.build.is_some()) {
         lines.push(format!(
             "`deploy` builds {names} on your machine whenever the source has changed, as `up --build` does"
@@ -73,7 +75,16 @@ pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
         ));
     }
     if !topology.load_balancers.is_empty() {
-        lines.push("our proxy buffers no uploads, waits 60 seconds for a response by default, and never stops checking the health".to_owned());
+        lines.push("our proxy buffers neither uploads nor responses, waits 60 seconds for a response by default, and never stops checking the health".to_owned());
+        lines.push("it sets no X-Request-ID, X-Request-Start or X-Kamal-Target, and redirects to HTTPS with 308 in place of 301".to_owned());
+    }
+    if let Some(names) = containers(topology, |service| !service.assets.is_empty()) {
+        lines.push(format!("the `assets` of {names} are read-only"));
+    }
+    if let Some(names) = containers(topology, |service| service.network == ServiceNetwork::Host) {
+        lines.push(format!(
+            "the firewall also closes the host's ports of {names}, unless an endpoint names them"
+        ));
     }
     if let Some(mesh) = &topology.wireguard {
         lines.push(format!(

@@ -95,6 +95,11 @@ impl Secrets {
         }
     }
 
+    /// Returns true if a value was first found in this variable. Its secret can have another spelling or a prefix.
+    pub(super) fn comes_from(&self, value: &str, variable: &str) -> bool {
+        self.known.get(one_line(value)).is_some_and(|name| name == variable)
+    }
+
     /// Keeps a name free whose value is not in the input.
     pub(super) fn reserve(&mut self, name: &str) {
         self.taken.insert(name.to_owned(), 1);

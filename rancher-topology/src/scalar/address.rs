@@ -28,7 +28,7 @@ impl Refusal for InvalidAddress {
     fn instead(&self) -> Option<String> {
         match self {
             Self::Range(word) if means_internet(word) => Some("`internet`".to_owned()),
-            Self::Range(word) => word.parse::<DnsName>().ok().map(|name| format!("its ranges, such as `203.0.113.0/24`; only an entry of `endpoints` can have `host: {name}` instead")),
+            Self::Range(word) => word.parse::<DnsName>().ok().map(|name| format!("its ranges, such as `203.0.113.0/24`. A CDN publishes its ranges. Only an entry of `endpoints` that your services connect to can have `host: {name}` instead")),
             Self::Path(_) => {
                 Some("up to 120 letters, digits and `-._~/`, as in `example.com/api`".to_owned())
             }

@@ -80,7 +80,7 @@ pub use known::{Known, Origin};
 pub use kubernetes::{AirGap, Kubernetes, Rancher, RancherCertificate, Snapshots};
 pub use membership::Membership;
 pub use mounted::MountedFile;
-pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, is_secret_file, made_writable};
+pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, is_secret_path, made_writable};
 pub use network::{Database, Listener, LoadBalancer, Network, Overlay, SecurityGroup, SecurityRule, Subnet};
 pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};

@@ -13,6 +13,9 @@ const ENDINGS: [&str; 12] =
 /// Extensions of keys, certificates and password files. These files do not belong in a topology.
 const SECRETS: [&str; 9] = ["cer", "crt", "env", "htpasswd", "jks", "key", "p12", "pem", "pfx"];
 
+/// Files and folders in which common programs keep their logins.
+const LOGINS: &str = ".aws .docker .git-credentials .gnupg .kube .netrc .npmrc .pgpass .ssh id_ecdsa id_ed25519 id_rsa letsencrypt";
+
 /// Folders that the system provides for many programs. They can be empty, and still belong to root.
 const SHARED: [&str; 8] =
     ["", "/home", "/media", "/mnt", "/opt", "/srv", "/var/log/journal", "/var/log/private"];
@@ -94,9 +97,9 @@ impl MountedFile<'_> {
         is_file(self.on_node) || is_file(self.in_container)
     }
 
-    /// Returns whether an extension shows that this is a key, a certificate or a file with passwords.
+    /// Returns whether a path shows that this has keys, certificates or passwords.
     pub(crate) fn is_secret(&self) -> bool {
-        has_ending(self.on_node, &SECRETS) || has_ending(self.in_container, &SECRETS)
+        is_secret_path(self.on_node) || is_secret_path(self.in_container)
     }
 
     fn is_of_system(&self) -> bool {
@@ -136,13 +139,13 @@ pub(crate) fn is_configuration(path: &str) -> bool {
     has_ending(path, &ENDINGS)
 }
 
-/// Returns whether `path` has the extension of a key, a certificate or a file with passwords.
-pub(crate) fn is_secret_file(path: &str) -> bool {
-    has_ending(path, &SECRETS)
+/// Returns whether the extension or a part of `path` shows that it has keys, certificates or passwords.
+pub(crate) fn is_secret_path(path: &str) -> bool {
+    has_ending(path, &SECRETS) || path.split('/').any(|part| LOGINS.split(' ').any(|name| name == part))
 }
 
 fn is_file(path: &str) -> bool {
-    is_configuration(path) || is_secret_file(path)
+    is_configuration(path) || has_ending(path, &SECRETS)
 }
 
 fn has_ending(path: &str, endings: &[&str]) -> bool {

@@ -261,6 +261,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "health-check-host",
             "health-check-unused",
             "site-is-public",
+            "site-bypassed",
             "private-path-served",
             "publish-closed",
             "no-effect",

@@ -324,7 +324,8 @@ fn an_address_leads_to_its_server() {
         (beside("environment: {Q: 'amqp://localhost'}"), "write `queue:5672`"),
         (beside("command: [work, '--queue=127.0.0.1:15672']"), "write `queue:5672`"),
         (beside("network: bridge, environment: {Q: 'queue:5672'}"), "`${{ address }}:15672`"),
-        (beside("network: host, environment: {Q_HOST: queue}"), "write `127.0.0.1:15672`"),
+        (beside("network: host, environment: {Q_HOST: queue}"), "write `127.0.0.1`, with the port 15672"),
+        (beside("environment: {Q_HOST: localhost, Q_PORT: 5672}"), "write `queue`, with the port 5672"),
         (
             beside("files: {/etc/a: 'peer queue:4369'}").replace("image: 'client:1.0.0'", "run: /bin/client"),
             "`127.0.0.1:4369`, and publish `127.0.0.1:4369:4369` on `queue`",

@@ -143,7 +143,8 @@ impl Converter<'_> {
                 "network-alias" => value.items().iter().for_each(|name| new.push("aliases", name.clone())),
                 "network" => {
                     for network in value.items().iter().filter(|network| network.word() != "kamal") {
-                        if service.new["network"].is_null() {
+                        // Docker's own networks combine with no other.
+                        if service.new["network"].is_null() && !DOCKER_NETWORKS.contains(&network.word()) {
                             service.new.push("network", network.with("default"));
                         }
                         self.join_network(service, network);

@@ -68,6 +68,10 @@ impl Service {
     const fn is_role(&self) -> bool {
         self.container.is_none()
     }
+
+    fn shares_deployment_with(&self, service: &Self) -> bool {
+        self.deployments.iter().any(|name| service.deployments.contains(name))
+    }
 }
 
 pub(super) fn convert(options: &Options, read: Read<'_>, files: &mut Files) -> Result<Converted, Error> {

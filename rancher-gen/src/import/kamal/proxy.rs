@@ -36,7 +36,7 @@ impl Converter<'_> {
         if forwards_headers.is_true() || forwards_headers.is_null() && !has_tls {
             let text = "Kamal passes on X-Forwarded-For and X-Forwarded-Proto from anyone, and our proxy only from one that you name. \
                         If a CDN or a tunnel is in front, write `behind` in the load balancer, and remove `https: false` if the CDN connects to port 443. \
-                        The application then sees only the visitor, so if it checks the CDN's address itself, write `trusted-proxies` instead. \
+                        That closes the ports to everyone else, and hides the CDN's address from the application. To avoid either, write `trusted-proxies` instead. \
                         A tunnel needs a new target in place of kamal-proxy";
             self.files.doubt(forwards_headers.place.or(proxy.place), text);
         }

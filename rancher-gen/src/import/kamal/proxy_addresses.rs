@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::num::NonZeroU16;
 
 use rancher_topology::Topology;
 use rancher_topology::document::Layout;
@@ -44,6 +45,9 @@ impl Converter<'_> {
         let mut port =
             |key: &str, usual: &str| Some(run.take_text_or(key, usual)).filter(|port| port != usual);
         let (http_port, https_port) = (port("http_port", "80"), port("https_port", "443"));
+        if http_port.iter().chain(&https_port).any(|port| port.parse::<NonZeroU16>().is_err()) {
+            self.files.error(run.place, "a port of `proxy.run` is no port. Write a number from 1 to 65535");
+        }
         let is_closed = run.take("publish").is_false() || are_loopback(run["bind_ips"].items());
         if is_closed {
             run.take("bind_ips");

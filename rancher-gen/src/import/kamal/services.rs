@@ -202,7 +202,10 @@ impl Converter<'_> {
         if network != "kamal" {
             self.join_network(&mut service, &accessory.with(network.as_str()));
         }
-        if !DOCKER_NETWORKS.contains(&network.as_str()) {
+        let mut further_networks = accessory["options"]["network"].items().iter().map(Value::word);
+        if !DOCKER_NETWORKS.contains(&network.as_str())
+            && !further_networks.any(|name| DOCKER_NETWORKS.contains(&name))
+        {
             service.new.push("aliases", accessory.with(container.as_str()));
         }
         self.logging(&mut service, shared["logging"].clone());

@@ -1,6 +1,6 @@
 //! Guesses the connections between services. On one server, they open no port.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexSet;
 use rancher_topology::foreign::{Client, client_port};
@@ -34,14 +34,18 @@ fn servers_of(client: &Service, services: &[Service]) -> IndexSet<(usize, Ports)
         command: client.new["command"].items().iter().map(Value::word).collect(),
         dependencies: Vec::new(),
     };
+    let neighbours = services.iter().filter(|service| client.shares_deployment_with(service));
+    let own_aliases: HashSet<&str> =
+        neighbours.flat_map(|service| service.new["aliases"].items()).map(Value::word).collect();
     for server in services.iter().filter(|server| server.name != client.name && can_reach(client, server)) {
+        let shares_deployment = client.shares_deployment_with(server);
         for alias in server.new["aliases"].items() {
-            hosts.insert(alias.word(), server.name.as_str());
+            // Staging can have the same aliases as production, and each means its own service.
+            if shares_deployment || !own_aliases.contains(alias.word()) {
+                hosts.insert(alias.word(), server.name.as_str());
+            }
             // The URL of a database is usually a secret, so no text names it.
-            if client.is_role()
-                && client.deployments.iter().any(|name| server.deployments.contains(name))
-                && client_port(server.new["image"].word()).is_some()
-            {
+            if client.is_role() && shares_deployment && client_port(server.new["image"].word()).is_some() {
                 texts.dependencies.push(alias.word());
             }
         }

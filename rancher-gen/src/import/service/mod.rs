@@ -150,7 +150,7 @@ pub(super) fn note_shared_secrets(draft: &Draft, files: &mut Files) {
     }
     for (secret, names) in variables.into_iter().filter(|(_, names)| names.len() > 1) {
         let text = format!(
-            "{} now share the secret {secret}. If its value is only a placeholder, give each account its own, and import again",
+            "{} have one value, and so share the secret {secret}. If they are for different accounts, give each its own value, and import again",
             Vec::from_iter(names).join(", ")
         );
         files.doubt(None, text);
@@ -375,12 +375,12 @@ impl Converter<'_> {
                 let is_own_setting = self.site.project.variables.written.contains_key(key);
                 let converted = self.draft.secrets.variable(key, value, service.name);
                 if let Some(secret) = converted["secret"].text().filter(|secret| *secret != key)
+                    && !self.draft.secrets.comes_from(value.word(), key)
                     && (can_match_by_chance(key, value.word()) || is_own_setting)
                 {
                     let text = format!(
-                        "{key} of `{}` has the value of the secret {secret}, so it now refers to that secret. \
-                         If they only share a placeholder, give {key} its own value",
-                        service.key
+                        "{key} has the value of the secret {secret}, so it now refers to that secret. \
+                         If they only share a placeholder, give {key} its own value"
                     );
                     self.files.doubt(value.place, text);
                 }

@@ -32,10 +32,6 @@ impl Converter<'_> {
         let source = &format!("./{source}");
         let path = Path::new(&self.site.project.folder).join(source);
         let is_read_only = only_reads(options, target);
-        // Docker creates a missing folder for data. A name with an extension is more likely a file, which a new node needs.
-        if !is_read_only && !path.exists() && path.extension().is_none() {
-            return false;
-        }
         let obstacle = if !is_read_only {
             Some("it is not read-only".to_owned())
         } else if self.has_writer(source) {
@@ -45,12 +41,15 @@ impl Converter<'_> {
         } else if path.exists() && !is_inside(&path, &Path::new(&self.site.project.folder).join(".")) {
             Some("it is not a part of the project's folder".to_owned())
         } else {
-            self.obstacle_in(&path)
+            self.obstacle_in(&path, [source, target])
         };
         if let Some(obstacle) = obstacle {
-            let text = format!(
-                "{source} stays a path on the node, because {obstacle}. On a new node, copy it there, or name it under `files`"
-            );
+            let mut text =
+                format!("{source} stays a path on the node, because {obstacle}. Copy it to any new node");
+            // Only a new import checks the contents for secrets, so this does not advise `files`.
+            if !is_read_only && path.exists() {
+                text.push_str(". If no container writes to it, add `:ro` and import again");
+            }
             self.files.doubt(mount.place, text);
             return false;
         }
@@ -82,7 +81,9 @@ impl Converter<'_> {
     }
 
     /// Returns the reason why the contents of a file or a folder cannot be shipped as they are.
-    fn obstacle_in(&self, path: &Path) -> Option<String> {
+    ///
+    /// `names` has its paths in the project and in the container. Either can show a login, as `.docker/config.json` does.
+    fn obstacle_in(&self, path: &Path, names: [&str; 2]) -> Option<String> {
         if path.is_dir() {
             if let Err(error) = crate::tree::pack(path) {
                 return Some(format!("it cannot be sent ({error})"));
@@ -101,7 +102,10 @@ impl Converter<'_> {
         {
             let name = entry.file_name().to_string_lossy();
             let text = std::fs::read_to_string(entry.path()).unwrap_or_default();
-            if foreign::file_has_secret(&name, &text) || self.draft.secrets.is_within(&Value::new(text)) {
+            let inner = entry.path().strip_prefix(path).unwrap_or(entry.path()).to_string_lossy();
+            if foreign::file_has_secret(&names.map(|outer| joined(outer, &inner)), &text)
+                || self.draft.secrets.is_within(&Value::new(text))
+            {
                 return Some(format!("{name} seems to have a secret"));
             }
             has_files |= !name.starts_with(".git");

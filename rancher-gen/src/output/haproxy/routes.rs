@@ -51,6 +51,8 @@ pub(super) struct HostRedirect {
     host: String,
     /// The start of the new URL, up to its path.
     prefix: String,
+    /// The same for a proxy in front, which can end TLS and has its own port. It has no scheme, so the visitor's stays.
+    prefix_behind_front: Option<String>,
     /// The `Strict-Transport-Security` of the site, without which a browser would ask this name in clear text again.
     strict_transport: Option<String>,
     /// As in [`Route`].
@@ -134,15 +136,11 @@ pub(super) fn host_redirects(
     listener: &Listener,
     was_secure: bool,
 ) -> Vec<HostRedirect> {
-    // A proxy in front can end TLS and has its own port, so the visitor keeps its scheme.
     let is_relative = !is_https(listener) && is_behind_front(balancer);
     let redirects = listener.host_redirects.iter().map(|redirect| HostRedirect {
         host: redirect.from.to_string(),
-        prefix: if is_relative {
-            format!("//{}", redirect.to)
-        } else {
-            listener.origin(&redirect.to.to_string())
-        },
+        prefix: listener.origin(&redirect.to.to_string()),
+        prefix_behind_front: if is_relative { Some(format!("//{}", redirect.to)) } else { None },
         strict_transport: strict_transport(listener, &redirect.to.to_string()),
         was_secure,
     });

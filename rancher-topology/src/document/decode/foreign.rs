@@ -142,7 +142,7 @@ const JOBS: (&str, Foreign) = (
 const MIGRATION: (&str, Foreign) = (
     "migrate migration migrations pre_deploy before_deploy release release_command hooks",
     Help(
-        "for a migration, add the service `migrate: {image: …, command: …, job: true, scale: 1}`, and name it under `after` in the application",
+        "for a migration, add the service `migrate: {image: …, command: …, job: true, scale: 1}` with the application's `environment` and `traffic-to`. Name it under `after` in the application",
     ),
 );
 const TIME_ZONE: (&str, Foreign) = (

@@ -9,8 +9,10 @@ use super::correction::Correction;
 use crate::diagnostic::Diagnostic;
 use crate::document::decode::truth;
 use crate::document::source::{Kind, NodeId};
-use crate::document::words::{list, word};
+use crate::document::words::{list, quoted, word};
 use crate::scalar::Image;
+
+const VERBS: &str = "accessory app audit build config deploy details lock proxy prune redeploy registry remove rollback secrets server setup";
 
 impl Forms<'_> {
     pub(super) fn convert_kamal_keys(&mut self) {
@@ -23,7 +25,9 @@ impl Forms<'_> {
         for service in self.values("services") {
             self.convert(service, &["env"], Self::variables_of_kamal);
             self.convert(service, &["proxy"], |forms, proxy| forms.site(service, proxy));
+            self.convert(service, &["port"], Self::published_port);
             self.correct_path_prefix(service);
+            self.correct_aliases(service);
         }
     }
 
@@ -105,6 +109,38 @@ impl Forms<'_> {
         Some(correction)
     }
 
+    /// An accessory's `port` can have the node's port and address before it.
+    fn published_port(&self, port: NodeId) -> Option<Correction> {
+        let mapping = self.text(port).filter(|text| text.contains(':'))?;
+        Some(Correction::to([("publish", quoted(mapping))]))
+    }
+
+    /// Our `aliases` are host names, and Kamal's are commands.
+    fn correct_aliases(&mut self, service: NodeId) -> Option<()> {
+        let (position, aliases) = self.find(service, &["aliases"])?;
+        let (mut commands, mut more) = (Vec::new(), "");
+        for (name, alias) in self.tree.entries(aliases)? {
+            match command_in(self.text(*alias)?) {
+                Some(command) => commands.push(format!("{}: {}", word(self.text(*name)?), word(command))),
+                None => {
+                    more = ". `commands` takes only plain commands for this service. For Kamal's other verbs and options, see `rancher-gen --help`"
+                }
+            }
+        }
+        let key = self.span(self.entry(service, position).0);
+        let error =
+            Diagnostic::error("wrong-value", "`aliases` lists host names, and no commands", key).help(more);
+        let correction = if commands.is_empty() {
+            Correction::to([])
+        } else {
+            Correction::to([("commands", format!("{{{}}}", commands.join(", ")))])
+        };
+        if self.find(service, &["commands"]).is_none() {
+            self.correct(service, position, error, correction.for_review());
+        }
+        Some(())
+    }
+
     /// Without its path, the domain would also be reported as a duplicate of another service's.
     fn correct_path_prefix(&mut self, service: NodeId) {
         let Some((position, path)) = self.find(service, &["path", "path_prefix", "path-prefix"]) else {
@@ -140,5 +176,21 @@ impl Forms<'_> {
             }
         }
         Some(Correction::to([("environment", format!("{{{}}}", pairs.join(", ")))]))
+    }
+}
+
+/// Returns the command of an alias such as `app exec --reuse "bin/rails console"`. Another option could choose a role or a host.
+fn command_in(alias: &str) -> Option<&str> {
+    let Some(mut rest) = alias.strip_prefix("app exec ") else {
+        let is_of_kamal = VERBS.split(' ').any(|verb| alias.split(' ').next() == Some(verb));
+        return if is_of_kamal { None } else { Some(alias) };
+    };
+    while let Some(("-i" | "--interactive" | "--reuse", after)) = rest.split_once(' ') {
+        rest = after;
+    }
+    match rest.chars().next()? {
+        quote @ ('"' | '\'') => rest[1..].strip_suffix(quote).filter(|command| !command.contains(quote)),
+        _ if rest.split(' ').any(|part| part.starts_with('-')) => None,
+        _ => Some(rest),
     }
 }

@@ -38,7 +38,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if folders.iter().any(|folder| folder.refused.is_some()) {
             continue;
         }
-        if has_own_layout(cx, id, &folders) || is_imported_cache(cx, id) {
+        // A job ends, so it only borrows the tools of a server's image.
+        if cx.topology[id].is_job() || has_own_layout(cx, id, &folders) || is_imported_cache(cx, id) {
             continue;
         }
         let lost: Vec<&DataFolder> = folders.iter().filter(|folder| !folder.kept.is_lasting()).collect();

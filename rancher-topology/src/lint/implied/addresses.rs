@@ -14,6 +14,8 @@ pub(super) struct Address {
     pub(super) protocol: Option<Protocol>,
     /// True if the port is only the default of a URL's scheme.
     pub(super) is_default_port: bool,
+    /// True if the word has no port, so that any port comes from another word or variable.
+    pub(super) is_bare: bool,
     /// True if a URL or the name of the setting shows that this is a host.
     pub(super) is_host: bool,
     /// The line in the text, counted from 1.
@@ -60,7 +62,15 @@ impl Address {
     /// Creates the address of a host whose port is known.
     pub(super) fn of(host: &str, port: u16) -> Self {
         let (port, protocol) = (Some(port), Some(Protocol::Tcp));
-        Self { host: host.to_owned(), port, protocol, is_default_port: false, is_host: true, line: 1 }
+        Self {
+            host: host.to_owned(),
+            port,
+            protocol,
+            is_default_port: false,
+            is_bare: false,
+            is_host: true,
+            line: 1,
+        }
     }
 
     /// Returns the service or role, if the host comes from a `members` reference.
@@ -173,7 +183,8 @@ fn in_word(word: &str) -> Vec<Address> {
     } else {
         (default.is_some() || schemes().any(|own| own == "tcp")).then_some(Protocol::Tcp)
     };
-    let address = |port, is_default_port| Address {
+    let address = |port: Option<u16>, is_default_port| Address {
+        is_bare: port.is_none(),
         host: host.to_owned(),
         port,
         protocol,

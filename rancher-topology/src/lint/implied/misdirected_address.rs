@@ -340,7 +340,7 @@ impl<'c> Listeners<'c> {
         let is_elsewhere = is_elsewhere(cx, client, server);
         let is_on_host = topology[topology.namespace_service(client)].network == ServiceNetwork::Host;
         if !is_elsewhere && resolves(topology, FlowEndpoint::Service(client), server) {
-            return format!("write `{name}:{inside}`");
+            return advice_to_write(name, inside, address);
         }
         let is_local = is_on_host && !is_elsewhere;
         let is_open = if is_local {
@@ -353,10 +353,10 @@ impl<'c> Listeners<'c> {
             (_, true) => (format!("${{{{ members {name} }}}}"), ""),
             _ => ("${{ address }}".to_owned(), ""),
         };
-        let mut help = if is_elsewhere && topology[server].placement.len() > 1 {
+        let mut help = if is_elsewhere && topology[server].placement.len() > 1 && !address.is_bare {
             format!("write `${{{{ members {name} \"{{address}}:{on_node}\" }}}}`")
         } else {
-            format!("write `{host}:{on_node}`")
+            advice_to_write(&host, on_node, address)
         };
         let suffix = if address.protocol == Some(Protocol::Udp) { "/udp" } else { "" };
         if !is_open {
@@ -369,5 +369,14 @@ impl<'c> Listeners<'c> {
             );
         }
         help
+    }
+}
+
+/// A setting such as `REDIS_HOST` takes no port.
+fn advice_to_write(host: &str, port: u16, old: &Address) -> String {
+    if old.is_bare {
+        format!("write `{host}`, with the port {port}")
+    } else {
+        format!("write `{host}:{port}`")
     }
 }

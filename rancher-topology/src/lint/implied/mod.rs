@@ -19,7 +19,7 @@ mod uses;
 pub(crate) use gaps::Gaps;
 pub(crate) use mentions::named_hosts;
 pub(crate) use undeclared_connection::declare_named;
-pub(crate) use uses::{ImpliedUses, implied_servers};
+pub(crate) use uses::{ImpliedUses, blocked_servers};
 
 use super::Family;
 

@@ -55,10 +55,12 @@ const fn place(rule: &StatedRule) -> Place {
     (rule.group, rule.direction, rule.place.rule, rule.place.peer)
 }
 
-/// Returns the server and the port of each implied connection.
-pub(crate) fn implied_servers(cx: &Context<'_>) -> BTreeSet<(FlowEndpoint, Ports)> {
-    implied(&Gaps::of(cx))
+/// Returns the server and the port of each implied connection that the rules block.
+pub(crate) fn blocked_servers(cx: &Context<'_>) -> BTreeSet<(FlowEndpoint, Ports)> {
+    let gaps = Gaps::of(cx);
+    implied(&gaps)
         .into_iter()
+        .filter(|(client, connection)| gaps.is_gap(*client, connection))
         .map(|(_, connection)| (connection.server, connection.port))
         .collect_btree()
 }

@@ -43,6 +43,7 @@ mod parts;
 mod password_without_tls;
 mod private_path_served;
 mod proxy_protocol_mixed;
+mod site_bypassed;
 mod site_is_public;
 mod without_clients;
 
@@ -73,6 +74,7 @@ pub const FAMILY: Family = Family {
         &internal_open::LINT,
         &without_clients::LINT,
         &site_is_public::LINT,
+        &site_bypassed::LINT,
         &private_path_served::LINT,
         &password_without_tls::LINT,
         &client_is_proxy::LINT,

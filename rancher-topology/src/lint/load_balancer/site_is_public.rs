@@ -4,7 +4,10 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::Scheme;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::{External, LoadBalancer, LoadBalancerId, ServiceId, Topology};
+use crate::scalar::Protocol;
+use crate::topology::{
+    External, Listener, ListenerRule, LoadBalancer, LoadBalancerId, Service, ServiceId, Topology,
+};
 
 macro_rules! with_office {
     ($service:literal, $office:literal) => {
@@ -212,15 +215,24 @@ fn derived_balancer<'c>(cx: &Context<'c>) -> Option<&'c LoadBalancer> {
 fn public_site(cx: &Context<'_>, id: ServiceId, flow: &Flow) -> Option<String> {
     derived_balancer(cx)?;
     let domain = cx.document.services.get_index(id.position())?.1.domain.first()?;
+    let service = &cx.topology[id];
+    rules_to_port(cx.topology, service, flow).iter().find(|(_, rule)| !rule.settings.is_private())?;
+    Some(format!("`{}` at {}", service.name, domain.value))
+}
+
+/// Returns the rules that forward to the host port at which a flow reaches a service.
+pub(super) fn rules_to_port<'t>(
+    topology: &'t Topology,
+    service: &Service,
+    flow: &Flow,
+) -> Vec<(&'t Listener, &'t ListenerRule)> {
     let host_ports = match flow.route {
+        _ if flow.ports.protocol != Protocol::Tcp => return Vec::new(),
         Route::Published(ports) => ports,
         Route::Direct => flow.ports.range,
-        _ => return None,
+        _ => return Vec::new(),
     };
-    let service = &cx.topology[id];
-    let rules = cx.topology.rules_to(service);
-    rules.iter().find(|(listener, rule)| {
-        !rule.settings.is_private() && host_ports.contains(listener.group_of(rule).forward.port)
-    })?;
-    Some(format!("`{}` at {}", service.name, domain.value))
+    let mut rules = topology.rules_to(service);
+    rules.retain(|(listener, rule)| host_ports.contains(listener.group_of(rule).forward.port));
+    rules
 }

@@ -1,6 +1,7 @@
 //! A load balancer that no client may reach.
 
 use crate::diagnostic::Severity;
+use crate::document::LoadBalancer;
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::Member;
@@ -59,7 +60,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             continue;
         }
         let own = &balancer.name;
-        let rule = if !balancer.listening_nodes().is_empty() {
+        let rule = if balancer.haproxy.is_some() && own.as_str() == LoadBalancer::SITES {
+            ". For a web server on the node, write `trusted-proxies: 127.0.0.1`. For everyone, write `scheme: internet-facing`"
+        } else if !balancer.listening_nodes().is_empty() {
             ". For everyone, write `scheme: internet-facing`"
         } else if balancer.groups.is_empty() {
             ""

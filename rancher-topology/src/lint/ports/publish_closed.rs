@@ -3,7 +3,7 @@
 use super::socket::SocketSource;
 use crate::diagnostic::Severity;
 use crate::flow::{Flow, FlowEndpoint, Route};
-use crate::lint::implied::implied_servers;
+use crate::lint::implied::blocked_servers;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::{Direction, Gates, Member, private};
 use crate::scalar::{Ports, Protocol};
@@ -50,7 +50,7 @@ fn check(cx: &Context, findings: &mut Findings) {
     // Whoever writes the rules by hand has usually chosen the open ports. These two cases show that the rules are incomplete.
     let checks_written_rules = cx.flows.flows().any(is_from_outside)
         || topology.pools.iter().any(|pool| !pool.takes_over.is_empty());
-    let implied = std::cell::LazyCell::new(|| implied_servers(cx));
+    let implied = std::cell::LazyCell::new(|| blocked_servers(cx));
     let gates = std::cell::LazyCell::new(|| Gates::of(topology, &cx.policy));
     for (id, written) in topology.service_ids().zip(cx.document.services.values()) {
         let service = &topology[id];
@@ -123,6 +123,6 @@ fn advice(cx: &Context, id: ServiceId, target: &str, inside: Ports) -> String {
     let endpoint = format!("{}-{}-{}", cx.topology[id].name, inside.protocol, inside.range);
     format!(
         "to open it to {clients}, add `{endpoint}: {{addresses: {addresses}, traffic-to: \"{target}\"}}` to `endpoints`{listen}.{site} \
-         Services need no published port, only `traffic-to`. For this node alone, publish it on 127.0.0.1"
+         Other services reach it without `publish`, by `traffic-to`. For this node alone, publish it on 127.0.0.1"
     )
 }

@@ -63,13 +63,39 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 "for `{}`, the name `{word}` can mean `{}` or `{}`",
                 client.name, one.name, other.name
             );
+            let help = match [one, other].into_iter().find(|server| server.name.as_str() != word) {
+                // The name of a service is the ambiguous word itself, so only the alias can go.
+                Some(aliased) if named.is_some() => format!(
+                    "remove `{word}` from the `aliases` of `{0}`, and write `{0}` in its clients; or separate the two with `bridges`",
+                    aliased.name
+                ),
+                _ => "write the name of the service that is meant, or separate the two with `bridges`"
+                    .to_owned(),
+            };
             findings.push(
                 LINT.finding(message, span)
                     .also(one.span, "has this name")
                     .also(other.span, "has it too")
                     .why("Docker answers with the address of either container")
-                    .help("write the name of the service that is meant, or separate the two with `bridges`"),
+                    .help(help),
             );
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::validate::complete;
+
+    #[test]
+    fn a_name_that_is_also_an_alias_loses_the_alias() {
+        let text = super::LINT.bad.replace(
+            "shop-db: {image: store:1.2.0, placement: node, aliases: db}",
+            "db: {image: store:1.2.0, placement: node}",
+        );
+        let report = crate::validate(&complete(&text));
+        let finding = report.findings.iter().find(|finding| finding.id == super::LINT.id).unwrap();
+        let help = finding.help.as_ref().unwrap();
+        assert!(help.starts_with("remove `db` from the `aliases` of `wiki-db`"), "{help}");
     }
 }

@@ -87,6 +87,18 @@ mod tests {
     }
 
     #[test]
+    fn logins_are_not_sent_into_the_project() {
+        for (path, is_login) in
+            [("/etc/app/.ssh", true), ("/srv/id_ed25519", true), ("/srv/ssh-banners", false)]
+        {
+            let web = format!("web: {{image: web:1.2, placement: node, volumes: '{path}:/in:ro'}}");
+            let report = crate::validate(&complete(&format!("services:\n  {web}\n")));
+            let finding = report.findings.iter().find(|finding| finding.id == "mounted-file").unwrap();
+            assert_eq!(finding.help.as_ref().unwrap().contains("`files"), !is_login, "{path}");
+        }
+    }
+
+    #[test]
     fn only_configuration_is_recommended_for_the_topology() {
         for (volume, is_found) in [
             ("/srv/nginx.conf:/etc/nginx/nginx.conf:ro", true),
@@ -97,6 +109,7 @@ mod tests {
             ("/srv/conf.d:/etc/nginx/conf.d:ro", false),
             ("/srv/.config:/root/.config:ro", false),
             ("/srv/tls.key:/etc/tls.conf:ro", false),
+            ("/srv/config.json:/root/.docker/config.json:ro", false),
             ("/etc/resolv.conf:/etc/resolv.conf:ro", false),
             ("/var/run/docker.sock:/var/run/docker.sock:ro", false),
         ] {

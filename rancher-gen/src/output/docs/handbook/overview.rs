@@ -125,10 +125,9 @@ fn site(topology: &Topology, route: &DomainRoute) -> Option<SiteRow> {
     };
     let domain = &route.domain;
     let origin = match (listener.listen.protocol, route.port) {
-        (ListenerProtocol::Http | ListenerProtocol::Tcp, 80) => format!("http://{domain}"),
-        (ListenerProtocol::Http, port) => format!("http://{domain}:{port}"),
+        (ListenerProtocol::Http | ListenerProtocol::Https, _) => listener.origin(domain),
+        (ListenerProtocol::Tcp, 80) => format!("http://{domain}"),
         (_, 443) => format!("https://{domain}"),
-        (ListenerProtocol::Https, port) => format!("https://{domain}:{port}"),
         (_, port) => format!("{domain}:{port}"),
     };
     let mut visitors = route.settings.restrictions();

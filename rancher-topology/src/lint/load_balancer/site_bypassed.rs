@@ -1,0 +1,118 @@
+//! A site's own visitors also get its host port, where none of the proxy's rules apply.
+
+use super::site_is_public::rules_to_port;
+use crate::diagnostic::Severity;
+use crate::flow::FlowEndpoint;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::topology::{External, Listener, ListenerRule, Topology};
+
+macro_rules! with_office {
+    ($targets:literal) => {
+        concat!(
+            "\
+security-groups: {}
+nodes:
+  node: {hosts: {node: 10.0.1.10}, os: debian-13, engine: docker-29}
+services:
+  admin: {image: admin:1.4.2, domain: admin.example.com, listen: 3000, clients: office}
+endpoints:
+  office: {addresses: 198.51.100.0/24, traffic-to: ",
+            $targets,
+            "}\n"
+        )
+    };
+}
+
+pub(super) const LINT: Lint = Lint {
+    id: "site-bypassed",
+    severity: Severity::Note,
+    summary: "An endpoint in `clients` or `behind` also has a `traffic-to` for the service behind the proxy.",
+    reason: "`clients` and `behind` already lead the endpoint to the site. The entry opens the service's host port too, \
+             where a request passes neither TLS nor the proxy's rules, and can forge `X-Forwarded-For`. If the endpoint \
+             needs that port, as a monitor can, allow this finding.",
+    source: "The rules that this program derives from `traffic-to`.",
+    bad: with_office!("[node:22, admin]"),
+    good: with_office!("node:22"),
+    instead_of: &[],
+    found: Found::Whole(check),
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    let topology = cx.topology;
+    for id in topology.external_ids() {
+        let endpoint = &topology[id];
+        for flow in cx.flows.from(FlowEndpoint::External(id)) {
+            let FlowEndpoint::Service(server) = flow.server else { continue };
+            let service = &topology[server];
+            let rules = rules_to_port(topology, service, flow);
+            if !rules.iter().any(|(listener, rule)| is_named_visitor(topology, endpoint, listener, rule)) {
+                continue;
+            }
+            let message = format!("`{}` also reaches `{}` without its proxy", endpoint.name, service.name);
+            let same_entry = cx
+                .flows
+                .from(flow.client)
+                .filter(|sibling| sibling.span == flow.span && sibling.server == flow.server);
+            let further_ports: Vec<String> = same_entry
+                .filter(|sibling| sibling.ports != flow.ports)
+                .map(|sibling| format!("`{}:{}`", service.name, sibling.ports))
+                .collect();
+            let remedy = if further_ports.is_empty() {
+                "remove this entry".to_owned()
+            } else {
+                format!("name only {}", further_ports.join(", "))
+            };
+            findings.push(
+                LINT.finding(message, flow.span)
+                    .why("this entry opens the service's own port, without TLS and the site's rules")
+                    .help(format!("{remedy}: the site stays open to this endpoint")),
+            );
+        }
+    }
+}
+
+fn is_named_visitor(
+    topology: &Topology,
+    endpoint: &External,
+    listener: &Listener,
+    rule: &ListenerRule,
+) -> bool {
+    let mut balancers =
+        topology.load_balancers.iter().filter(|balancer| balancer.fronts().contains(&endpoint.name));
+    rule.settings.clients.iter().any(|client| client.name == endpoint.name)
+        || balancers.any(|balancer| balancer.listeners.iter().any(|fronted| std::ptr::eq(fronted, listener)))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::validate::complete;
+
+    #[test]
+    fn only_a_visitor_at_the_sites_port_is_reported() {
+        let site = super::LINT.bad;
+        let with_port = |port: &str| site.replace("listen: 3000", &format!("listen: [3000, {port}]"));
+        for (text, expected) in [
+            (
+                site.replace(", clients: office", "") + "load-balancers: {sites: {behind: office}}\n",
+                Some("remove this entry"),
+            ),
+            (with_port("2222"), Some("name only `admin:2222/tcp`")),
+            (
+                site.replace("clients: office", "clients: home") + "  home: {addresses: 203.0.113.0/24}\n",
+                None,
+            ),
+            (with_port("9100").replace("admin]", "'admin:9100']"), None),
+            (
+                with_port("3000/udp], publish: ['3000:3000', '3000:3000/udp'")
+                    .replace("admin]", "'admin:3000/udp']"),
+                None,
+            ),
+        ] {
+            let report = crate::validate(&complete(&text));
+            assert!(report.topology.is_some(), "{:#?}", report.findings);
+            let finding = report.findings.iter().find(|finding| finding.id == super::LINT.id);
+            let remedy = finding.and_then(|finding| finding.help.as_ref()?.split(": ").next());
+            assert_eq!(remedy, expected, "{text}");
+        }
+    }
+}
