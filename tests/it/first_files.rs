@@ -60,6 +60,15 @@ fn the_address_for_outside_clients_hides_no_closed_port() {
 }
 
 #[test]
+fn a_site_without_a_port_blames_no_key_of_its_proxy() {
+    for (port, message) in [("", "has a domain, but no port"), (", listen: http", "is not a port")] {
+        let text = with_services(&format!("web: {{image: 'web:1.0.0', domain: shop.example.com{port}}}"))
+            + "load-balancers: {sites: {behind: admins}}";
+        assert_says(&only_finding(&text).message, message);
+    }
+}
+
+#[test]
 fn one_cause_has_one_finding_whose_edit_ends_it() {
     let subnets = "network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}, b: {cidr: 10.0.2.0/24}}}\n";
     let site = "image: 'web:1.0.0', domain: shop.example.com";

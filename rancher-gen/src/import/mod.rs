@@ -242,7 +242,9 @@ fn convert(options: &Options, nodes: &[Node], projects: &[(usize, Project)], fil
 
 /// Returns the comment at the top of the file.
 fn heading(options: &Options, projects: &[(usize, Project)], files: &Files) -> String {
-    let mut text = format!("Imported from {}", files.names.join(", "));
+    // `.env` can also be an `env_file`.
+    let names: indexmap::IndexSet<&str> = files.names.iter().map(String::as_str).collect();
+    let mut text = format!("Imported from {}", Vec::from_iter(names).join(", "));
     if !options.hosts.is_empty() {
         let _ = write!(text, ", as they run on {}", options.hosts.join(", "));
     }

@@ -155,6 +155,12 @@ services:
     assert_says(&laptop.ends_with(0, "deploy --trial --yes"), "app-1 gets the address 10.0.0.2");
     assert_eq!(laptop.follow(&directions, "ssh", "cat /etc/machine-id"), machine);
 
+    laptop.edit("topology.yaml", "clients: admins", "maintenance: true, maintenance-clients: admins");
+    let directions = laptop.ends_with(0, "trial up");
+    assert_eq!(laptop.page(&directions), "version 1.0.0");
+    assert_says(&laptop.follow(&directions, "docker", ""), "down for maintenance");
+    laptop.edit("topology.yaml", "maintenance: true, maintenance-clients: admins", "clients: admins");
+
     // The new name needs a certificate, although the ports are closed for strangers now.
     laptop.edit("topology.yaml", "services:", "load-balancers: {sites: {behind: cdn}}\nservices:");
     laptop.edit("topology.yaml", "club.example.com", "team.example.com");
@@ -163,6 +169,22 @@ services:
         &laptop.drill(0),
         "guard | https://team.example.com/ | ok | https://team.example.com/ answers 403",
     );
+}
+
+#[test]
+fn an_imported_project_starts_without_its_volumes() {
+    let laptop = Laptop::with_installed_packages();
+    laptop.build_application("example/club", "1.0.0");
+    laptop.write(
+        "compose.yaml",
+        "services: {web: {image: 'example/club:1.0.0', restart: always, volumes: ['data:/data']}}\nvolumes: {data: {}}",
+    );
+    laptop.ends_with(0, "import --node app-1=203.0.113.17 --project-name club");
+    assert_says(&laptop.read("topology.yaml"), "takes-over");
+    let directions = laptop.ends_with(0, "trial up");
+    assert_says(&laptop.follow(&directions, "ssh", "docker volume ls"), "club_data");
+    laptop.edit("topology.yaml", "    volumes:", "    environment: {CHANGED: first}\n    volumes:");
+    laptop.ends_with(0, "deploy --trial --yes");
 }
 
 /// The engine has neither AppArmor nor a registry, so a wrapper of `docker` answers these two questions.

@@ -75,13 +75,13 @@ pub(super) fn directions(trial: &Trial, topology: &Topology) -> Result<String, F
     Ok(text)
 }
 
-/// The browser is among the `clients` of a site, which then looks public.
+/// The browser is among the `clients` or `maintenance-clients` of a site, which then looks public.
 fn view_of_strangers(trial: &Trial, sites: &[Site<'_>]) -> String {
     let Some(site) = sites.iter().find(|site| site.client != STRANGER && site.passer_by == STRANGER) else {
         return String::new();
     };
     format!(
-        "\nThese requests come from {}, which is among the `clients`. To ask as a stranger:\n  docker exec {} curl -sk --interface {STRANGER} {}\n",
+        "\nThese requests come from {}, which is among the `clients` or `maintenance-clients`. To ask as a stranger:\n  docker exec {} curl -sk --interface {STRANGER} {}\n",
         site.client,
         trial.internet(),
         quoted(&site.url)

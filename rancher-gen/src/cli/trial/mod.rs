@@ -137,7 +137,10 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
     trial.start(base.as_deref())?;
 
     trial.owe_directions(false)?;
-    let result = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, |_| {});
+    // The nodes lack the volumes of the projects in `takes-over`, which are on the real servers.
+    let start_empty =
+        |options: &mut rancher_gen::deploy::Options| options.accept.push("take-over-data".to_owned());
+    let result = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, start_empty);
     if !matches!(result, Ok(Exit::Done)) {
         // The failure matters more than this note.
         let _ = trial.owe_directions(true);

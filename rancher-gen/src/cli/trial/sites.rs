@@ -5,7 +5,9 @@ use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
 use rancher_topology::scalar::ListenerProtocol;
-use rancher_topology::topology::{Endpoint, Haproxy, Listener, ListenerRule, LoadBalancerId, NodeId};
+use rancher_topology::topology::{
+    Endpoint, Haproxy, Listener, ListenerRule, LoadBalancerId, NodeId, RuleSettings,
+};
 
 use super::clients::{Clients, outer_address};
 
@@ -39,8 +41,7 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
             let any_client = clients.allowed_at(Endpoint::LoadBalancer(balancer), port);
             let default_rule = listener.default_group().map(|_| None);
             for rule in listener.rules.iter().map(Some).chain(default_rule) {
-                let ranges = rule.map(|rule| rule.settings.client_ranges()).unwrap_or_default();
-                let admitted = ranges.into_iter().find_map(|range| clients.free_address(range));
+                let admitted = rule.and_then(|rule| admitted_address(&rule.settings, clients));
                 let (client, visitor) = if proxy.fronts.is_empty() {
                     (admitted.unwrap_or(any_client), None)
                 } else {
@@ -73,6 +74,13 @@ pub(super) fn all<'t>(topology: &'t Topology, clients: &Clients<'_>) -> Vec<Site
         }
     }
     sites
+}
+
+/// Returns an address among the `clients` and the `maintenance-clients`, if the site has any.
+fn admitted_address(settings: &RuleSettings, clients: &Clients<'_>) -> Option<Ipv4Addr> {
+    let ranges = settings.maintenance_ranges().into_iter().chain(settings.client_ranges());
+    let mut addresses = ranges.filter_map(|range| clients.free_address(range));
+    addresses.find(|address| settings.refusal_for((*address).into()) != Some(403))
 }
 
 /// Returns the host names of a rule. One for every host gets the domains that no other rule takes, or else an address.

@@ -1,10 +1,10 @@
-//! A site's own visitors also get its host port, where none of the proxy's rules apply.
+//! The visitors of a site also get its host port, where none of the proxy's rules apply.
 
 use super::site_is_public::rules_to_port;
 use crate::diagnostic::Severity;
-use crate::flow::FlowEndpoint;
+use crate::flow::{Flow, FlowEndpoint};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::{External, Listener, ListenerRule, Topology};
+use crate::topology::{Listener, ListenerRule, Service, Topology};
 
 macro_rules! with_office {
     ($targets:literal) => {
@@ -25,11 +25,11 @@ endpoints:
 
 pub(super) const LINT: Lint = Lint {
     id: "site-bypassed",
-    severity: Severity::Note,
-    summary: "An endpoint in `clients` or `behind` also has a `traffic-to` for the service behind the proxy.",
-    reason: "`clients` and `behind` already lead the endpoint to the site. The entry opens the service's host port too, \
-             where a request passes neither TLS nor the proxy's rules, and can forge `X-Forwarded-For`. If the endpoint \
-             needs that port, as a monitor can, allow this finding.",
+    severity: Severity::Warning,
+    summary: "The internet, or an endpoint in `clients` or `behind`, has a `traffic-to` for the port behind a site.",
+    reason: "Visitors reach a site through its proxy, and need no such entry. It opens the service's host port too, where \
+             a request passes neither TLS, `clients`, `basic-auth` nor `maintenance`, and can forge `X-Forwarded-For`. \
+             If the endpoint needs that port, as a monitor can, allow this finding.",
     source: "The rules that this program derives from `traffic-to`.",
     bad: with_office!("[node:22, admin]"),
     good: with_office!("node:22"),
@@ -39,48 +39,46 @@ pub(super) const LINT: Lint = Lint {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    for id in topology.external_ids() {
-        let endpoint = &topology[id];
-        for flow in cx.flows.from(FlowEndpoint::External(id)) {
-            let FlowEndpoint::Service(server) = flow.server else { continue };
-            let service = &topology[server];
-            let rules = rules_to_port(topology, service, flow);
-            if !rules.iter().any(|(listener, rule)| is_named_visitor(topology, endpoint, listener, rule)) {
-                continue;
-            }
-            let message = format!("`{}` also reaches `{}` without its proxy", endpoint.name, service.name);
-            let same_entry = cx
-                .flows
-                .from(flow.client)
-                .filter(|sibling| sibling.span == flow.span && sibling.server == flow.server);
-            let further_ports: Vec<String> = same_entry
-                .filter(|sibling| sibling.ports != flow.ports)
-                .map(|sibling| format!("`{}:{}`", service.name, sibling.ports))
-                .collect();
-            let remedy = if further_ports.is_empty() {
-                "remove this entry".to_owned()
-            } else {
-                format!("name only {}", further_ports.join(", "))
-            };
-            findings.push(
-                LINT.finding(message, flow.span)
-                    .why("this entry opens the service's own port, without TLS and the site's rules")
-                    .help(format!("{remedy}: the site stays open to this endpoint")),
-            );
+    let clients = topology.external_ids().map(FlowEndpoint::External).chain([FlowEndpoint::Internet]);
+    for flow in clients.flat_map(|client| cx.flows.from(client)) {
+        let FlowEndpoint::Service(server) = flow.server else { continue };
+        let service = &topology[server];
+        let rules = rules_to_port(topology, service, flow);
+        if !rules.iter().any(|(listener, rule)| is_visitor(topology, flow.client, listener, rule)) {
+            continue;
         }
+        let message =
+            format!("`{}` also reaches `{}` without its proxy", flow.client.name(topology), service.name);
+        findings.push(
+            LINT.finding(message, flow.span)
+                .why("this entry opens the service's own port, without TLS and the site's rules")
+                .help(format!("{}: the visitors of a site need no entry", remedy(cx, flow, service))),
+        );
     }
 }
 
-fn is_named_visitor(
-    topology: &Topology,
-    endpoint: &External,
-    listener: &Listener,
-    rule: &ListenerRule,
-) -> bool {
-    let mut balancers =
-        topology.load_balancers.iter().filter(|balancer| balancer.fronts().contains(&endpoint.name));
-    rule.settings.clients.iter().any(|client| client.name == endpoint.name)
+/// Any other endpoint has a reason of its own for the entry, or gets the finding `site-is-public`.
+fn is_visitor(topology: &Topology, client: FlowEndpoint, listener: &Listener, rule: &ListenerRule) -> bool {
+    let FlowEndpoint::External(id) = client else { return true };
+    let name = &topology[id].name;
+    let mut balancers = topology.load_balancers.iter().filter(|balancer| balancer.fronts().contains(name));
+    rule.settings.clients.iter().any(|client| client.name == *name)
         || balancers.any(|balancer| balancer.listeners.iter().any(|fronted| std::ptr::eq(fronted, listener)))
+}
+
+/// An entry without a port also opens the service's other ports, which have to stay open.
+fn remedy(cx: &Context<'_>, flow: &Flow, service: &Service) -> String {
+    let mut further_ports = Vec::new();
+    for sibling in cx.flows.from(flow.client) {
+        if sibling.span == flow.span && sibling.server == flow.server && sibling.ports != flow.ports {
+            further_ports.push(format!("`{}:{}`", service.name, sibling.ports));
+        }
+    }
+    if further_ports.is_empty() {
+        "remove this entry".to_owned()
+    } else {
+        format!("name only {}", further_ports.join(", "))
+    }
 }
 
 #[cfg(test)]
@@ -94,6 +92,10 @@ mod tests {
         for (text, expected) in [
             (
                 site.replace(", clients: office", "") + "load-balancers: {sites: {behind: office}}\n",
+                Some("remove this entry"),
+            ),
+            (
+                site.replace("198.51.100.0/24", "internet").replace(", clients: office", ""),
                 Some("remove this entry"),
             ),
             (with_port("2222"), Some("name only `admin:2222/tcp`")),

@@ -81,7 +81,7 @@ fn check_server(document: &Document, site: &Site<'_>, errors: &mut Vec<Diagnosti
 }
 
 /// Returns a port for a help. The official images of web servers use 80, and Rails and Node 3000.
-fn likely_port(spec: &Service) -> u16 {
+pub(super) fn likely_port(spec: &Service) -> u16 {
     let is_web_server = ["nginx", "httpd", "caddy", "wordpress", "nextcloud"]
         .iter()
         .any(|name| Image::of(&spec.image).is(name));

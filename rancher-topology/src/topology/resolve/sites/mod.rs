@@ -11,14 +11,14 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use self::checks::{check, refuse_plain_overlaps};
+use self::checks::{check, likely_port, refuse_plain_overlaps};
 use self::rules::Rules;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
     Document, HttpProbe, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Lost, Maintenance,
     OneOrMany, Probe, Provider, Service, Spanned,
 };
-use crate::scalar::{DnsName, ListenerPort, ListenerProtocol, Name, PortNumber, Protocol, Publish};
+use crate::scalar::{DnsName, ListenerPort, ListenerProtocol, Name, PortNumber, Ports, Protocol, Publish};
 use crate::topology::Topology;
 use crate::topology::bridges::digest;
 
@@ -120,6 +120,21 @@ fn sites(document: &Document) -> Vec<Site<'_>> {
 /// Returns the document with the load balancer, or `None` if no service has a domain.
 pub(super) fn expand(written: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     check(written, lost, errors);
+    with_balancer(written, errors).or_else(|| with_balancer(&with_likely_port(written)?, errors))
+}
+
+/// A missing port is an error already. Without any site, a written entry `sites` would get misleading errors too.
+fn with_likely_port(written: &Document) -> Option<Document> {
+    written.load_balancers.keys().find(|name| name.as_str() == LoadBalancer::SITES)?;
+    let position = written.services.values().position(|service| !service.domain.is_empty())?;
+    let mut document = written.clone();
+    let service = &mut document.services[position].value;
+    service.listen =
+        Some(vec![Spanned::new(Ports::tcp(likely_port(service))?, service.domain.first()?.span)]);
+    Some(document)
+}
+
+fn with_balancer(written: &Document, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     let all = sites(written);
     let span = all.first()?.span;
     let is_on_aws = written.network.provider.as_deref() == Some(&Provider::Aws);
