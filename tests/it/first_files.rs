@@ -69,6 +69,15 @@ fn a_site_without_a_port_blames_no_key_of_its_proxy() {
 }
 
 #[test]
+fn a_wrong_volume_hides_no_bypass_of_a_site() {
+    let text = with_services(
+        "web: {image: 'web:1.0.0', domain: shop.example.com, listen: 80, health: /up, clients: admins, volumes: './a:/a'}",
+    );
+    let findings = validate(&text.replace("'app:22'", "['app:22', web]")).findings;
+    assert_eq!(findings.iter().map(|finding| finding.id).collect::<Vec<_>>(), ["site-bypassed", "volume"]);
+}
+
+#[test]
 fn one_cause_has_one_finding_whose_edit_ends_it() {
     let subnets = "network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}, b: {cidr: 10.0.2.0/24}}}\n";
     let site = "image: 'web:1.0.0', domain: shop.example.com";

@@ -130,7 +130,7 @@ const DOMAIN: Foreign = Help(
 );
 
 const CDN: Foreign = Help(
-    "list all ranges of the CDN under `endpoints`, as `cdn: {addresses: [RANGE, …]}`, and name it for all sites: \
+    "list all ranges of the CDN under `endpoints`, as `cdn: {addresses: [RANGE, …]}` without `traffic-to`, and name it for all sites: \
      `load-balancers: {sites: {behind: cdn}}`. For a tunnel, name its service",
 );
 const JOBS: (&str, Foreign) = (

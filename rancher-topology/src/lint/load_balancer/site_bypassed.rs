@@ -57,7 +57,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     }
 }
 
-/// Any other endpoint has a reason of its own for the entry, or gets the finding `site-is-public`.
+/// Any other endpoint needs that port, or gets the finding `site-is-public`.
 fn is_visitor(topology: &Topology, client: FlowEndpoint, listener: &Listener, rule: &ListenerRule) -> bool {
     let FlowEndpoint::External(id) = client else { return true };
     let name = &topology[id].name;

@@ -57,6 +57,7 @@ fn inputs_of(id: &str, places: &[Keys<'_>]) -> &'static [Input] {
         | "ephemeral-port"
         | "port-conflict"
         | "publish-closed"
+        | "site-bypassed"
         | "starts-after-absent"
         | "undeclared-connection"
         | "undeclared-dependency" => &[Cluster, Connections],
