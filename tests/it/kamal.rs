@@ -170,6 +170,11 @@ fn a_difference_is_named() {
         ("{}", "Different", "the server gets WireGuard"),
         ("{}", "Different", "`builder.arch`"),
         ("{}", "Different", "X-Request-ID"),
+        (
+            "{accessories: {db: {role: null, host: 203.0.113.18, port: 5432}}}",
+            "To",
+            "`web` has no `traffic-to`",
+        ),
         ("{asset_path: /assets}", "Different", "the `assets` of `web` are read-only"),
         ("{accessories: {db: {network: host}}}", "Different", "the host's ports of `db`"),
         ("{proxy: {ssl: false}}", "To", "closes the ports to everyone else"),
@@ -224,6 +229,15 @@ fn a_password_in_the_text_becomes_a_new_secret() {
         assert_says(imported.secrets_file.as_ref().unwrap(), value);
     }
     assert_eq!(imported.secrets, ["REGISTRY_PASSWORD", "WEB_POSTGRES_PASSWORD"]);
+}
+
+#[test]
+fn a_variable_of_the_servers_shell_becomes_no_password() {
+    let imported =
+        with("{env: {clear: {SECRET_KEY_BASE: '${MASTER}', QUEUE_URL: 'amqp://app:${PHRASE}@queue'}}}");
+    assert_says(&imported.text, "SECRET_KEY_BASE: {secret: SECRET_KEY_BASE}");
+    assert_says(&remarks(&imported, "To"), "Pass its whole value as the secret QUEUE_URL");
+    assert!(imported.secrets.is_empty(), "{:?}", imported.secrets_file);
 }
 
 #[test]

@@ -195,6 +195,13 @@ fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Fil
         } else if place.is_some() {
             let part = if path.len() > 3 { "a part of " } else { "" };
             files.leave_out(place, format!("{part}`{key}` of `{owner}`: {}", described(error)));
+        } else if key == "traffic-to" {
+            // The client then depends on a port that is open to everyone, which the user is told to close.
+            let text = format!(
+                "`{owner}` has no `traffic-to` for a likely connection, because {}. Add it before you narrow the endpoint `visitors`, or the firewall cuts it off",
+                error.message
+            );
+            files.doubt(None, text);
         }
         changed = true;
     }

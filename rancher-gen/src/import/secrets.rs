@@ -303,7 +303,7 @@ fn arguments(command: &Value) -> Vec<String> {
 
 /// Returns whether a variable is a secret as a whole. A false match costs little, so this takes more names than
 /// `validate` does.
-fn is_secret(name: &str, value: &str) -> bool {
+pub(super) fn is_secret(name: &str, value: &str) -> bool {
     const ENDS: [&str; 8] = ["_KEY", "_KEY_BASE", "SALT", "_HASH", "_SHA2", "_COOKIE", "_SEED", "DBROOT"];
     const SWITCHES: [&str; 11] =
         ["", "0", "1", "true", "false", "yes", "no", "on", "off", "none", "disabled"];

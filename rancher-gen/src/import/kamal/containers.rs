@@ -1,11 +1,12 @@
 //! The arguments of Kamal's `docker run`: the command, variables, labels and further options.
 
 use rancher_topology::document::compose::{Support, service_key};
-use rancher_topology::foreign::{HEALTH_KEYS, HEALTH_TIMEOUT, literal};
+use rancher_topology::foreign::{HEALTH_KEYS, HEALTH_TIMEOUT, literal, secret_name};
 
 use super::remarks::leave_out_rest;
 use super::{Converter, Service, duration, set_below};
 use crate::import::compose::{Kind, Map, Value, words};
+use crate::import::secrets::is_secret;
 
 /// The options of `docker run` whose key has another name. The others have the names of Compose.
 const RENAMED: [(&str, &str); 9] = [
@@ -71,6 +72,17 @@ impl Converter<'_> {
             } else if value.word().trim().is_empty() {
                 variables.shift_remove(&name);
                 self.files.doubt(value.place, format!("{name} is empty, so it stays unset, as in Kamal"));
+            } else if value.word().contains("${")
+                && (is_secret(&name, value.word()) || value.word().contains('@'))
+            {
+                // As the value of a secret, this text would be a password that every reader of the project knows.
+                let secret = self.deployment.secret(&secret_name(&name));
+                self.secrets.reserve(&secret);
+                let text = format!(
+                    "the server's shell no longer expands {name}. Pass its whole value as the secret {secret}"
+                );
+                self.files.doubt(value.place, text);
+                variables.insert(name, value.with_fields(&[("secret", &secret)]));
             } else {
                 if value.word().contains('\n') {
                     self.files

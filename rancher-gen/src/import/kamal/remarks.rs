@@ -55,7 +55,7 @@ impl Converter<'_> {
         // Kamal runs only the files without an extension, and `kamal init` writes samples.
         for name in file_names(&hooks).iter().filter(|name| !name.contains('.')) {
             let text = format!(
-                "the hook {hooks}/{name}: run it before or after `deploy`, or write a job, such as for a migration. Replace its calls of `kamal`"
+                "the hook {hooks}/{name}: run it before or after `deploy`, or write a job, such as for a migration. Replace its calls of `kamal`, and set the KAMAL_* variables that it reads"
             );
             self.files.leave_out(None, text);
         }
