@@ -123,7 +123,7 @@ impl Forms<'_> {
             match command_in(self.text(*alias)?) {
                 Some(command) => commands.push(format!("{}: {}", word(self.text(*name)?), word(command))),
                 None => {
-                    more = ". `commands` takes only plain commands for this service. For Kamal's other verbs and options, see `rancher-gen --help`"
+                    more = ". `commands` takes only plain commands for this service. For Kamal's other verbs and options, see `rancher-gen --help`";
                 }
             }
         }

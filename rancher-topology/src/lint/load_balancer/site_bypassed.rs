@@ -95,7 +95,8 @@ mod tests {
                 Some("remove this entry"),
             ),
             (
-                site.replace("198.51.100.0/24", "internet").replace(", clients: office", ""),
+                site.replace("198.51.100.0/24", "internet")
+                    .replace("clients: office", "publish: '3000:3000'"),
                 Some("remove this entry"),
             ),
             (with_port("2222"), Some("name only `admin:2222/tcp`")),

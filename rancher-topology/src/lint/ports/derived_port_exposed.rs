@@ -35,7 +35,7 @@ pub(super) const LINT: Lint = Lint {
     source: "RFC 7239, section 8.1, on the validity of forwarded headers.",
     bad: with_client!("web"),
     good: with_client!("sites"),
-    instead_of: &[],
+    instead_of: &["site-bypassed"],
     found: Found::Whole(check),
 };
 
