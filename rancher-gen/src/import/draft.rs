@@ -196,7 +196,7 @@ fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Fil
             let part = if path.len() > 3 { "a part of " } else { "" };
             files.leave_out(place, format!("{part}`{key}` of `{owner}`: {}", described(error)));
         } else if key == "traffic-to" {
-            // The client then depends on a port that is open to everyone, which the user is told to close.
+            // The client then depends on a port that is open to everyone, and the findings advise closing that port.
             let text = format!(
                 "`{owner}` has no `traffic-to` for a likely connection, because {}. Add it before you narrow the endpoint `visitors`, or the firewall cuts it off",
                 error.message
