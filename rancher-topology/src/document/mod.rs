@@ -17,6 +17,7 @@ pub(crate) mod conversion;
 mod database;
 pub(crate) mod decode;
 mod deploy;
+mod edition;
 mod entry;
 mod environments;
 mod external;
@@ -64,6 +65,7 @@ pub use certificate::Certificate;
 pub use containers::{Build, BuildSecret, Registry, SecretFile};
 pub use database::{DatabasePassword, DatabaseReplication, DatabaseUser};
 pub use deploy::Deploy;
+pub use edition::Edition;
 pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Scheme};
 pub use environments::{ChosenEnvironment, Overrides, environments};
 pub use external::External;
@@ -110,6 +112,10 @@ pub type Named<T> = IndexMap<Spanned<Name>, Spanned<T>>;
 pub struct Document {
     /// The topology's name: `shop`. On AWS, it is the value of the tag `Topology`.
     pub name: Spanned<Name>,
+    /// The set of defaults: `2027`, which `init` and `import` write. Default: `2026`, the defaults of 0.1.5. `show` lists what
+    /// the newest edition would change.
+    #[serde(default)]
+    pub edition: Option<Spanned<Edition>>,
     /// Former names of the cluster, oldest first. `deploy` accepts nodes that were installed under one of them.
     #[serde(default)]
     pub renamed_from: OneOrMany<Spanned<Name>>,

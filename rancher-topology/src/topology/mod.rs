@@ -19,6 +19,7 @@ mod database_cluster;
 pub(crate) mod described;
 mod domain;
 pub(crate) mod domain_routes;
+mod edition;
 mod endpoint;
 mod existing;
 pub(crate) mod external;
@@ -69,6 +70,8 @@ pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;
 pub use domain_routes::{DomainRoute, RouteAction};
+#[doc(hidden)]
+pub use edition::EditionDefault;
 pub use endpoint::{Endpoint, EndpointError};
 pub use external::External;
 pub use files::{ConfigFile, Sources};
@@ -171,6 +174,8 @@ handles! {
 pub struct Topology {
     /// The name.
     pub name: Name,
+    /// The set of defaults.
+    pub edition: Known<crate::document::Edition>,
     /// The former names of the cluster, oldest first.
     pub renamed_from: Vec<Name>,
     /// A one-line description.

@@ -184,6 +184,7 @@ impl<'d> Resolver<'d> {
         let load_balancers = self.load_balancers(&subnets);
         let mut topology = Topology {
             name: document.name.value.clone(),
+            edition: super::edition::resolve(document.edition.as_ref().map(|edition| edition.value)),
             renamed_from: renamed::former_names(&document.name, &document.renamed_from),
             title: document.title.as_ref().map(|title| title.value.clone()),
             environment: document.chosen.as_ref().map(|chosen| chosen.name.clone()),

@@ -1,0 +1,59 @@
+//! The set of defaults that a file asks for.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize, Serializer};
+
+/// A set of defaults. A better default that would change a running node or resource comes only with a new edition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
+#[non_exhaustive]
+pub enum Edition {
+    /// The defaults of 0.1.5 and earlier, which a file without `edition` has.
+    #[serde(rename = "2026")]
+    E2026,
+    /// The defaults since 0.1.6.
+    #[serde(rename = "2027")]
+    E2027,
+}
+
+impl Edition {
+    /// The edition for new files.
+    pub const NEWEST: Self = Self::E2027;
+
+    /// Returns the number in the topology file.
+    #[must_use]
+    pub const fn year(self) -> u16 {
+        match self {
+            Self::E2026 => 2026,
+            Self::E2027 => 2027,
+        }
+    }
+}
+
+impl fmt::Display for Edition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.year().fmt(f)
+    }
+}
+
+impl Serialize for Edition {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u16(self.year())
+    }
+}
+
+impl JsonSchema for Edition {
+    fn schema_name() -> Cow<'static, str> {
+        "Edition".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "description": "A set of defaults.",
+            "type": "integer",
+            "enum": [Self::E2026, Self::E2027],
+        })
+    }
+}

@@ -1,0 +1,63 @@
+//! The defaults that an edition has changed. Code asks for such a default by its name, and never compares editions.
+
+use super::{Known, Topology};
+use crate::document::{Deploy, Edition};
+
+/// A default that would change a running node or resource, so that only files of a later edition have it.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EditionDefault {
+    /// The bucket for the nodes' files removes the parts of interrupted uploads.
+    AbortUploads,
+}
+
+impl EditionDefault {
+    /// All of them, in the order in which they are printed.
+    pub const ALL: &[Self] = &[Self::AbortUploads];
+
+    /// Returns the first edition that has this default.
+    #[must_use]
+    pub const fn since(self) -> Edition {
+        match self {
+            Self::AbortUploads => Edition::E2027,
+        }
+    }
+
+    /// Returns its name in JSON and in the manual.
+    #[must_use]
+    pub const fn id(self) -> &'static str {
+        match self {
+            Self::AbortUploads => "abort-uploads",
+        }
+    }
+
+    /// Returns its effect, as a sentence without a full stop.
+    #[must_use]
+    pub const fn effect(self) -> &'static str {
+        match self {
+            Self::AbortUploads => "the bucket for the nodes' files removes the parts of interrupted uploads",
+        }
+    }
+
+    /// Returns whether it makes a difference to this topology.
+    #[must_use]
+    pub fn concerns(self, topology: &Topology) -> bool {
+        match self {
+            Self::AbortUploads => *topology.deploy == Deploy::SystemsManager,
+        }
+    }
+}
+
+impl Topology {
+    /// Returns whether the file's edition has a default.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_default(&self, default: EditionDefault) -> bool {
+        default.since() <= *self.edition
+    }
+}
+
+pub(super) fn resolve(written: Option<Edition>) -> Known<Edition> {
+    Known::or(written, || Edition::E2026, "a file without `edition` keeps the defaults of 0.1.5")
+}
