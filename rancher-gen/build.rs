@@ -1,35 +1,30 @@
-//! Lists the templates, so that the binary contains them.
+//! Lists the files in `templates`, so that the binary contains them. A development build gets their folder instead.
+
+#[path = "src/template/listing.rs"]
+mod listing;
 
 use std::fmt::Write as _;
 use std::path::Path;
 use std::{env, fs, io};
 
-/// Adds the names of the templates below a folder.
-fn collect(root: &Path, folder: &str, names: &mut Vec<String>) -> io::Result<()> {
-    for entry in fs::read_dir(root.join(folder))? {
-        let path = entry?.path();
-        let name = format!("{folder}{}", path.file_name().unwrap_or_default().to_string_lossy());
-        if path.is_dir() {
-            collect(root, &format!("{name}/"), names)?;
-        } else if path.extension().is_some_and(|ending| ending == "j2" || ending == "sh") {
-            names.push(name);
-        }
-    }
-    Ok(())
-}
+/// Only the clone's `.cargo/config.toml` sets it, so no program that depends on this crate has it.
+const LIVE: &str = "RANCHER_GEN_LIVE_TEMPLATES";
 
 fn main() -> io::Result<()> {
-    println!("cargo::rerun-if-changed=templates");
-    let mut names = Vec::new();
-    collect(Path::new("templates"), "", &mut names)?;
-    names.sort();
-    let mut table = String::new();
-    for name in names {
-        let path = format!("/templates/{name}");
-        let _ = writeln!(table, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),");
-    }
-    fs::write(
-        Path::new(&env::var_os("OUT_DIR").unwrap_or_default()).join("templates.rs"),
-        format!("&[{table}]"),
-    )
+    println!("cargo::rerun-if-env-changed={LIVE}");
+    let is_live = env::var_os(LIVE).is_some_and(|value| !value.is_empty())
+        && env::var_os("PROFILE").is_some_and(|profile| profile == "debug");
+    let source = if is_live {
+        "Source::Folder(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/templates\"))".to_owned()
+    } else {
+        println!("cargo::rerun-if-changed=templates");
+        let mut table = String::new();
+        for name in listing::paths_below(Path::new("templates"))? {
+            let path = format!("/templates/{name}");
+            let _ =
+                writeln!(table, "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),");
+        }
+        format!("Source::Embedded(&[{table}])")
+    };
+    fs::write(Path::new(&env::var_os("OUT_DIR").unwrap_or_default()).join("templates.rs"), source)
 }

@@ -4,8 +4,10 @@
 //! A template cannot turn this off. Only Rust code can, by passing a checked value as [`Raw`].
 
 mod edits;
+mod files;
 mod folder;
 mod items;
+mod listing;
 mod protections;
 mod released;
 mod script;
@@ -23,6 +25,8 @@ use rancher_topology::scalar::Key;
 use serde::Serialize;
 use thiserror::Error;
 
+#[doc(hidden)]
+pub use self::files::built_in_file;
 use self::folder::UserFile;
 use crate::quote::{self, Format, Unquotable};
 
@@ -194,9 +198,6 @@ numeric!(
     rancher_topology::scalar::Version
 );
 
-/// The path and the text of each built-in template and plain script.
-const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/templates.rs"));
-
 impl Templates {
     /// Returns the built-in templates.
     #[must_use]
@@ -204,8 +205,7 @@ impl Templates {
         let mut environment = environment();
         // Most commands need few of the templates, so each is compiled at its first use.
         environment.set_loader(|name| {
-            let found = EMBEDDED
-                .iter()
+            let found = files::templates()
                 .find(|(path, _)| name.starts_with(path) && script::template_name(path) == name);
             Ok(found.map(|(path, text)| script::template(path, text).into_owned()))
         });
@@ -232,7 +232,7 @@ impl Templates {
     /// Hidden files are left out.
     #[must_use]
     pub fn ignored(&self, dir: &Path) -> BTreeMap<PathBuf, Option<&str>> {
-        let paths = EMBEDDED.iter().flat_map(|(name, _)| Path::new(name).ancestors());
+        let paths = files::templates().flat_map(|(name, _)| Path::new(name).ancestors());
         let overrides: BTreeSet<PathBuf> = folder::override_paths().iter().map(PathBuf::from).collect_btree();
         let known: BTreeSet<&Path> = paths.collect_btree();
         let names = || known.iter().copied().filter_map(Path::to_str);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::items::{Item, digest, is_in_name, items};
 use super::released::{Released, Row};
-use super::{EMBEDDED, script};
+use super::{files, script};
 
 /// It gets the items that belong to no other part.
 const INSTALLER: &str = "install/install.sh";
@@ -67,13 +67,13 @@ fn digests(items: &[Item<'_>]) -> BTreeSet<String> {
 }
 
 fn built_in(path: &str) -> Option<&'static str> {
-    EMBEDDED.iter().find(|(known, _)| *known == path).map(|(_, text)| *text)
+    files::templates().find(|(known, _)| *known == path).map(|(_, text)| text)
 }
 
 impl Scripts {
     pub(super) fn built_in() -> Self {
-        let scripts = EMBEDDED.iter().filter(|(path, _)| script::is_plain(path));
-        Self(scripts.map(|(path, text)| (*path, Cow::Borrowed(*text))).collect())
+        let scripts = files::templates().filter(|(path, _)| script::is_plain(path));
+        Self(scripts.map(|(path, text)| (path, Cow::Borrowed(text))).collect())
     }
 
     pub(super) fn edited(self) -> impl Iterator<Item = (&'static str, String)> {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::edits::{OldCopy, Scripts};
 use super::released::Released;
-use super::{EMBEDDED, TemplateError, script};
+use super::{TemplateError, files, script};
 use crate::text::decode;
 
 /// A file that overrides a built-in template.
@@ -26,7 +26,7 @@ pub(super) struct Folder {
 
 /// Returns the paths at which a folder can override a built-in file. The former paths of scripts are among them.
 pub(super) fn override_paths() -> BTreeSet<String> {
-    let present = EMBEDDED.iter().map(|(path, _)| script::template_name(path).into_owned());
+    let present = files::templates().map(|(path, _)| script::template_name(path).into_owned());
     let mut paths = BTreeSet::new();
     for template in present.chain(Released::read().templates().map(str::to_owned)) {
         if script::is_script(&template) {

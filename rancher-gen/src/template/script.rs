@@ -7,6 +7,8 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
+use super::files;
+
 /// Returns the name under which a file is rendered or included.
 pub(super) fn template_name(path: &str) -> Cow<'_, str> {
     if is_plain(path) { format!("{path}.j2").into() } else { path.into() }
@@ -37,18 +39,18 @@ pub(super) fn is_plain(path: &str) -> bool {
 /// Returns the scripts that a line reads. Other paths, such as absolute ones, are files of the node.
 fn sourced(line: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let pattern = line.strip_prefix(". ").map(str::trim_end);
-    let candidates = if pattern.is_some() { super::EMBEDDED } else { &[] };
-    candidates.iter().copied().filter(move |(path, _)| {
-        let folder = pattern.and_then(|pattern| pattern.strip_suffix('*'));
-        is_plain(path) && (pattern == Some(path) || folder.is_some_and(|folder| path.starts_with(folder)))
+    pattern.into_iter().flat_map(|pattern| {
+        let folder = pattern.strip_suffix('*');
+        files::templates().filter(move |(path, _)| {
+            is_plain(path) && (pattern == *path || folder.is_some_and(|folder| path.starts_with(folder)))
+        })
     })
 }
 
 /// Returns whether a template is a plain script, or was one of the installer in a release.
 pub(super) fn is_script(template: &str) -> bool {
     let path = template.trim_end_matches(".j2");
-    is_plain(path)
-        && (path.starts_with("install/") || super::EMBEDDED.iter().any(|(known, _)| *known == path))
+    is_plain(path) && (path.starts_with("install/") || files::templates().any(|(known, _)| known == path))
 }
 
 /// Returns the shell text of a file, without the other scripts that it includes. Up to 0.1.2, all scripts were templates.
@@ -63,7 +65,7 @@ pub(super) fn own_text(path: &str, text: &str) -> Result<String, minijinja::Erro
 
 /// Returns the path and the text of a built-in script, and of all scripts that it reads.
 pub(super) fn parts(path: &str) -> Vec<(&'static str, &'static str)> {
-    let Some(&(path, text)) = super::EMBEDDED.iter().find(|(known, _)| *known == path) else {
+    let Some((path, text)) = files::templates().find(|(known, _)| *known == path) else {
         return Vec::new();
     };
     let mut all = vec![(path, text)];

@@ -9,8 +9,9 @@ use rancher_gen::quote;
 
 use super::dockerfile::Stage;
 use crate::cli::{Failure, input};
+use rancher_gen::template::built_in_file;
 
-const TEMPLATE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/init/application.yaml"));
+const TEMPLATE: &str = "init/application.yaml";
 
 /// Leaves room for the names that are derived from it.
 const LONGEST_NAME: usize = 24;
@@ -75,7 +76,7 @@ fn text_of(
         database => options.database.as_deref(),
         worker => options.worker.as_deref().map(command_of).transpose()?,
     };
-    Ok(environment.render_str(TEMPLATE, view)?)
+    Ok(environment.render_str(built_in_file(TEMPLATE), view)?)
 }
 
 /// A `command` has no shell, unless it starts one.

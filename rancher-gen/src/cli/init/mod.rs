@@ -10,9 +10,10 @@ use std::path::{Path, PathBuf};
 use super::Failure;
 use rancher_gen::exit::Exit;
 use rancher_gen::import::servers;
+use rancher_gen::template::built_in_file;
 
 /// The topology to start from.
-const STARTER: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/init/topology.yaml"));
+const STARTER: &str = "init/topology.yaml";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -47,7 +48,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let text = if args.dockerfile {
         application::topology(args.path.parent().unwrap_or(Path::new("")), &args.application)?
     } else if args.from.is_empty() {
-        STARTER.to_owned()
+        built_in_file(STARTER).to_owned()
     } else {
         servers(&args.login.options(&args.from))?
     };

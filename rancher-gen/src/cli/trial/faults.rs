@@ -5,8 +5,9 @@ use std::net::Ipv4Addr;
 use super::containers::Container;
 use super::{Trial, docker};
 use crate::cli::Failure;
+use rancher_gen::template::built_in_file;
 
-const LINKS_SCRIPT: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/trial/links"));
+const LINKS_SCRIPT: &str = "trial/links";
 
 impl Trial {
     /// Separates a node from the other nodes. Clients still reach it.
@@ -34,8 +35,11 @@ impl Trial {
     }
 
     fn change_links(&self, words: &[&str]) -> Result<(), Failure> {
-        docker::run(&[&["exec", &self.internet(), "bash", "-c", LINKS_SCRIPT, "links"], words].concat())
-            .map(drop)
+        docker::run(
+            &[&["exec", &self.internet(), "bash", "-c", built_in_file(LINKS_SCRIPT), "links"], words]
+                .concat(),
+        )
+        .map(drop)
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::process::Stdio;
 
 use rancher_gen::exit::Exit;
+use rancher_gen::template::built_in_file;
 use rancher_gen::tree::digest;
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
@@ -13,29 +14,22 @@ use crate::cli::{Failure, tell};
 
 pub(super) const DEFAULT_BASE: &str = "debian:13";
 
-macro_rules! embedded {
-    ($name:literal) => {
-        ($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/trial/", $name)))
-    };
-}
+/// The files of the nodes' image, in `templates/trial`.
+const CONTEXT: [&str; 5] = ["Dockerfile", "packages", "internet", "node", "web.py"];
 
-const CONTEXT: [(&str, &str); 5] = [
-    embedded!("Dockerfile"),
-    embedded!("packages"),
-    embedded!("internet"),
-    embedded!("node"),
-    embedded!("web.py"),
-];
+fn context_file(name: &str) -> &'static str {
+    built_in_file(&format!("trial/{name}"))
+}
 
 /// Returns the name of the nodes' image. It changes with the base and with the program's scripts.
 pub(super) fn node_image(base: &str) -> String {
-    let text: String = CONTEXT.iter().map(|(_, text)| *text).chain([base]).collect();
+    let text: String = CONTEXT.map(context_file).concat() + base;
     format!("rancher-gen-trial:{}", &digest(text.as_bytes())[..12])
 }
 
 /// Returns true if the nodes' image has a package.
 pub(super) fn has_package(name: &str) -> bool {
-    let lines = embedded!("packages").1.lines().filter(|line| !line.starts_with('#'));
+    let lines = context_file("packages").lines().filter(|line| !line.starts_with('#'));
     lines.flat_map(str::split_whitespace).any(|package| package == name)
 }
 
@@ -62,8 +56,8 @@ pub(super) fn build_node_image(base: &str) -> Result<(), Failure> {
 
 fn write_context() -> std::io::Result<tempfile::TempDir> {
     let folder = tempfile::tempdir()?;
-    for (name, text) in CONTEXT {
-        std::fs::write(folder.path().join(name), text)?;
+    for name in CONTEXT {
+        std::fs::write(folder.path().join(name), context_file(name))?;
     }
     Ok(folder)
 }

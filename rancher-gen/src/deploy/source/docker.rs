@@ -172,7 +172,7 @@ fn add_caches(build: &mut Command, Input { spec, folder, .. }: &Input<'_>, purpo
 
 /// Returns the installer's format that defines a build. The node compares the results.
 fn contents_format() -> String {
-    let lines = include_str!("../../../templates/node/system/build-format.sh").lines();
+    let lines = crate::template::built_in_file("node/system/build-format.sh").lines();
     lines.filter(|line| !line.starts_with('#')).filter_map(|line| line.split('\'').nth(1)).collect()
 }
 

@@ -16,8 +16,9 @@ use super::rounds::PATIENCE;
 use super::{Context, Finding};
 use crate::cli::Failure;
 use crate::cli::trial::docker;
+use rancher_gen::template::built_in_file;
 
-const SCRIPT: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/trial/writes"));
+const SCRIPT: &str = "trial/writes";
 
 /// The clients of one database during one accident.
 pub(super) struct Writers<'a> {
@@ -156,7 +157,7 @@ impl<'a> Writers<'a> {
         command.arg(format!("--env=PGDATABASE={}", *self.user.database));
         // Debian's /usr/bin/psql would start Perl for each write.
         let psql = format!("/usr/lib/postgresql/{}/bin/psql", self.database.major);
-        command.args([container, "bash", "-c", SCRIPT, "writes", &psql, action]);
+        command.args([container, "bash", "-c", built_in_file(SCRIPT), "writes", &psql, action]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         command
     }

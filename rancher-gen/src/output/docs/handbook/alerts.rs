@@ -9,8 +9,9 @@ use serde::Serialize;
 use super::{file_argument, node_names};
 use crate::answers::command::Command;
 use crate::output::docs::many;
+use crate::template::built_in_file;
 
-const PROBLEMS: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/templates/node/problems.txt"));
+const PROBLEMS: &str = "node/problems.txt";
 
 #[derive(Serialize)]
 pub(super) struct Alerts {
@@ -32,7 +33,7 @@ pub(super) fn of(topology: &Topology) -> Option<Alerts> {
     let alerts = topology.alerts.as_ref()?;
     let file = file_argument(topology);
     let mut rows = Vec::new();
-    for line in PROBLEMS.lines().filter(|line| !line.starts_with('#')) {
+    for line in built_in_file(PROBLEMS).lines().filter(|line| !line.starts_with('#')) {
         let cells: Vec<&str> = line.split(" | ").map(str::trim).collect();
         let [kind, _, _, "alert" | "promise", command, problem] = cells[..] else { continue };
         let Some(services) = subjects(topology, kind) else { continue };

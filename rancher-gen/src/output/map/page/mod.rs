@@ -28,12 +28,12 @@ use super::drawing::{self, drawing};
 use super::words::{Words, counted, ports};
 use super::{Live, Map, legend};
 use crate::answers::{Analysis, InvalidQuestion};
-use crate::template::{Raw, TemplateError, Templates};
+use crate::template::{Raw, TemplateError, Templates, built_in_file};
 use crate::tree::Tree;
 use panel::Panel;
 
-const STYLE: &str = include_str!("../../../../templates/docs/page.css");
-const SCRIPT: &str = include_str!("../../../../templates/docs/page.js");
+const STYLE: &str = "docs/page.css";
+const SCRIPT: &str = "docs/page.js";
 
 /// A validated topology with its map.
 pub struct Page<'t> {
@@ -165,7 +165,7 @@ impl<'t> Page<'t> {
         });
         let drawing = drawing(&self.map, topology, true, live);
         let map = self.templates.part(drawing::TEMPLATE, &drawing)?;
-        let rest = map.as_str().len() + STYLE.len() + SCRIPT.len();
+        let rest = map.as_str().len() + built_in_file(STYLE).len() + built_in_file(SCRIPT).len();
         let answers = if served.is_some() { Vec::new() } else { self.stored(rest) };
         let environment = topology.environment.as_deref();
         let data = Data {
@@ -185,8 +185,8 @@ impl<'t> Page<'t> {
             map,
             legend: &drawing.legend,
             data: Raw::json(&data),
-            style: Raw::word(STYLE),
-            script: Raw::word(SCRIPT),
+            style: Raw::word(built_in_file(STYLE)),
+            script: Raw::word(built_in_file(SCRIPT)),
         };
         self.templates.render("docs/index.html.j2", &view)
     }
