@@ -1,4 +1,4 @@
-# Runs each suite of `tests/run --all` as a separate job.
+# Runs each suite of `tests/run --all` as a separate job, and plays the long random series with new seeds.
 # The tests boot machines as root, so they need runners with the prerequisites in CONTRIBUTING.md.
 name: nightly
 on:
@@ -38,7 +38,7 @@ jobs:
       - run: micromamba --version
       # The tools can change while the commit stays, and each job reports only its own results.
       - run: rm -rf target/test-results
-      - run: tests/run "$SUITE"
+      - run: tests/run --long "$SUITE"
       - if: always()
         uses: actions/upload-artifact@v5
         with:

@@ -152,9 +152,11 @@ pub fn changed_engines(
     new.node_ids().filter(is_changed).collect()
 }
 
-/// Splits `nodes/NODE/FILE` into node and file. Skips `probe.sh`, which is never installed.
+/// Splits `nodes/NODE/FILE` into node and file. Skips the files that are never installed.
 fn of_node(path: &str) -> Option<(&str, &str)> {
-    path.strip_prefix("nodes/")?.split_once('/').filter(|(_, file)| *file != "probe.sh")
+    path.strip_prefix("nodes/")?.split_once('/').filter(|(_, file)| {
+        !matches!(*file, "probe.sh" | "README.md") && !file.starts_with("iptables/complete/")
+    })
 }
 
 /// Returns the names of the changed ipsets, which nodes share.

@@ -3,6 +3,7 @@
 #   rancher-gen trial up    run it on this machine, as it is
 #   rancher-gen deploy      run it on real servers, once the addresses and the domain are yours
 name: {{ name }}
+edition: 2027
 nodes:
   app:
     os: debian-13

@@ -79,10 +79,10 @@ fn an_edited_file_is_overwritten_only_with_force() {
 fn a_partial_render_keeps_the_other_files() {
     let folder = folder();
     let out = folder.path().join("out");
-    let only = render(folder.path(), &["--only", "iptables,systemd"]);
+    let only = render(folder.path(), &["--only", "iptables"]);
     assert_eq!(only.code, Some(0), "{}", only.err);
     let files = on_disk(&out);
-    let own = ["/iptables/", "/systemd/", "/profile.d/", "/guard", "/networks.list", "/job.sh"];
+    let own = ["/iptables/", "/profile.d/", "/README.md"];
     let other = files.keys().find(|path| !own.iter().any(|folder| path.contains(folder)));
     assert_eq!(other, None);
     assert_eq!(render(folder.path(), &["--only", "compose", "--node", "mgmt-host-2"]).code, Some(0));

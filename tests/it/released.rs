@@ -16,6 +16,8 @@ mod program_0_1_2;
 mod program_0_1_3;
 #[path = "../released/0.1.4/program.rs"]
 mod program_0_1_4;
+#[path = "../released/0.1.5/program.rs"]
+mod program_0_1_5;
 
 use crate::support::examples::{top, topology, web_aws};
 use crate::support::fixtures::open_ports::host;
@@ -161,15 +163,35 @@ fn a_program_written_against_0_1_4_builds_and_runs() {
     }
 }
 
-/// The program of 0.1.4 saved these surveys in the labs `released`, from real machines.
 #[test]
-fn surveys_of_0_1_4_give_their_plans() {
-    for (name, tasks) in [
-        ("release", ["run-job n-1", "install n-1", "install n-2"].as_slice()),
-        ("rollback", &["install n-1", "install n-2"]),
-        ("restore", &["restore shop-1"]),
+fn a_program_written_against_0_1_5_builds_and_runs() {
+    use program_0_1_5::{SERVERS, describe, rehearse};
+    let lines = [describe(SERVERS).unwrap(), rehearse(SERVERS).unwrap()].concat();
+    for line in [
+        "s2 has rgen-mesh at 198.51.100.42",
+        "db has 3 members of version 17",
+        "db keeps its writes without s1",
+        "nodes/s1/mesh/mesh.conf is deployed",
+        "it runs mesh",
+        "healthy without s3: false",
     ] {
-        let path = top().join(format!("tests/released/0.1.4/surveys/{name}.json"));
+        assert!(lines.iter().any(|own| own == line), "{line} is missing in {lines:#?}");
+    }
+}
+
+/// The released programs saved these surveys in the labs `released`, from real machines.
+#[test]
+fn surveys_of_the_releases_give_their_plans() {
+    for (version, name, tasks) in [
+        ("0.1.4", "release", ["run-job n-1", "install n-1", "install n-2"].as_slice()),
+        ("0.1.4", "rollback", &["install n-1", "install n-2"]),
+        ("0.1.4", "restore", &["restore shop-1"]),
+        ("0.1.5", "release", &["run-job n-1", "install n-1", "install n-2"]),
+        ("0.1.5", "rollback", &["install n-1", "install n-2"]),
+        ("0.1.5", "restore", &["restore shop-1"]),
+        ("0.1.5", "restart-database", &["restart s1", "restart s2", "restart s3"]),
+    ] {
+        let path = top().join(format!("tests/released/{version}/surveys/{name}.json"));
         let plan = rancher_gen::deploy::replay(&std::fs::read_to_string(path).unwrap()).unwrap();
         let planned: Vec<_> =
             plan.tasks.iter().map(|task| format!("{} {}", task.action, task.node)).collect();

@@ -1,14 +1,18 @@
 //! systemd accepts the rendered units, and their commands work.
 
 use std::fs;
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::examples::{AS_WRITTEN, HARDENED, onto, rendered, without_docs};
+use rancher_gen::tree::Tree;
+
+use crate::support::examples::{AS_WRITTEN, HARDENED, file, onto, rendered, top, without_docs};
 use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, values};
 use crate::support::lab::{Lab, script};
 use crate::support::netns::BACK_ENDS;
 use crate::support::tools::{program, run};
+use crate::support::wait::eventually;
 
 #[test]
 fn systemd_accepts_every_unit_as_it_is_installed() {
@@ -54,13 +58,41 @@ fn systemd_accepts_every_unit_as_it_is_installed() {
     }
 }
 
+/// Writes `containers.sh` into a folder, and returns a unit's command with that path.
+fn with_script(command: &str, tree: &Tree, folder: &Path) -> String {
+    script(folder, "containers.sh", file(tree, "nodes/mgmt-host-1/containers.sh"));
+    command.replace("/etc/rancher-gen", folder.to_str().unwrap())
+}
+
+#[test]
+fn the_script_of_rke2_stops_only_containerd_and_the_kubelet() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut children = ["containerd", "kubelet", "containerd-shim"].map(|name| {
+        fs::copy("/bin/sleep", folder.path().join(name)).unwrap();
+        // Another thread's child can hold the new file open for a moment.
+        let mut child = None;
+        eventually("a start", || {
+            child = Command::new(folder.path().join(name)).arg("600").spawn().ok();
+            child.is_some()
+        });
+        child.unwrap()
+    });
+    let ids: String = children.iter().map(|child| child.id().to_string() + "\n").collect();
+    fs::write(folder.path().join("cgroup.procs"), ids).unwrap();
+    run(program("sh").arg(top().join("templates/kubernetes/stop-children.sh")).arg(folder.path()));
+    let [containerd, kubelet, shim] = &mut children;
+    assert_eq!([containerd, kubelet].map(|child| child.wait().unwrap().signal()), [Some(15); 2]);
+    shim.kill().unwrap();
+    assert_eq!(shim.wait().unwrap().signal(), Some(9));
+}
+
 #[test]
 fn only_containers_that_docker_would_start_at_boot_get_another_restart_policy() {
     let tree = without_docs(HARDENED).tree;
     let all = settings(unit(&tree, "rancher-gen-rancher-ha.service"));
-    let command =
-        all.iter().filter(|(_, name, _)| name == "ExecStartPre").nth(1).unwrap().2.replace("$$", "$");
     let folder = tempfile::tempdir().unwrap();
+    let command = &all.iter().filter(|(_, name, _)| name == "ExecStartPre").nth(1).unwrap().2;
+    let command = with_script(command, &tree, folder.path());
     for (policy, updated) in
         [("always", true), ("unless-stopped", false), ("on-failure", false), ("no", false)]
     {
@@ -89,8 +121,7 @@ fn the_unit_exits_when_any_network_owner_exits() {
         "docker",
         "#!/bin/bash\n[ \"$*\" = 'wait second-parent' ] || { sleep 30; exec touch \"$0.first\"; }\nsleep 0.2; touch \"$0.second\"\n",
     );
-    // Unescape `$$` as systemd does. The quotes mean the same in the shell.
-    let line = command.replace("$$", "$");
+    let line = with_script(&command, &tree, folder.path());
     Command::new("setsid")
         .args(["--wait", "bash", "-c", &format!("exec {line}")])
         .env("PATH", format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap()))

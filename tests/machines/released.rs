@@ -86,6 +86,11 @@ fn a_cluster_of_0_1_4_is_deployed_without_a_restart_and_rolled_back() {
     take_over_cluster_of("0.1.4");
 }
 
+#[test]
+fn a_cluster_of_0_1_5_is_deployed_without_a_restart_and_rolled_back() {
+    take_over_cluster_of("0.1.5");
+}
+
 /// Saves the survey of a dry run with a released program, and asserts that today's program plans that action from it.
 ///
 /// With `UPDATE=1`, the survey replaces the one that `tests/it/released.rs` reads.

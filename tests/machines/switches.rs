@@ -194,3 +194,15 @@ fn long_running_sites_of_0_1_4_get_their_second_port_without_a_failed_request() 
     assert_eq!(starts(&site, upgrade), [1, 0]);
     assert_eq!(visitors.finish().answers, ["1", "2"]);
 }
+
+/// The first deployment after an upgrade also replaces the unit that creates the networks.
+#[test]
+fn long_running_sites_of_0_1_5_get_a_release_with_new_units_and_fail_no_request() {
+    let site = Site::new(System::Debian12, 2, "1 2");
+    site.cluster.write(&site.file("1"));
+    run_released(&site.cluster, "0.1.5", "deploy --yes");
+    let visitors = site.visitors("POST", CLIENTS, &site.addresses);
+    let upgrade = || assert_says(&site.cluster.deploy(&site.file("2"), ""), "all services stay available");
+    assert_eq!(starts(&site, upgrade), [1, 1]);
+    assert_eq!(visitors.finish().answers, ["1", "2"]);
+}

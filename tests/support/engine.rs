@@ -141,6 +141,9 @@ impl Engine {
     #[track_caller]
     pub fn create_network(&self, tree: &Tree, node: &str) {
         let unit = file(tree, &format!("nodes/{node}/systemd/rancher-gen-network@services.service"));
+        let etc = self.folder.path().join("etc");
+        fs::create_dir_all(&etc).unwrap();
+        fs::write(etc.join("containers.sh"), file(tree, &format!("nodes/{node}/containers.sh"))).unwrap();
         self.run_unit(unit, &["ExecStart"]);
     }
 

@@ -63,6 +63,7 @@ mod systemd;
 mod terraform;
 mod terraform_edits;
 mod tighten;
+mod touched;
 mod tunnels;
 mod update_py;
 mod validate;

@@ -21,7 +21,7 @@ use crate::support::tools::{self, NEWEST_RELEASE, installed, program, released_p
 /// A topology file that came with a release, and an edit for `diff` and `plan`: its path, the old text and the new text.
 type Example = (&'static str, &'static str, &'static str);
 
-const EXAMPLES: [Example; 12] = [
+const EXAMPLES: [Example; 13] = [
     ("rancher-1-ha-aws/as-written.yaml", "/tcp, from: ", "/udp, from: "),
     ("rancher-1-ha-aws/hardened.yaml", "/tcp, from: ", "/udp, from: "),
     ("init.yaml", "/tcp, from: ", "/udp, from: "),
@@ -34,6 +34,7 @@ const EXAMPLES: [Example; 12] = [
     ("rented-servers/topology.yaml", "shop:1.0.0", "shop:1.0.1"),
     ("django/topology.yaml", "postgres:17.6", "postgres:17.7"),
     ("socket-io/topology.yaml", "sticky: true", "sticky: false"),
+    ("three-servers/topology.yaml", "s3: 192.0.2.201", "s4: 192.0.2.202"),
 ];
 
 struct Release {
@@ -45,8 +46,9 @@ const V0_1_0: Release = Release { version: "0.1.0", examples: EXAMPLES.split_at(
 const V0_1_1: Release = Release { version: "0.1.1", examples: EXAMPLES.split_at(5).0 };
 const V0_1_2: Release = Release { version: "0.1.2", examples: EXAMPLES.split_at(9).0 };
 const V0_1_3: Release = Release { version: "0.1.3", examples: EXAMPLES.split_at(10).0 };
-const V0_1_4: Release = Release { version: "0.1.4", examples: &EXAMPLES };
-const RELEASES: [Release; 5] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4];
+const V0_1_4: Release = Release { version: "0.1.4", examples: EXAMPLES.split_at(12).0 };
+const V0_1_5: Release = Release { version: "0.1.5", examples: &EXAMPLES };
+const RELEASES: [Release; 6] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4, V0_1_5];
 
 /// Statements about a program, one in each line.
 type Facts = BTreeSet<String>;
@@ -199,6 +201,11 @@ fn json_keeps_every_key_of_0_1_4_with_its_type() {
     assert_json_since_0_1_1(&V0_1_4);
 }
 
+#[test]
+fn json_keeps_every_key_of_0_1_5_with_its_type() {
+    assert_json_since_0_1_1(&V0_1_5);
+}
+
 /// Returns the files that decide whether a container is recreated or a job runs again, without their comments.
 fn definitions(tree: &Path) -> BTreeMap<String, String> {
     let mut find = program("find");
@@ -215,8 +222,26 @@ fn definitions(tree: &Path) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn files_of_0_1_4_keep_their_host_ports_and_the_definitions_of_their_containers() {
-    assert_keeps_definitions(&V0_1_4);
+fn files_of_0_1_5_keep_their_host_ports_and_the_definitions_of_their_containers() {
+    assert_keeps_definitions(&V0_1_5);
+}
+
+/// `install.sh` restarts or reloads a host process if these digests change.
+#[test]
+fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
+    let mut compared = 0;
+    for file in V0_1_5.files() {
+        let folder = tempfile::tempdir().unwrap();
+        V0_1_5.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
+        rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
+        let [before, after] = ["released", "now"].map(|tree| {
+            let search = "grep -rE --include=settings '^(definition|contents)' nodes | sort";
+            tools::run(program("sh").args(["-c", search]).current_dir(folder.path().join(tree)))
+        });
+        assert_eq!(after, before, "{file}");
+        compared += before.lines().count();
+    }
+    assert!(compared > 30, "{compared}");
 }
 
 /// Compose compares definitions after it has expanded their variables. A node of an earlier release sets none for a port.
@@ -275,6 +300,7 @@ fn the_schemas_of_deploy_rollback_status_history_and_the_drill_keep_their_keys_a
         (V0_1_2, ["deploy", "status"].as_slice()),
         (V0_1_3, &["deploy", "status", "history"]),
         (V0_1_4, &["deploy", "status", "history", "drill"]),
+        (V0_1_5, &["deploy", "status", "history", "drill", "plan"]),
     ] {
         release.assert_keeps("schemas", |program| {
             let mut facts = Facts::new();
@@ -357,12 +383,21 @@ const INSTALLER_OPTIONS_OF_0_1_3: &str = "--problems, --test-alert, --stand-in a
 /// The options that 0.1.4 has added.
 const INSTALLER_OPTIONS_OF_0_1_4: &str = "--await-servers a, --one-off a, --take-lock";
 
+/// The options that 0.1.5 has added.
+const INSTALLER_OPTIONS_OF_0_1_5: &str = "--records, --add-gates, --remove-gates, --beside start a, --follow a, --mesh key, --visit a, --members a";
+
 #[test]
 fn the_installer_keeps_its_options() {
-    let options = [INSTALLER_OPTIONS, INSTALLER_OPTIONS_OF_0_1_3, INSTALLER_OPTIONS_OF_0_1_4].join(", ");
+    let options = [
+        INSTALLER_OPTIONS,
+        INSTALLER_OPTIONS_OF_0_1_3,
+        INSTALLER_OPTIONS_OF_0_1_4,
+        INSTALLER_OPTIONS_OF_0_1_5,
+    ]
+    .join(", ");
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("small.yaml"), SMALL).unwrap();
-    V0_1_4.run(folder.path(), &["render", "small.yaml", "--out", "released"]);
+    V0_1_5.run(folder.path(), &["render", "small.yaml", "--out", "released"]);
     assert_eq!(rancher_gen(folder.path(), &["render", "small.yaml", "--out", "now"]).code, Some(0));
     for version in ["released", "now"] {
         // The missing folder stops the installer once it has accepted the option.
@@ -408,8 +443,8 @@ fn json_about_hosts_keeps_every_released_key_with_its_type() {
 }
 
 #[test]
-fn a_tree_of_0_1_4_is_updated_without_force() {
-    assert_trees_are_updated(&V0_1_4);
+fn a_tree_of_0_1_5_is_updated_without_force() {
+    assert_trees_are_updated(&V0_1_5);
 }
 
 fn assert_trees_are_updated(release: &Release) {
@@ -430,7 +465,7 @@ fn assert_trees_are_updated(release: &Release) {
 
 /// The tests that need whole trees of the older programs.
 mod older {
-    use super::{RELEASES, V0_1_3, assert_keeps_definitions, assert_trees_are_updated};
+    use super::{RELEASES, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated};
     use crate::support::tools::NEWEST_RELEASE;
 
     #[test]
@@ -443,5 +478,10 @@ mod older {
     #[test]
     fn files_of_0_1_3_keep_their_host_ports_and_the_definitions_of_their_containers() {
         assert_keeps_definitions(&V0_1_3);
+    }
+
+    #[test]
+    fn files_of_0_1_4_keep_their_host_ports_and_the_definitions_of_their_containers() {
+        assert_keeps_definitions(&V0_1_4);
     }
 }

@@ -27,15 +27,20 @@ fn the_modes_are_exclusive_and_stop_their_units() {
     // The other mode's containers must go: their names collide, or Docker would start them at the next boot.
     let commands = |name: &str| -> Vec<String> {
         let all = settings(unit(&tree, name)).into_iter();
-        let own = all
-            .filter(|(_, setting, command)| setting == "ExecStartPre" && !command.contains("docker rename"));
+        let own =
+            all.filter(|(_, setting, command)| setting == "ExecStartPre" && !command.contains(" recover "));
         own.map(|(_, _, command)| command.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
     };
     let replaced = commands(replacement);
     let own = containers(file(&tree, "nodes/mgmt-host-1/compose.rancher-ha.yaml"));
-    let names = replaced[0].split_once("' replace ").unwrap().1.split(' ').map(str::to_owned);
+    let names = replaced[0]
+        .split_once(" free-names rancher-gen-rancher-ha ")
+        .unwrap()
+        .1
+        .split(' ')
+        .map(str::to_owned);
     assert_eq!(names.collect::<BTreeSet<_>>(), own.into_keys().collect(), "{replaced:?}");
-    assert!(replaced[1].ends_with(" replace rancher-ha"), "{replaced:?}");
+    assert!(replaced[1].ends_with(" retire rancher-ha"), "{replaced:?}");
     let down = "-/usr/local/bin/docker-compose -p rancher-gen-rancher-ha -f /etc/rancher-gen/compose.rancher-ha.yaml down";
     assert_eq!(commands(person), [down]);
     // No compose file can start cattle's containers.

@@ -42,7 +42,7 @@ pub(super) struct Args {
     /// The output folder
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Render these outputs only
+    /// Render these outputs only, with the files that they name
     #[arg(long, value_name = "OUTPUT", value_delimiter = ',', value_parser = outputs())]
     only: Vec<String>,
     /// Render only this node's folder, including the files that nodes normally share
@@ -107,8 +107,14 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Err(Failure::said(Exit::Usage, "the selected outputs have no per-node files"));
     }
     let folder = selection.node.map(|node| format!("nodes/{}/", topology[node].name));
+    let has_readmes = selection.only.is_empty() || !has_other_node_files(&args.out, &selection)?;
+    if has_readmes {
+        output::add_readmes(topology, &templates, &mut tree)?;
+    }
     let scope = |path: &str, entry: &Entry| {
-        selection.has(&entry.output) && folder.as_ref().is_none_or(|folder| path.starts_with(folder))
+        let is_selected =
+            if entry.output == output::README_OUTPUT { has_readmes } else { selection.has(&entry.output) };
+        is_selected && folder.as_ref().is_none_or(|folder| path.starts_with(folder))
     };
     if args.check {
         let differences = tree::check(&tree, &args.out, &scope)?;
@@ -165,6 +171,12 @@ fn selection(args: &Args, topology: &Topology) -> Result<Selection, Failure> {
         |name: &String| output::built_in().into_iter().map(output::Output::name).find(|own| own == name);
     let node = args.node.as_ref().map(|name| node(name, topology)).transpose()?;
     Ok(Selection { only: args.only.iter().filter_map(named).collect(), node })
+}
+
+/// Returns whether the nodes' folders have files of outputs that are not selected. Their READMEs then stay as they are.
+fn has_other_node_files(out: &Path, selection: &Selection) -> Result<bool, Failure> {
+    let outputs = tree::outputs_below(out, "nodes/")?;
+    Ok(outputs.iter().any(|name| name != output::README_OUTPUT && !selection.has(name)))
 }
 
 /// Withholds the files that the previous render took from outside the project. Manifests of 0.1.1 do not list them.

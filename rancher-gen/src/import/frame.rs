@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use indexmap::{IndexMap, IndexSet};
 use ipnet::Ipv4Net;
+use rancher_topology::document::Edition;
 use rancher_topology::document::Host;
 use rancher_topology::prelude::*;
 use rancher_topology::scalar::{AddressRange, Publish};
@@ -111,12 +112,19 @@ pub(super) fn document(
     closed: &BTreeSet<[String; 2]>,
     layout: &mut Layout,
 ) -> Built<Document> {
-    let mut file = Document::new(name.parse()?, network(nodes)?);
+    let mut file = new_document(name, network(nodes)?)?;
     let subnet = file.network.subnets.keys().next().unwrap_or(&file.network.name).value.clone();
     for node in nodes {
         file.nodes.insert(node.name.parse()?, pool(node, subnet.clone(), layout)?.into());
     }
     add_endpoints(&mut file, nodes, services, closed, layout)?;
+    Ok(file)
+}
+
+/// Starts a topology file. It is a new one, so it has the newest defaults.
+pub(super) fn new_document(name: &str, network: Network) -> Built<Document> {
+    let mut file = Document::new(name.parse()?, network);
+    file.edition = Some(Edition::NEWEST.into());
     Ok(file)
 }
 

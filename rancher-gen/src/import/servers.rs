@@ -31,7 +31,7 @@ fn text(nodes: &[Node]) -> Built<String> {
     let first = nodes.first().ok_or("name a host with --from")?;
     let name =
         valid_name(first.name.trim_end_matches(|own: char| own.is_ascii_digit() || own == '-'), |_| false);
-    let (mut file, mut layout) = (Document::new(name.parse()?, frame::network(nodes)?), Layout::default());
+    let (mut file, mut layout) = (frame::new_document(&name, frame::network(nodes)?)?, Layout::default());
     let mut kinds: IndexMap<_, Vec<&Node>> = IndexMap::new();
     for node in nodes {
         let pool = node.empty_pool(&mut |_| {})?;

@@ -127,6 +127,9 @@ impl Output for Ansible {
             needs_deploy: rollout::needs_deploy(topology),
             nodes: rollout::order(topology).into_iter().map(node).collect(),
         };
+        if let Some(reason) = &view.needs_deploy {
+            out.note(format!("ansible: the playbook will refuse to run: {reason}"));
+        }
         out.template(cx, "ansible/inventory.yaml", "ansible/inventory.yaml.j2", &view)?;
         drain(cx, out)?;
         for file in FILES {

@@ -24,8 +24,10 @@ pub(crate) mod jobs;
 pub mod map;
 pub mod probe;
 pub mod rancher;
+mod readme;
 pub(crate) mod second_ports;
 mod secrets;
+mod selection;
 pub mod ssh;
 pub mod systemd;
 pub mod terraform;
@@ -42,6 +44,9 @@ use rancher_topology::topology::{ConfigFile, NodeId};
 use serde::Serialize;
 use thiserror::Error;
 
+#[doc(hidden)]
+pub use self::readme::{README_OUTPUT, add_readmes};
+pub use self::selection::Selection;
 use crate::parallel;
 use crate::quote::Unquotable;
 use crate::template::{TemplateError, Templates};
@@ -227,23 +232,15 @@ pub enum RenderError {
     /// An added output failed with an error of its own.
     #[error(transparent)]
     Custom(Box<dyn std::error::Error + Send + Sync>),
-}
-
-/// The outputs and nodes to render. The default selects everything.
-#[derive(Debug, Clone, Default)]
-pub struct Selection {
-    /// The names of the outputs. Empty means all.
-    pub only: Vec<&'static str>,
-    /// If set, only this node's folder is rendered, and it is self-contained.
-    pub node: Option<NodeId>,
-}
-
-impl Selection {
-    /// Returns whether an output is selected.
-    #[must_use]
-    pub fn has(&self, output: &str) -> bool {
-        self.only.is_empty() || self.only.contains(&output)
-    }
+    /// [`Selection::only`] has a name that no output has.
+    #[error("there is no output called `{name}`: the outputs are {}", known.join(", "))]
+    #[non_exhaustive]
+    UnknownOutput {
+        /// The unknown name.
+        name: &'static str,
+        /// The names of the built-in and the added outputs.
+        known: Vec<&'static str>,
+    },
 }
 
 /// A rendered topology.
@@ -374,7 +371,7 @@ fn render_all(
     added: &[&dyn Output],
 ) -> Result<Rendered, RenderError> {
     let (topology, cx) = (inputs.topology, inputs.context(templates, selection.node.is_some()));
-    let outputs = selected_outputs(selection, added)?;
+    let outputs = selection.outputs(added)?;
     let nodes: Vec<NodeId> = match selection.node {
         Some(node) => vec![node],
         None => topology.node_ids().collect(),
@@ -387,6 +384,11 @@ fn render_all(
         whole.tree.extend(part.tree)?;
         whole.notes.extend(part.notes);
     }
+    whole.notes.extend(selection.notes(topology));
+    // A part of the outputs can be written into a folder that has the others, whose README it must not replace.
+    if selection.only.is_empty() {
+        add_readmes(topology, templates, &mut whole.tree)?;
+    }
     if selection.node.is_none() && selection.has(docs::Docs.name()) {
         // The page links to the other files, so it comes last.
         whole.output = docs::Docs.name();
@@ -396,24 +398,6 @@ fn render_all(
     withhold(topology, &mut whole.tree, |file| file.is_outside || file.archive.is_some());
     withhold_secret_names(topology, &mut whole.tree);
     Ok(Rendered { tree: whole.tree, notes: whole.notes.into_iter().collect() })
-}
-
-fn selected_outputs<'o>(
-    selection: &Selection,
-    added: &[&'o dyn Output],
-) -> Result<Vec<&'o dyn Output>, RenderError> {
-    let mut names = BTreeSet::new();
-    let mut outputs = Vec::new();
-    for &output in built_in().iter().chain(added) {
-        // The name decides which files of an earlier run are removed, so two outputs cannot share one.
-        if !names.insert(output.name()) {
-            return Err(RenderError::DuplicateOutput(output.name()));
-        }
-        if selection.has(output.name()) {
-            outputs.push(output);
-        }
-    }
-    Ok(outputs)
 }
 
 /// Keeps the text of the chosen configuration files out of the diffs of a tree.

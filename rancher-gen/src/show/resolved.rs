@@ -1,7 +1,7 @@
 //! Converts a topology to the output of `show`, in the order of the topology file.
 
 use rancher_topology::Topology;
-use rancher_topology::topology::{Acme, Alerts, Backup, BackupMethod, Backups, Mesh};
+use rancher_topology::topology::{Acme, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
 
 use super::Shown;
 use super::databases::{database, database_cluster};
@@ -17,6 +17,8 @@ use super::values::{Fields, count, known, number, text, traffic, word};
 pub fn resolved(topology: &Topology) -> Shown {
     let mut all = Fields::default();
     all.add("name", text(&topology.name));
+    all.add("edition", known(&topology.edition, |edition| number(&edition.year())));
+    all.named("edition-defaults", edition_defaults(topology));
     all.maybe("environment", topology.environment.as_ref().map(text));
     all.maybe("title", topology.title.as_ref().map(text));
     all.list("renamed-from", topology.renamed_from.iter().map(text));
@@ -105,6 +107,20 @@ pub fn resolved(topology: &Topology) -> Shown {
     all.named("tunnels", topology.meshes.iter().map(|own| (own.name.to_string(), mesh(topology, own))));
     all.list("assert", topology.assertions.iter().map(|own| text(&own.sentence)));
     all.done()
+}
+
+/// Lists the defaults that depend on the edition and concern this topology, also those that it does not have yet.
+fn edition_defaults(topology: &Topology) -> impl Iterator<Item = (String, Shown)> {
+    EditionDefault::ALL.iter().filter(|default| default.concerns(topology)).map(|default| {
+        let is_on = topology.has_default(*default);
+        let reason = format!(
+            "{} edition {}, {}",
+            if is_on { "since" } else { "with" },
+            default.since(),
+            default.effect()
+        );
+        (default.id().to_owned(), Shown::Assumed(Box::new(Shown::Truth(is_on)), reason))
+    })
 }
 
 fn acme(acme: &Acme) -> Shown {

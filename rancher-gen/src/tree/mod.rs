@@ -28,6 +28,8 @@ pub use manifest::Entry;
 pub use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
+#[doc(hidden)]
+pub use read::outputs_below;
 pub use read::{
     environment, keep_environment, keep_source, keep_terraform_source, read, source, terraform_source,
 };

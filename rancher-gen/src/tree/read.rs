@@ -1,6 +1,6 @@
 //! The files and the saved topology of an earlier render.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -105,4 +105,17 @@ pub fn read(out: &Path) -> Result<BTreeMap<String, Arc<str>>, TreeError> {
         }
     }
     Ok(all)
+}
+
+/// Returns the outputs that have written files below a path of a folder. A missing folder has none.
+///
+/// # Errors
+/// When the manifest cannot be read.
+#[doc(hidden)]
+pub fn outputs_below(out: &Path, prefix: &str) -> Result<BTreeSet<String>, TreeError> {
+    if !out.is_dir() {
+        return Ok(BTreeSet::new());
+    }
+    let files = Manifest::read(&Own::of(out)?.manifest)?.files.into_iter();
+    Ok(files.filter(|(path, _)| path.starts_with(prefix)).map(|(_, entry)| entry.output).collect())
 }

@@ -2,6 +2,7 @@
 
 use super::{Known, Topology};
 use crate::document::{Deploy, Edition};
+use crate::scalar::Distribution;
 
 /// A default that would change a running node or resource, so that only files of a later edition have it.
 #[doc(hidden)]
@@ -10,17 +11,19 @@ use crate::document::{Deploy, Edition};
 pub enum EditionDefault {
     /// The bucket for the nodes' files removes the parts of interrupted uploads.
     AbortUploads,
+    /// The units of keepalived and RKE2 have no inline script.
+    UnitScripts,
 }
 
 impl EditionDefault {
     /// All of them, in the order in which they are printed.
-    pub const ALL: &[Self] = &[Self::AbortUploads];
+    pub const ALL: &[Self] = &[Self::AbortUploads, Self::UnitScripts];
 
     /// Returns the first edition that has this default.
     #[must_use]
     pub const fn since(self) -> Edition {
         match self {
-            Self::AbortUploads => Edition::E2027,
+            Self::AbortUploads | Self::UnitScripts => Edition::E2027,
         }
     }
 
@@ -29,6 +32,7 @@ impl EditionDefault {
     pub const fn id(self) -> &'static str {
         match self {
             Self::AbortUploads => "abort-uploads",
+            Self::UnitScripts => "unit-scripts",
         }
     }
 
@@ -37,6 +41,9 @@ impl EditionDefault {
     pub const fn effect(self) -> &'static str {
         match self {
             Self::AbortUploads => "the bucket for the nodes' files removes the parts of interrupted uploads",
+            Self::UnitScripts => {
+                "the units of keepalived and RKE2 run script files in place of inline commands"
+            }
         }
     }
 
@@ -45,6 +52,13 @@ impl EditionDefault {
     pub fn concerns(self, topology: &Topology) -> bool {
         match self {
             Self::AbortUploads => *topology.deploy == Deploy::SystemsManager,
+            Self::UnitScripts => {
+                topology.haproxies().any(|(_, haproxy)| haproxy.virtual_address().is_some())
+                    || topology
+                        .kubernetes
+                        .as_ref()
+                        .is_some_and(|cluster| cluster.distribution == Distribution::Rke2)
+            }
         }
     }
 }

@@ -12,6 +12,7 @@ use super::client::rows;
 use super::lab::{Lab, chosen_program};
 use super::site::{CLOSED_PORT, IMAGE, NODES, Site};
 use super::{judge, tell};
+use crate::series::Series;
 use crate::support::cluster::Disk;
 use crate::support::tools::run;
 use crate::support::wait::eventually;
@@ -80,11 +81,11 @@ struct Alert {
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn after_an_accident_the_promises_hold_again_or_an_alert_names_it() {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let mut random = Rng::with_seed(number("ACCIDENTS_SEED", 1));
+    let series = Series::chosen(1, ACCIDENTS.len(), ACCIDENTS.len());
+    let mut random = Rng::with_seed(series.seed);
     let mut days = Days::new();
     let mut upcoming = Vec::new();
-    for count in 1..=number("ACCIDENTS", ACCIDENTS.len() as u64) {
+    for count in 1..=series.length {
         if upcoming.is_empty() {
             upcoming = ACCIDENTS.to_vec();
             random.shuffle(&mut upcoming);

@@ -8,12 +8,13 @@ use fastrand::Rng;
 
 use super::tell;
 use crate::recovery::shop::Shop;
+use crate::series::Series;
 use crate::support::cli::assert_says;
 
 const DATABASE_NODES: [&str; 2] = ["d1", "d2"];
 const DRILL: &str = "drill";
 
-/// A name, the number of times in each round, and the action. The quick accidents are more frequent.
+/// A name, the number of times in each round of a long series, and the action. The quick accidents are more frequent.
 type Accident = (&'static str, u32, fn(&mut History));
 
 const ACCIDENTS: [Accident; 8] = [
@@ -37,8 +38,7 @@ struct History {
 
 #[test]
 fn a_restore_brings_back_the_newest_own_backup_after_any_history() {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let seed = number("ACCIDENTS_SEED", 1);
+    let Series { seed, length: count, is_long } = Series::chosen(1, ACCIDENTS.len(), 16);
     let mut shop = Shop::new(&[DATABASE_NODES[0], DATABASE_NODES[1], "app", DRILL]);
     // This node keeps the cluster's history when the database's node is lost.
     shop.nodes.push("app");
@@ -48,10 +48,11 @@ fn a_restore_brings_back_the_newest_own_backup_after_any_history() {
 
     // Each round has every accident, in another order.
     let mut round = Vec::new();
-    let count = number("ACCIDENTS", 16);
     for position in 1..=count {
         if round.is_empty() {
-            round.extend(ACCIDENTS.iter().flat_map(|accident| (0..accident.1).map(move |_| accident)));
+            for accident in &ACCIDENTS {
+                round.extend((0..if is_long { accident.1 } else { 1 }).map(|_| accident));
+            }
             history.random.shuffle(&mut round);
         }
         let (began, (name, _, accident)) = (Instant::now(), round.pop().unwrap());

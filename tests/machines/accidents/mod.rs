@@ -21,6 +21,7 @@ mod site;
 
 use std::io::Write as _;
 
+use crate::series::Series;
 use crate::support::cluster::Disk;
 
 /// Prints a line at once, also if the test passes.
@@ -35,6 +36,6 @@ fn a_few_random_accidents_break_no_rule() {
 
 #[test]
 fn long_series_of_random_accidents_breaks_no_rule() {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    seeds::play(number("ACCIDENTS_SEED", 10), number("ACCIDENTS", 30).try_into().unwrap(), Disk::Loop);
+    let series = Series::chosen(10, 3, 30);
+    seeds::play(series.seed, series.length, Disk::Loop);
 }

@@ -10,6 +10,7 @@ use fastrand::Rng;
 
 use super::await_roles;
 use super::shop::{SECRETS, Shop};
+use crate::series::Series;
 
 /// An accident outlasts the lease of the leader, so that its victim returns to a cluster that has gone on.
 const LEASE: Duration = Duration::from_secs(24);
@@ -23,7 +24,7 @@ enum Fault {
     Replacement,
 }
 
-/// Each round has these in a seeded order, with `true` for one during a release.
+/// Each round of a long series has these in a seeded order, with `true` for one during a release.
 const ROUND: [(Fault, bool); 15] = [
     (Fault::PowerLoss, false),
     (Fault::PowerLoss, false),
@@ -42,18 +43,27 @@ const ROUND: [(Fault, bool); 15] = [
     (Fault::Replacement, true),
 ];
 
+/// The short series has each fault once.
+const SHORT_ROUND: [(Fault, bool); 5] = [
+    (Fault::PowerLoss, true),
+    (Fault::Partition, false),
+    (Fault::CutLink, false),
+    (Fault::Freeze, false),
+    (Fault::Replacement, false),
+];
+
 #[test]
 fn no_confirmed_order_is_lost_unless_replication_is_asynchronous() {
-    let setting = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
-    let mut random = Rng::with_seed(setting("ACCIDENTS_SEED", 1));
+    let series = Series::chosen(1, SHORT_ROUND.len(), 30);
+    let mut random = Rng::with_seed(series.seed);
     let mut shop = Shop::new();
     shop.deploy("");
     shop.open();
     let mut roles = shop.assert_whole();
     let (mut round, mut gaps) = (Vec::new(), Vec::new());
-    for number in 1..=setting("ACCIDENTS", 30) {
+    for number in 1..=series.length {
         if round.is_empty() {
-            round = ROUND.to_vec();
+            round = if series.is_long { ROUND.to_vec() } else { SHORT_ROUND.to_vec() };
             random.shuffle(&mut round);
         }
         let (fault, is_in_release) = round.pop().unwrap();

@@ -3,6 +3,7 @@
 mod customer;
 mod long_accidents;
 mod long_operation;
+mod released;
 mod shop;
 
 use std::fs;

@@ -47,6 +47,11 @@ fn a_site_of_0_1_4_keeps_its_containers_builds_certificate_backups_and_history()
     take_over_site_of("0.1.4");
 }
 
+#[test]
+fn a_site_of_0_1_5_keeps_its_containers_builds_certificate_backups_and_history() {
+    take_over_site_of("0.1.5");
+}
+
 fn take_over_site_of(version: &str) {
     let (mut lab, server) = (Lab::new(), &SERVERS[0]);
     lab.cluster.add_builder(System::Debian12, "198.51.100.201/4");

@@ -30,13 +30,22 @@ services:
 
 #[test]
 fn a_trial_of_0_1_4_keeps_its_nodes_data_secrets_and_backups() {
+    take_over_trial_of("0.1.4");
+}
+
+#[test]
+fn a_trial_of_0_1_5_keeps_its_nodes_data_secrets_and_backups() {
+    take_over_trial_of("0.1.5");
+}
+
+fn take_over_trial_of(version: &str) {
     let laptop = Laptop::with_installed_packages();
     laptop.write("topology.yaml", FILE);
     laptop.build_application("example/club", "1.0.0");
     laptop.build_application("example/club", "1.0.1");
     laptop.build_database("postgres:17.6");
     let released = |words: &str| {
-        run(&mut laptop.shell(&format!("{} {words} 2>&1", released_program("0.1.4").display())))
+        run(&mut laptop.shell(&format!("{} {words} 2>&1", released_program(version).display())))
     };
     let sql = |text: &str| laptop.ends_with(0, &format!("exec --trial db -- psql -U postgres -Atc '{text}'"));
     let containers = || laptop.engine.docker(&["ps", "--all", "--format", "{{.ID}} {{.Names}}"]);

@@ -7,6 +7,7 @@ mod applied;
 mod company;
 mod kubernetes;
 mod module;
+mod one_output;
 mod private;
 mod project;
 mod sites;

@@ -21,7 +21,7 @@ use rancher_topology::change::kubernetes;
 use rancher_topology::rollout::planning::Outline;
 use rancher_topology::rollout::{Plan, Unchecked};
 use rancher_topology::scalar::Name;
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{EditionDefault, NodeId};
 use rancher_topology::{Diagnostic, Severity, Topology};
 
 use super::apply::Apply;
@@ -171,6 +171,20 @@ impl Planned<'_> {
     /// Returns the names of nodes in the new topology.
     fn names(&self, nodes: &[NodeId]) -> Vec<&str> {
         nodes.iter().map(|node| self.new[*node].name.as_str()).collect()
+    }
+
+    /// Returns a sentence for each default that comes or goes with another edition.
+    fn edition_changes(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for default in EditionDefault::ALL.iter().filter(|default| default.concerns(self.new)) {
+            let verb = match (self.old.has_default(*default), self.new.has_default(*default)) {
+                (false, true) => "begins",
+                (true, false) => "ends",
+                _ => continue,
+            };
+            sentences.push(format!("{} {verb}: {}", default.id(), default.effect()));
+        }
+        sentences
     }
 
     fn is_empty(&self) -> bool {

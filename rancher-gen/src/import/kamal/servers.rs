@@ -216,7 +216,7 @@ impl Servers {
         if self.port() != 22 {
             pool.ssh_port = Some(self.port().into());
         }
-        let mut file = Document::new(name.parse()?, Network::derived());
+        let mut file = crate::import::frame::new_document(name, Network::derived())?;
         file.nodes.insert(POOL.parse()?, pool.into());
         add_admins_and_visitors(&mut file, [format!("{POOL}:{}", self.port())], services, closed, layout)?;
         Ok(file)

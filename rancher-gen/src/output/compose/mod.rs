@@ -274,6 +274,11 @@ impl Output for Compose {
         }
         if !stacks.is_empty() {
             out.file(&format!("{folder}/{}", definitions::FILE), definitions.into_text(), Mode::Plain)?;
+            out.file(
+                &format!("{folder}/containers.sh"),
+                cx.shared("compose/containers.sh.j2")?,
+                Mode::Executable,
+            )?;
         }
         stand_in::render(cx, node, dialect, out)?;
         assets::render(cx, node, out)?;

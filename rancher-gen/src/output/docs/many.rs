@@ -39,7 +39,7 @@ pub(crate) fn addresses_of(topology: &Topology, nodes: &[NodeId]) -> String {
 }
 
 /// Joins all items with commas.
-pub(super) fn listed<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
+pub(crate) fn listed<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
     all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>().join(", ")
 }
 

@@ -15,7 +15,7 @@ use std::net::Ipv4Addr;
 use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{ConfigFile, Haproxy, ListenerRule, NodeId, RuleSettings};
+use rancher_topology::topology::{ConfigFile, EditionDefault, Haproxy, ListenerRule, NodeId, RuleSettings};
 use serde::Serialize;
 
 use self::listeners::Proxy;
@@ -30,6 +30,7 @@ struct Node {
     priority: usize,
     peers: Vec<Raw>,
     routers: Vec<Router>,
+    interface_script: Option<&'static str>,
     proxies: Vec<Proxy>,
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
@@ -69,6 +70,7 @@ pub(super) fn contents(
         Haproxy::INITIAL_STATE => "haproxy/initial.state.j2",
         Haproxy::KEEPALIVED_CONFIG => "keepalived/keepalived.conf.j2",
         Haproxy::KEEPALIVED_DROP_IN => "keepalived/interface.service.j2",
+        Haproxy::KEEPALIVED_INTERFACE_SCRIPT => "keepalived/find-interface.sh.j2",
         Haproxy::KEEPALIVED_CHECK => "keepalived/ready.sh.j2",
         other => return acme::contents(cx, node, other),
     };
@@ -147,6 +149,11 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         header_room: header_room(topology, node),
         uses_second_ports: super::second_ports::are_known_to(cx.templates),
         routers,
+        interface_script: if topology.has_default(EditionDefault::UnitScripts) {
+            Some(Haproxy::KEEPALIVED_INTERFACE_SCRIPT)
+        } else {
+            None
+        },
         proxies,
         kubernetes: topology.kubernetes_on(node).filter(|_| is_direct).map(|cluster| Server {
             program: Raw::word(cluster.distribution.as_str()),

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use rancher_topology::document::{Cni, IngressController};
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{InstanceId, Kubernetes, NodeId, Process, Topology, Wireguard};
+use rancher_topology::topology::{
+    EditionDefault, InstanceId, Kubernetes, NodeId, Process, Topology, Wireguard,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -22,6 +24,8 @@ pub(super) const PATIENCE: u64 = 600;
 const ADMISSION: &str = "/etc/rancher/rke2/rancher-gen-admission.yaml";
 
 const CANAL: &str = "/var/lib/rancher/rke2/server/manifests/rancher-gen-canal.yaml";
+
+const STOP_SCRIPT: &str = "/etc/rancher/rke2/rancher-gen-stop-children.sh";
 
 const UNMANAGED: &str = "/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf";
 
@@ -42,6 +46,7 @@ struct View<'t> {
     peers: String,
     fixed: Vec<String>,
     cis: bool,
+    stop_script: Option<&'static str>,
     air_gap: Option<&'t str>,
     registry: Option<&'t str>,
     checksums: Vec<String>,
@@ -89,6 +94,7 @@ pub(super) fn render(
         (format!("/etc/rancher/{}/config.yaml", view.program), "kubernetes/config.yaml.j2", true),
         (format!("/etc/systemd/system/{}", process.unit), "kubernetes/unit.service.j2", true),
         (ADMISSION.to_owned(), "kubernetes/admission.yaml.j2", cluster.cis && cluster.is_server(node)),
+        (STOP_SCRIPT.to_owned(), "kubernetes/stop-children.sh.j2", view.stop_script.is_some()),
         (CANAL.to_owned(), "kubernetes/canal.yaml.j2", configures_canal),
     ];
     let mut all = Vec::new();
@@ -152,6 +158,11 @@ fn view<'t>(
         peers: peers.collect::<Vec<_>>().join(" "),
         fixed,
         cis: cluster.cis,
+        stop_script: if program == "rke2" && topology.has_default(EditionDefault::UnitScripts) {
+            Some(STOP_SCRIPT)
+        } else {
+            None
+        },
         air_gap: cluster.air_gap.as_ref().map(|own| own.folder.as_str()),
         registry: cluster.air_gap.as_ref().and_then(|own| own.registry.as_deref()),
         checksums: cluster.checksums.iter().map(|(name, sum)| format!("{sum} {name}")).collect(),

@@ -177,11 +177,7 @@ impl Output for Install {
         });
         super::charts::render(cx, node, out)?;
         super::second_ports::render(cx, node, out)?;
-        let mut processes = Vec::new();
-        for (instance, own) in topology.processes_on(node) {
-            process::render(cx, instance, own, out)?;
-            processes.push(instance);
-        }
+        let processes: Vec<InstanceId> = topology.processes_on(node).map(|(instance, _)| instance).collect();
         let secrets = secrets
             .chain(compose::secrets_of(topology, &processes).into_iter().map(|name| format!("- {name}")))
             .chain(topology.alert_secrets(node).map(|name| format!("- {name}")));
@@ -218,6 +214,34 @@ impl Output for Install {
             engine: engine::packages(topology.pool_of(node).os, engine),
         };
         out.template(cx, &format!("{folder}/node.conf"), "install/node.conf.j2", &conf)?;
+        FilesOfUnits.node(cx, node, out)?;
+        certificates::render_list(topology, node, out)?;
+        super::held::render_list(topology, node, out)?;
+        jobs::render_lists(cx, node, out)?;
+        ports::render_list(topology, node, out)?;
+        volumes::render_list(topology, node, out)?;
+        let data: String = data(topology, node).map(|line| line + "\n").collect();
+        if !data.is_empty() {
+            out.file(&format!("{folder}/data"), data, Mode::Plain)?;
+        }
+        out.file(&format!("{folder}/install.sh"), cx.shared("install/install.sh.j2")?, Mode::Executable)
+    }
+}
+
+/// The part of [`Install`] that units and their programs read. A selection with `systemd` and without `install` has it too.
+pub(super) struct FilesOfUnits;
+
+impl Output for FilesOfUnits {
+    fn name(&self) -> &'static str {
+        systemd::Systemd.name()
+    }
+
+    fn node(&self, cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+        let topology = cx.topology;
+        let folder = format!("nodes/{}", topology[node].name);
+        for (instance, process) in topology.processes_on(node) {
+            process::render(cx, instance, process, out)?;
+        }
         if needs_direct_routing(topology, topology[node].pool) {
             out.file(&format!("{folder}/docker/daemon.json"), DAEMON, Mode::Plain)?;
         }
@@ -231,16 +255,6 @@ impl Output for Install {
         backups::render(cx, node, out)?;
         disk::render(cx, node, out)?;
         mesh::render(cx, node, out)?;
-        super::haproxy::acme::render_timer(cx, node, out)?;
-        certificates::render_list(topology, node, out)?;
-        super::held::render_list(topology, node, out)?;
-        jobs::render_lists(cx, node, out)?;
-        ports::render_list(topology, node, out)?;
-        volumes::render_list(topology, node, out)?;
-        let data: String = data(topology, node).map(|line| line + "\n").collect();
-        if !data.is_empty() {
-            out.file(&format!("{folder}/data"), data, Mode::Plain)?;
-        }
-        out.file(&format!("{folder}/install.sh"), cx.shared("install/install.sh.j2")?, Mode::Executable)
+        super::haproxy::acme::render_timer(cx, node, out)
     }
 }

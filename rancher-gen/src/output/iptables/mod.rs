@@ -12,7 +12,7 @@
 //!
 //! Allowed packets RETURN, so later rules of other software still see them. `-HOST` and `-CTRS` end with DROP. The
 //! files declare only these chains, so `--noflush` replaces them atomically and leaves all other chains alone. The
-//! loader script adds the jump from PREROUTING.
+//! loader script adds the jump from PREROUTING. The files in `complete/` have that jump, for use without the loader.
 //!
 //! "From the network" means on one of the topology's `interfaces`. The default needs no interface names: it covers
 //! everything except loopback and the bridges of guests (containers and VMs), or the Ethernet interfaces of an instance
@@ -26,6 +26,7 @@
 //! −200, mangle −150, nat −100), RFC 4890 (essential ICMPv6), ip(7) (`IP_MULTICAST_ALL`: a wildcard socket receives
 //! packets for all multicast groups of the host), the kernel's `br_nf_pre_routing` (`br_netfilter_hooks.c`).
 
+mod complete;
 mod rules;
 mod sets;
 
@@ -36,6 +37,8 @@ use rancher_topology::scalar::{PortRange, Protocol};
 use rancher_topology::topology::{Bridge, NodeId, Pool};
 use serde::Serialize;
 
+use self::rules::LargeGroups;
+use super::docs::many;
 use super::{Context, Output, RenderError, Rendering, compose};
 use crate::tree::Mode;
 
@@ -85,11 +88,20 @@ impl Output for Iptables {
         let name = &topology[node].name;
         let folder = format!("nodes/{name}/iptables");
         let has_engine = topology.pool_of(node).has_engine();
-        for (file, view) in [
-            ("rules.v4", rules::v4(&topology[node], host, has_engine)?),
-            ("rules.v6", rules::v6(&topology[node], host, has_engine)?),
-        ] {
-            out.template(cx, &format!("{folder}/{file}"), &format!("iptables/{file}.j2"), &view)?;
+        let has_complete_files = complete::are_rendered(cx)?;
+        if !has_complete_files {
+            out.note(format!(
+                "iptables: the complete files are left out, because they would have over {} rules in place of ipsets. `--node` renders those of one node",
+                many::count(complete::MOST_LISTED_RULES)
+            ));
+        }
+        for (file, is_v4) in [("rules.v4", true), ("rules.v6", false)] {
+            let view = rules::view(&topology[node], host, has_engine, is_v4, LargeGroups::InSets)?;
+            let partial = cx.templates.render(&format!("iptables/{file}.j2"), &view)?;
+            if has_complete_files {
+                complete::render(cx, node, is_v4, &partial, out)?;
+            }
+            out.file(&format!("{folder}/{file}"), partial, Mode::Plain)?;
         }
         let names = |words: Vec<String>| words.join(" ");
         let conf = Conf {

@@ -23,15 +23,22 @@ pub(super) struct Rules {
     admitted: Vec<Raw>,
 }
 
-pub(super) fn v4(node: &Node, host: &HostPolicy, has_engine: bool) -> Result<Rules, Unquotable> {
-    rules(node, host, has_engine, true)
+/// The form of the sources in a rule with many IPv4 peers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LargeGroups {
+    /// One rule with an ipset.
+    InSets,
+    /// A rule for each network.
+    Listed,
 }
 
-pub(super) fn v6(node: &Node, host: &HostPolicy, has_engine: bool) -> Result<Rules, Unquotable> {
-    rules(node, host, has_engine, false)
-}
-
-fn rules(node: &Node, host: &HostPolicy, has_engine: bool, v4: bool) -> Result<Rules, Unquotable> {
+pub(super) fn view(
+    node: &Node,
+    host: &HostPolicy,
+    has_engine: bool,
+    v4: bool,
+    large_groups: LargeGroups,
+) -> Result<Rules, Unquotable> {
     let networks = |list: &[ipnet::Ipv4Net]| list.iter().copied().map(Raw::number).collect();
     let pattern = |one: &InterfacePattern| Raw::quoted(Format::Iptables, &[Piece::Checked(&one.to_string())]);
     let mut interfaces: Vec<Raw> = host.interface_patterns.iter().map(pattern).collect::<Result<_, _>>()?;
@@ -45,7 +52,7 @@ fn rules(node: &Node, host: &HostPolicy, has_engine: bool, v4: bool) -> Result<R
     // A virtual address has only the rules of its load balancer.
     for address in host.virtual_addresses.iter().filter(|_| v4) {
         for rule in host.rules.iter().filter(|rule| rule.destination == Some(*address)) {
-            for source in sources(rule, v4) {
+            for source in sources(rule, v4, large_groups) {
                 admitted.push(allow_rule(rule, &(source + &destination(rule, *address)), v4)?);
             }
         }
@@ -54,7 +61,7 @@ fn rules(node: &Node, host: &HostPolicy, has_engine: bool, v4: bool) -> Result<R
         admitted.push(Raw::quoted(Format::Iptables, &[Piece::Checked(&rest)])?);
     }
     for rule in host.rules.iter().filter(|rule| rule.destination.is_none()) {
-        for source in sources(rule, v4) {
+        for source in sources(rule, v4, large_groups) {
             let to = if rule.is_private { destination(rule, node.address) } else { String::new() };
             admitted.push(allow_rule(rule, &(source + &to), v4)?);
         }
@@ -79,8 +86,11 @@ fn destination(rule: &HostRule, address: std::net::Ipv4Addr) -> String {
 }
 
 /// Returns the source matches of a rule for one address family. Empty if the rule has no peer in that family.
-fn sources(rule: &HostRule, v4: bool) -> Vec<String> {
-    if let (true, Some(set)) = (v4, sets::name_of(&rule.peers)) {
+fn sources(rule: &HostRule, v4: bool, large_groups: LargeGroups) -> Vec<String> {
+    if v4
+        && large_groups == LargeGroups::InSets
+        && let Some(set) = sets::name_of(&rule.peers)
+    {
         return vec![format!(" -m set --match-set {set} src")];
     }
     let (first, second) = sets::families(&rule.peers);

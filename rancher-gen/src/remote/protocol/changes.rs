@@ -22,6 +22,8 @@ pub(crate) struct PendingChanges {
     pub(crate) due_jobs: Vec<String>,
     /// The files that are new or differ.
     pub(crate) put: Vec<InstalledPath>,
+    /// True if the unit of the Docker networks is among them, although the networks stay.
+    pub(crate) keeps_networks: bool,
     /// The installed compose files that differ.
     pub(crate) compose_files: Vec<ComposeFile>,
     pub(crate) takes_over: Vec<TakeOver>,

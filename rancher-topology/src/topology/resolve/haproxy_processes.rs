@@ -111,6 +111,10 @@ fn add_keepalived(
     own.peer_protocols.push(VRRP);
     // At shutdown, this order hands the address over before `haproxy` stops.
     own.after.extend(haproxy);
+    if topology.has_default(crate::topology::EditionDefault::UnitScripts) {
+        let path = Haproxy::KEEPALIVED_INTERFACE_SCRIPT.to_owned();
+        own.files.push(ConfigFile { path, ..own.files[0].clone() });
+    }
     if haproxy.is_none() {
         let (path, mode) = (Haproxy::KEEPALIVED_CHECK.to_owned(), Known::stated(FileMode::EXECUTABLE));
         own.files.push(ConfigFile { path, mode, ..own.files[0].clone() });

@@ -6,9 +6,11 @@ THEIR_NETWORKS=() OLD_NETWORKS=()
 PROBLEMS=()
 
 # Succeeds if a deployment has no network to create or to remove.
-keeps_networks() {
+keeps_networks() { ! reloads_units && has_wanted_networks; }
+
+# Succeeds if running containers use each network of this folder, and no container uses an earlier one.
+has_wanted_networks() {
     local row
-    if reloads_units; then return 1; fi
     for row in ${NETWORKS[@]+"${NETWORKS[@]}"}; do is_in_use "${row%% *}" || return; done
     for row in ${MEMBERS[@]+"${MEMBERS[@]}"}; do
         [[ ${row#* } != rancher-gen* || " ${NETWORKS[*]-} " == *" ${row#* } "* ]] || return
@@ -165,6 +167,7 @@ check_neighbours() {
     find_one_off_conflicts
     plan_take_over
     check_networks
+    if [[ $ACTION == inspect && "${PUT[*]-} " == *"$TAB$UNITS/$NETWORK "* ]] && has_wanted_networks; then report keeps-networks true; fi
     if [ -z "${PROBLEMS[*]-}" ]; then return 0; fi
     die "no service was changed, because of the containers and the data on $NODE:"$'\n'"$(printf '  %s\n' "${PROBLEMS[@]}" | awk '!seen[$0]++')" # never empty
 }

@@ -7,7 +7,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do

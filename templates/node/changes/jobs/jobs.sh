@@ -60,7 +60,7 @@ install_job() { # JOB
     local line target unit own=() old=() has_record=''
     for line in ${PUT[@]+"${PUT[@]}"}; do
         target=${line#*"$TAB"}
-        if [[ ${target#"$ETC"/} =~ ^(job\.sh|guard\.sh|guarded\.list|networks\.list)$ ]] || belongs_to "$1" "$target"; then own+=("$line"); fi
+        if [[ ${target#"$ETC"/} =~ ^(containers\.sh|job\.sh|guard\.sh|guarded\.list|networks\.list)$ ]] || belongs_to "$1" "$target"; then own+=("$line"); fi
     done
     # The job was an ordinary host process before, and its new settings replace the only record of that unit.
     unit=$(process_setting "$ETC" "$1" unit)

@@ -14,6 +14,7 @@ use fastrand::Rng;
 
 use self::pasting::{Outcome, follow};
 use super::tell;
+use crate::series::Series;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, Disk, People, on_machines};
 use crate::support::tools::{feed, installed};
@@ -79,10 +80,10 @@ fn the_first_advice_repairs_three_servers() {
 }
 
 fn play(node_count: usize) {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let mut club = Club::new(&NODES[..node_count], number("ACCIDENTS_SEED", 1));
+    let series = Series::chosen(1, ACCIDENTS.len(), ACCIDENTS.len());
+    let mut club = Club::new(&NODES[..node_count], series.seed);
     let mut upcoming = Vec::new();
-    for count in 1..=number("ACCIDENTS", ACCIDENTS.len() as u64) {
+    for count in 1..=series.length {
         if upcoming.is_empty() {
             upcoming = ACCIDENTS.to_vec();
             club.random.shuffle(&mut upcoming);

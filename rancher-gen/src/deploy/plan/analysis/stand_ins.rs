@@ -53,7 +53,9 @@ fn hindrance(input: PlanInput<'_>, change: &Change, container: &str, service: &S
     let machine = input.survey.of(change.node);
     let reason = if machine.state.with_anonymous_volumes.iter().any(|name| name == container) {
         "its image has an anonymous volume. To share it, name it in `volumes`, and write `update: start-first`"
-    } else if machine.pending.put.iter().any(InstalledPath::is_network_unit) {
+    } else if machine.pending.put.iter().any(InstalledPath::is_network_unit)
+        && !machine.pending.keeps_networks
+    {
         "the unit that creates its node's Docker networks changes"
     } else if changes_ports(input.survey, service) {
         "its host ports, or their clients, change"

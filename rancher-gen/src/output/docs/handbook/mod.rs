@@ -7,6 +7,7 @@ mod alerts;
 mod data;
 mod encryption;
 mod failures;
+mod findings;
 mod overview;
 mod runbook;
 
@@ -83,7 +84,8 @@ pub(super) fn render(cx: &Context<'_>, out: &mut Rendering) -> Result<(Pages, Ov
         kubernetes: topology.kubernetes.is_some(),
         configuration: topology.rancher_1.is_none(),
     };
-    let (cluster, overview) = (&cluster_name(topology), overview::of(&simulation, &classes, &data));
+    let (cluster, overview) =
+        (&cluster_name(topology), overview::of(&simulation, &classes, &data, findings::of(cx.report)));
     let page = access::page(cx, &overview.sites);
     out.template(cx, "docs/access.md", "docs/access.md.j2", &WithLinks { cluster, pages, page })?;
     let page = failures::page(&simulation, &classes, &zones);

@@ -11,6 +11,7 @@ use rancher_topology::topology::{
 use serde::Serialize;
 
 use super::data::DataPage;
+use super::findings::Findings;
 use super::{NodeClass, failures, is_behind_cdn, node_names};
 use crate::output::docs::many::{self, HANDFUL};
 use crate::output::docs::page::product;
@@ -18,6 +19,7 @@ use crate::template::Raw;
 
 #[derive(Serialize)]
 pub(in crate::output::docs) struct Overview {
+    findings: Findings,
     outages: Vec<String>,
     without_backup: String,
     has_alerts: bool,
@@ -65,10 +67,16 @@ struct DnsRecord {
     value: String,
 }
 
-pub(super) fn of(simulation: &Simulation<'_>, classes: &[NodeClass], data: &DataPage) -> Overview {
+pub(super) fn of(
+    simulation: &Simulation<'_>,
+    classes: &[NodeClass],
+    data: &DataPage,
+    findings: Findings,
+) -> Overview {
     let topology = simulation.topology();
     let routes = topology.domain_routes();
     Overview {
+        findings,
         outages: outages(simulation, classes),
         without_backup: many::some(data.without_backup()),
         has_alerts: topology.alerts.is_some(),

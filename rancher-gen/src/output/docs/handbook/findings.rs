@@ -1,0 +1,36 @@
+//! The errors and warnings of `validate`, for the weak points on the main page.
+
+use rancher_topology::Severity;
+use rancher_topology::collections::OrderByKey as _;
+use rancher_topology::lint::Report;
+use serde::Serialize;
+
+/// More findings than this would hide the rest of the page.
+const MOST_LISTED: usize = 30;
+
+#[derive(Default, Serialize)]
+pub(super) struct Findings {
+    listed: Vec<FindingRow>,
+    more: usize,
+}
+
+#[derive(Serialize)]
+struct FindingRow {
+    is_error: bool,
+    id: &'static str,
+    message: String,
+}
+
+/// Returns the errors first. The findings that `allow` accepts have their own section.
+pub(super) fn of(report: Option<&Report>) -> Findings {
+    let Some(report) = report else { return Findings::default() };
+    let mut findings: Vec<_> =
+        report.findings.iter().filter(|finding| finding.severity != Severity::Note).collect();
+    findings.order_by_key(|finding| finding.severity);
+    let rows = findings.iter().take(MOST_LISTED).map(|finding| FindingRow {
+        is_error: finding.severity == Severity::Error,
+        id: finding.id,
+        message: finding.message.replace('`', ""),
+    });
+    Findings { listed: rows.collect(), more: findings.len().saturating_sub(MOST_LISTED) }
+}

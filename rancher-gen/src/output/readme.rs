@@ -1,0 +1,134 @@
+//! The `README.md` of a node's folder. It describes the files that were rendered, so it comes after all outputs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use glob::{MatchOptions, Pattern};
+use rancher_topology::Topology;
+use serde::Serialize;
+
+use super::RenderError;
+use crate::parallel;
+use crate::template::{Raw, Templates, built_in_file};
+use crate::tree::{File, Mode, Tree};
+
+/// The name of these files in a manifest. It is no output, because `--only` cannot select it.
+#[doc(hidden)]
+pub const README_OUTPUT: &str = "readme";
+
+/// The guide to using the outputs without the installer.
+pub(super) const GUIDE: &str = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/guides/one-output.md");
+
+/// A row of `templates/readme/files.txt`.
+struct FileKind {
+    pattern: Pattern,
+    group: &'static str,
+    destination: &'static str,
+    contents: &'static str,
+}
+
+impl FileKind {
+    fn all() -> Vec<Self> {
+        let mut kinds = Vec::new();
+        for line in built_in_file("readme/files.txt").lines().filter(|line| !line.starts_with('#')) {
+            let columns: Vec<&str> = line.split('|').map(str::trim).collect();
+            if let [pattern, group, destination, contents] = columns[..]
+                && let Ok(pattern) = Pattern::new(pattern)
+            {
+                kinds.push(Self { pattern, group, destination, contents });
+            }
+        }
+        kinds
+    }
+
+    /// Returns the path, or its folder if the row is about whole folders. `None` if the row is about other files.
+    fn name_of<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let options = MatchOptions { require_literal_separator: true, ..MatchOptions::new() };
+        if !self.pattern.matches_with(path, options) {
+            return None;
+        }
+        let Some(folder) = self.pattern.as_str().strip_suffix("**") else { return Some(path) };
+        let depth = folder.matches('/').count();
+        Some(&path[..path.split_inclusive('/').take(depth).map(str::len).sum()])
+    }
+}
+
+#[derive(Serialize)]
+struct FileRow<'t> {
+    names: BTreeSet<&'t str>,
+    destination: Option<&'static str>,
+    contents: Raw,
+}
+
+#[derive(Serialize)]
+struct Readme<'t> {
+    node: &'t str,
+    guide: Raw,
+    has_installer: bool,
+    review: Vec<FileRow<'t>>,
+    derived: Vec<FileRow<'t>>,
+    generic: Vec<FileRow<'t>>,
+    installer: Vec<FileRow<'t>>,
+}
+
+/// Adds a README to each node's folder in a tree, unless an added output has written one.
+///
+/// # Errors
+/// Fails if a user's template is invalid.
+#[doc(hidden)]
+pub fn add_readmes(topology: &Topology, templates: &Templates, tree: &mut Tree) -> Result<(), RenderError> {
+    let kinds = FileKind::all();
+    let mut nodes: Vec<&str> = topology.nodes.iter().map(|node| node.name.as_str()).collect();
+    nodes.retain(|node| {
+        tree.below(&format!("nodes/{node}/")).next().is_some() && tree.get(&path_of(node)).is_none()
+    });
+    let texts =
+        parallel::map(&nodes, |node| templates.render("readme/README.md.j2", &view(&kinds, tree, node)));
+    for (node, text) in nodes.iter().zip(texts) {
+        let file = File { contents: text?.into(), mode: Mode::Plain, output: README_OUTPUT };
+        tree.insert(path_of(node).parse()?, file)?;
+    }
+    Ok(())
+}
+
+fn path_of(node: &str) -> String {
+    format!("nodes/{node}/README.md")
+}
+
+fn view<'t>(kinds: &[FileKind], tree: &'t Tree, node: &'t str) -> Readme<'t> {
+    let folder = format!("nodes/{node}/");
+    let mut names_by_kind: BTreeMap<usize, BTreeSet<&str>> = BTreeMap::new();
+    let mut unknown = BTreeSet::new();
+    for (path, _) in tree.below(&folder) {
+        let path = &path.as_str()[folder.len()..];
+        match kinds.iter().enumerate().find_map(|(position, kind)| Some((position, kind.name_of(path)?))) {
+            Some((position, name)) => names_by_kind.entry(position).or_default().insert(name),
+            None => unknown.insert(path),
+        };
+    }
+
+    let mut readme = Readme {
+        node,
+        guide: Raw::word(GUIDE),
+        has_installer: tree.get(&format!("{folder}install.sh")).is_some(),
+        review: Vec::new(),
+        derived: Vec::new(),
+        generic: Vec::new(),
+        installer: Vec::new(),
+    };
+    for (position, names) in names_by_kind {
+        let kind = &kinds[position];
+        let group = match kind.group {
+            "review" => &mut readme.review,
+            "generic" => &mut readme.generic,
+            "installer" => &mut readme.installer,
+            _ => &mut readme.derived,
+        };
+        let destination = if kind.destination == "-" { None } else { Some(kind.destination) };
+        group.push(FileRow { names, destination, contents: Raw::word(kind.contents) });
+    }
+    if !unknown.is_empty() {
+        let contents = Raw::word("from an output that a program has added");
+        readme.derived.push(FileRow { names: unknown, destination: None, contents });
+    }
+    readme
+}

@@ -1,0 +1,75 @@
+//! The key `edition`: a file without it keeps its defaults, and `show` and `plan` explain the step.
+
+use std::fs;
+
+use rancher_topology::topology::EditionDefault;
+use serde_json::{Value, json};
+
+use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::examples::top;
+
+const PROXIES: &str = "name: club
+network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
+nodes: {proxy: {count: 2, first-address: 10.0.1.10, os: debian-13, engine: docker-29}}
+load-balancers: {front: {kind: haproxy, placement: proxy, address: 10.0.1.100, targets: proxy, listeners: [{listen: 80/tcp, forward: 8080/tcp}]}}
+services: {web: {image: 'nginx:1.29.1', publish: '8080:80'}}
+";
+
+const ONE_NODE: &str = "name: club\nnodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}\n";
+
+/// Runs a command beside `old.yaml`, and `new.yaml` with a further line.
+fn run(topology: &str, line: &str, command: &str) -> Ran {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("old.yaml"), topology).unwrap();
+    fs::write(folder.path().join("new.yaml"), format!("{topology}{line}\n")).unwrap();
+    rancher_gen(folder.path(), &command.split(' ').collect::<Vec<_>>())
+}
+
+fn json_of(topology: &str, line: &str, command: &str) -> Value {
+    serde_json::from_str(&run(topology, line, &format!("{command} --format json")).out).unwrap()
+}
+
+#[test]
+fn show_gives_the_edition_as_the_reason_of_a_default() {
+    let effect = EditionDefault::UnitScripts.effect();
+    for (line, is_on, word) in [
+        ("", false, "with"),
+        ("edition: 2026", false, "with"),
+        ("edition: 2027", true, "since"),
+        ("edition: '2027'", true, "since"),
+    ] {
+        let expected =
+            json!({"unit-scripts": {"value": is_on, "assumed": format!("{word} edition 2027, {effect}")}});
+        assert_eq!(json_of(PROXIES, line, "show new.yaml")["edition-defaults"], expected, "{line}");
+    }
+    assert_eq!(json_of(ONE_NODE, "", "show new.yaml")["edition"]["value"], 2026);
+    assert_eq!(json_of(ONE_NODE, "edition: 2027", "show new.yaml")["edition"], 2027);
+}
+
+#[test]
+fn an_earlier_edition_is_no_finding_and_an_unknown_one_is_an_error() {
+    let findings = |line| json_of(PROXIES, line, "validate new.yaml")["findings"].as_array().unwrap().len();
+    assert_eq!(findings(""), findings("edition: 2027"));
+    let ran = run(PROXIES, "edition: 2031", "validate new.yaml");
+    assert_eq!(ran.code, Some(3), "{ran:?}");
+    assert_says(&ran.out, "2027");
+}
+
+#[test]
+fn plan_shows_what_the_step_changes() {
+    let effect = EditionDefault::UnitScripts.effect();
+    let forward = json_of(PROXIES, "edition: 2027", "plan old.yaml new.yaml");
+    assert_eq!(forward["edition-changes"], json!([format!("unit-scripts begins: {effect}")]));
+    assert_says(&forward["tasks"].to_string(), "keepalived");
+    let back = run(PROXIES, "edition: 2027", "plan new.yaml old.yaml").out;
+    assert_says(&back, "EDITION 2027 TO 2026\nunit-scripts ends: ");
+    assert_eq!(run(ONE_NODE, "edition: 2027", "plan old.yaml new.yaml").out, "nothing to do\n");
+}
+
+#[test]
+fn the_manual_lists_each_default() {
+    let page = fs::read_to_string(top().join("docs/editions.md")).unwrap();
+    for default in EditionDefault::ALL {
+        assert_says(&page, &format!("\n| `{}` | ", default.id()));
+    }
+}

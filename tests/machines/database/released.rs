@@ -1,0 +1,47 @@
+//! Today's program takes over three servers that a release has deployed, with their mesh, database and backups.
+
+use super::shop::{SECRETS, Shop};
+use crate::released::{assert_replays, run_released};
+use crate::support::cli::assert_says;
+use crate::support::fixtures::released::assert_keeps_keys;
+use crate::support::tools::run;
+
+/// The processes and keys that an upgrade of rancher-gen has to leave alone.
+const RUNNING: &str = "systemctl show -p MainPID patroni etcd docker && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web && \
+    cat /sys/class/net/rgen-mesh/ifindex && wg show rgen-mesh public-key";
+
+#[test]
+fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
+    let mut shop = Shop::new();
+    let released = |shop: &Shop, words: &str| run_released(&shop.cluster, "0.1.5", words);
+    let running = |shop: &Shop| -> Vec<String> {
+        shop.servers.keys().map(|server| shop.cluster.run(server, RUNNING)).collect()
+    };
+    released(&shop, &format!("deploy --yes {SECRETS}"));
+    shop.open();
+    let roles = shop.assert_whole();
+    shop.customer.leave_all();
+    released(&shop, "run backup-db");
+    assert_replays(&shop.cluster, "0.1.5", "restart-database", "restart db", "restart");
+    let (before, status) = (running(&shop), released(&shop, "status --format json"));
+
+    assert_says(&shop.deploy(""), "all services stay available");
+    assert_eq!(running(&shop), before);
+    assert_eq!(shop.assert_whole()[0], roles[0]);
+    let now = run(&mut shop.cluster.rancher_gen("status --format json"));
+    let [status, now] = [status, now].map(|text| serde_json::from_str(&text).unwrap());
+    assert_keeps_keys("status", &status, &now);
+
+    // The release's backup brings the orders back.
+    shop.cluster.run(&roles[0], "runuser -u postgres -- psql -p 15432 shop -c 'delete from orders'");
+    assert_ne!(shop.lost_orders(), [0; 0]);
+    shop.cluster.ends_with(0, "restore db --yes");
+    let roles = shop.assert_whole();
+
+    // A new member joins the mesh and the quorum that the release has founded.
+    shop.open();
+    shop.discard(&roles[2]);
+    shop.rent();
+    assert_says(&shop.deploy(""), "gets its vote in db-etcd");
+    shop.assert_whole();
+}

@@ -1,0 +1,148 @@
+//! The commands of `docs/guides/one-output.md` work on a machine that gets only one output. Clients outside judge.
+
+use std::fs;
+use std::net::TcpStream;
+use std::time::Duration;
+
+use crate::support::cli::rancher_gen;
+use crate::support::cluster::{Cluster, People};
+use crate::support::fixtures::readme::one_output_block;
+use crate::support::netns::Namespace;
+use crate::support::tools::feed;
+use crate::support::wait::eventually;
+
+const PEOPLE: People = People { operator: "198.51.100.200/4", stranger: "192.0.2.50/4" };
+
+const NODE: &str = "shop-1";
+const V4: &str = "203.0.113.17";
+const V6: &str = "[2001:db8::17]";
+
+/// Boots the node with a stand-in for the image, and copies one output to it.
+fn node_with(output: &str, topology: &str) -> Cluster {
+    let cluster = Cluster::new(&PEOPLE, &[(NODE, &format!("{V4}/4"))]);
+    cluster.build(NODE, "nginx:1.29.1", "#!/bin/sh\nexec python3 -m http.server 80\n");
+    fs::write(cluster.desk().join("shop.yaml"), topology).unwrap();
+    let ran = rancher_gen(
+        cluster.desk(),
+        &["render", "shop.yaml", "--only", output, "--node", NODE, "--out", "out"],
+    );
+    assert_eq!(ran.code, Some(0), "{}", ran.err);
+    assert!(!cluster.desk().join("out/nodes/shop-1/install.sh").exists());
+    cluster.copy(NODE, &cluster.desk().join("out"));
+    cluster
+}
+
+fn in_folder(commands: &str) -> String {
+    format!("set -e; cd /root/rendered/nodes/{NODE}\n{commands}")
+}
+
+fn reboot(cluster: &mut Cluster) {
+    cluster.off(NODE);
+    cluster.on(NODE);
+}
+
+fn connects(client: &Namespace, address: &str, port: u16) -> bool {
+    let server = format!("{address}:{port}").parse().unwrap();
+    client.inside(move || TcpStream::connect_timeout(&server, Duration::from_secs(1)).is_ok())
+}
+
+#[track_caller]
+fn await_port(client: &Namespace, address: &str, port: u16) {
+    eventually(&format!("a connection to {address}:{port}"), || connects(client, address, port));
+}
+
+#[test]
+fn compose_runs_the_container_and_keeps_its_volume() {
+    let mut cluster = node_with("compose", &one_output_block("yaml file=shop.yaml", 0));
+    cluster.run(NODE, &in_folder(&one_output_block("sh compose", 0)));
+    await_port(&cluster.stranger, V4, 8080);
+    cluster.run(NODE, "docker exec web sh -c 'echo kept >/usr/share/nginx/html/page'");
+    cluster.run(NODE, "cd /etc/rancher-gen && docker compose down -t 0 -v && docker compose up -d");
+
+    reboot(&mut cluster);
+    await_port(&cluster.stranger, V4, 8080);
+    assert_eq!(cluster.run(NODE, "docker exec web cat /usr/share/nginx/html/page"), "kept");
+}
+
+#[test]
+fn the_units_run_the_container_the_process_and_the_firewall() {
+    let mut cluster = node_with("systemd", &one_output_block("yaml file=shop.yaml", 0));
+    for position in 0..2 {
+        cluster.run(NODE, &in_folder(&one_output_block("sh systemd", position)));
+    }
+    // The package enables its unit, and the lab's system has undone that.
+    cluster.run(NODE, "systemctl enable prometheus-node-exporter");
+    let assert_works = |cluster: &Cluster| {
+        await_port(&cluster.stranger, V4, 8080);
+        await_port(&cluster.operator, V4, 9200);
+        assert!(!connects(&cluster.stranger, V4, 9200));
+        cluster.run(NODE, "systemctl start rancher-gen-guard@node");
+        assert_eq!(cluster.run(NODE, "systemctl list-units --failed --no-legend 'rancher-gen*'"), "");
+    };
+    assert_works(&cluster);
+    reboot(&mut cluster);
+    assert_works(&cluster);
+}
+
+/// Two published ports, and two of the host. The topology opens 8080 to all, 9200 to the operator, and 7000 to the stranger.
+const SERVERS: &str = "
+docker run -d --restart always -p 8080:80 -p 6379:80 nginx:1.29.1
+for port in 7000 9200; do
+    printf '[Service]\\nExecStart=python3 -m http.server --bind :: %s\\n[Install]\\nWantedBy=multi-user.target\\n' $port >/etc/systemd/system/$port.service
+    systemctl enable --now $port.service
+done";
+
+#[test]
+fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
+    // So many addresses would be an ipset for firewall.sh.
+    let partners: Vec<String> = (0..12).map(|number| format!("192.0.2.{}", 50 + 2 * number)).collect();
+    let endpoint =
+        format!("endpoints:\n  partners: {{addresses: [{}], traffic-to: 'app:7000'}}", partners.join(", "));
+    let topology = one_output_block("yaml file=shop.yaml", 0).replace("endpoints:", &endpoint);
+    let mut cluster = node_with("iptables", &topology);
+    cluster.run(NODE, &in_folder(&format!("grep match-set iptables/rules.v4\n{SERVERS}")));
+    cluster.stranger.address("eth0", "2001:db8::50/64");
+    let add_ipv6 = |cluster: &Cluster| cluster.machines[NODE].network.address("eth0", "2001:db8::17/64");
+    add_ipv6(&cluster);
+    let assert_open = |cluster: &Cluster| {
+        for (address, port) in [(V4, 22), (V4, 6379), (V4, 9200), (V6, 9200)] {
+            await_port(&cluster.stranger, address, port);
+        }
+    };
+    let assert_filters = |cluster: &Cluster| {
+        for (client, port) in [
+            (&cluster.stranger, 8080),
+            (&cluster.stranger, 7000),
+            (&cluster.operator, 22),
+            (&cluster.operator, 9200),
+        ] {
+            await_port(client, V4, port);
+        }
+        for (address, port) in [(V4, 22), (V4, 6379), (V4, 9200), (V6, 9200)] {
+            assert!(!connects(&cluster.stranger, address, port), "{address}:{port}");
+        }
+        assert!(!connects(&cluster.operator, V4, 7000));
+        assert_eq!(cluster.run(NODE, "ipset list -n"), "");
+    };
+    let docker_rules = |cluster: &Cluster| cluster.run(NODE, "iptables -S && iptables -t nat -S");
+    assert_open(&cluster);
+    let before = docker_rules(&cluster);
+
+    let apply = one_output_block("sh iptables", 0);
+    let answering = |commands: &str, answers: &str| {
+        feed(&mut cluster.machines[NODE].command(&in_folder(commands)), answers)
+    };
+    answering(&format!("set +e\n{apply}true"), "nn");
+    assert_open(&cluster);
+    answering(&apply, "yy");
+    assert_filters(&cluster);
+    assert_eq!(docker_rules(&cluster), before);
+
+    cluster.run(NODE, &in_folder(&format!("apt-get update -qq\n{}", one_output_block("sh boot", 0))));
+    reboot(&mut cluster);
+    add_ipv6(&cluster);
+    assert_filters(&cluster);
+    // The same probes succeed without the rules, so those were the cause.
+    cluster.run(NODE, "iptables -t mangle -F PREROUTING && ip6tables -t mangle -F PREROUTING");
+    assert_open(&cluster);
+}
