@@ -62,7 +62,7 @@ fn plan_shows_what_the_step_changes() {
     assert_eq!(forward["edition-changes"], json!([format!("unit-scripts begins: {effect}")]));
     assert_says(&forward["tasks"].to_string(), "keepalived");
     let back = run(PROXIES, "edition: 2027", "plan new.yaml old.yaml").out;
-    assert_says(&back, "EDITION 2027 TO 2026\nunit-scripts ends: ");
+    assert_says(&back, "EDITION 2027 TO 2026 unit-scripts ends: the units");
     assert_eq!(run(ONE_NODE, "edition: 2027", "plan old.yaml new.yaml").out, "nothing to do\n");
 }
 
@@ -70,6 +70,6 @@ fn plan_shows_what_the_step_changes() {
 fn the_manual_lists_each_default() {
     let page = fs::read_to_string(top().join("docs/editions.md")).unwrap();
     for default in EditionDefault::ALL {
-        assert_says(&page, &format!("\n| `{}` | ", default.id()));
+        assert_says(&page, &format!("| `{}` |", default.id()));
     }
 }

@@ -180,28 +180,37 @@ fn an_unknown_output_is_an_error() {
     assert_says(&error.to_string(), "the outputs are compose, rancher, iptables,");
 }
 
+/// Adds a pool with scattered addresses, which the firewalls of its servers have in a set.
+fn with_partners(addresses: &[String], servers: &str) -> String {
+    let hosts: Vec<String> =
+        addresses.iter().enumerate().map(|(number, address)| format!("p{number}: {address}")).collect();
+    let pool = format!(
+        "partners: {{os: debian-13, engine: none, hosts: {{{}}}, traffic-to: [{servers}]}}",
+        hosts.join(", ")
+    );
+    HEAD.replace("nodes: {", &format!("nodes: {{{pool}, "))
+}
+
 #[test]
 fn the_complete_rules_are_the_partial_ones_with_a_jump_and_without_sets() {
     let addresses: Vec<String> = (0..9).map(|number| format!("10.0.8.{}", 2 * number)).collect();
-    let partners =
-        format!("endpoints: {{partners: {{addresses: [{}], traffic-to: 'app:7000'}}, ", addresses.join(", "));
-    let tree = only(&HEAD.replace("endpoints: {", &partners), &["iptables"]).tree;
+    let tree = only(&with_partners(&addresses, "app:7000"), &["iptables"]).tree;
+    let comment = Regex::new(r#" -m comment --comment "[^"]*""#).unwrap();
     for family in [4, 6] {
         let partial = file(&tree, &format!("nodes/a/iptables/rules.v{family}"));
         let complete = file(&tree, &format!("nodes/a/iptables/complete/rules.v{family}"));
         assert!(partial.starts_with("# PARTIAL: by itself, this file filters nothing."), "{partial}");
+        let [partial, complete] = [partial, complete].map(|text| comment.replace_all(text, ""));
         let mut expected = Vec::new();
         for line in partial.lines().filter(|line| !line.starts_with('#')) {
             if line.starts_with("-A") && !expected.iter().any(|line: &String| line.starts_with("-A")) {
                 expected.push("-A PREROUTING -j RANCHER-GEN".to_owned());
             }
             if line.contains("--match-set") {
-                let rule = |address| {
-                    format!(
-                        "-A RANCHER-GEN-HOST -s {address}/32 -p tcp --dport 7000 -m comment --comment \"partners\" -j RETURN"
-                    )
-                };
-                expected.extend(addresses.iter().map(rule));
+                let rules = addresses.iter().map(|address| {
+                    format!("-A RANCHER-GEN-HOST -s {address}/32 -p tcp --dport 7000 -j RETURN")
+                });
+                expected.extend(rules);
             } else {
                 expected.push(line.to_owned());
             }
@@ -215,20 +224,15 @@ fn the_complete_rules_are_the_partial_ones_with_a_jump_and_without_sets() {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_complete_rules_of_a_huge_cluster_are_left_out_with_a_note() {
-    let addresses: Vec<String> =
-        (0..5_000).map(|number| format!("10.{}.{}.1", 100 + number / 250, number % 250)).collect();
-    let text = format!(
-        "name: club\nnetwork: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.0.0/20}}}}}}\n\
-         nodes: {{app: {{count: 401, first-address: 10.0.0.10, os: debian-13, engine: none}}}}\n\
-         endpoints: {{partners: {{addresses: [{}], traffic-to: 'app:22'}}}}\n",
-        addresses.join(", ")
-    );
+    let addresses: Vec<String> = (0..200).map(|number| format!("10.1.{number}.1")).collect();
+    let servers: Vec<String> = (0..51).map(|number| format!("partners:{}", 7000 + 2 * number)).collect();
+    let text = with_partners(&addresses, &servers.join(", "));
     let all = only(&text, &["iptables"]);
-    assert_eq!(all.tree.below("nodes/app-1/iptables/complete/").count(), 0);
+    assert_eq!(all.tree.below("nodes/p1/iptables/complete/").count(), 0);
     assert_says(&all.notes.concat(), "over 2,000,000 rules");
-    let node = topology(&text).node_named("app-1");
+    let node = topology(&text).node_named("p1");
     let one = rendered_part(&text, &Selection { only: vec!["iptables"], node }).tree;
-    assert_eq!(one.below("nodes/app-1/iptables/complete/").count(), 2);
+    assert_eq!(one.below("nodes/p1/iptables/complete/").count(), 2);
 }
 
 #[test]
@@ -240,7 +244,15 @@ fn the_readme_knows_each_file_and_its_generic_scripts_are_the_same_everywhere() 
         let tree = rendered(&text).tree;
         for node in &topology(&text).nodes {
             let readme = file(&tree, &format!("nodes/{}/README.md", node.name));
-            assert!(!readme.contains("from an output that a program has added"), "{readme}");
+            let folder = format!("nodes/{}/", node.name);
+            for (path, _) in tree.below(&folder) {
+                let path = &path.as_str()[folder.len()..];
+                let first_folder = path.split_inclusive('/').next().unwrap();
+                let is_named = [path, first_folder, "iptables/complete/"]
+                    .iter()
+                    .any(|name| path.starts_with(name) && readme.contains(&format!("`{name}`")));
+                assert!(is_named || path == "README.md", "{path} is not in templates/readme/files.txt");
+            }
             for row in name_in_row.captures_iter(readme.split_once("## Generic scripts").unwrap().1) {
                 let path = format!("nodes/{}/{}", node.name, &row[1]);
                 let script = tree.get(&path).or_else(|| Some(tree.below(&path).next()?.1)).unwrap();

@@ -95,10 +95,16 @@ done";
 #[test]
 fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
     // So many addresses would be an ipset for firewall.sh.
-    let partners: Vec<String> = (0..12).map(|number| format!("192.0.2.{}", 50 + 2 * number)).collect();
-    let endpoint =
-        format!("endpoints:\n  partners: {{addresses: [{}], traffic-to: 'app:7000'}}", partners.join(", "));
-    let topology = one_output_block("yaml file=shop.yaml", 0).replace("endpoints:", &endpoint);
+    let hosts: Vec<String> =
+        (0..12).map(|number| format!("p{number}: 192.0.2.{}", 50 + 2 * number)).collect();
+    let pool = format!(
+        "nodes:\n  partners: {{os: debian-13, engine: none, traffic-to: 'app:7000', hosts: {{{}}}}}",
+        hosts.join(", ")
+    );
+    let topology = one_output_block("yaml file=shop.yaml", 0)
+        .replace("nodes:", &pool)
+        .replace("publish:", "placement: app, publish:")
+        .replace("unit:", "placement: app\n    unit:");
     let mut cluster = node_with("iptables", &topology);
     cluster.run(NODE, &in_folder(&format!("grep match-set iptables/rules.v4\n{SERVERS}")));
     cluster.stranger.address("eth0", "2001:db8::50/64");

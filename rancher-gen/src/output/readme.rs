@@ -97,13 +97,14 @@ fn path_of(node: &str) -> String {
 fn view<'t>(kinds: &[FileKind], tree: &'t Tree, node: &'t str) -> Readme<'t> {
     let folder = format!("nodes/{node}/");
     let mut names_by_kind: BTreeMap<usize, BTreeSet<&str>> = BTreeMap::new();
-    let mut unknown = BTreeSet::new();
     for (path, _) in tree.below(&folder) {
         let path = &path.as_str()[folder.len()..];
-        match kinds.iter().enumerate().find_map(|(position, kind)| Some((position, kind.name_of(path)?))) {
-            Some((position, name)) => names_by_kind.entry(position).or_default().insert(name),
-            None => unknown.insert(path),
-        };
+        let found =
+            kinds.iter().enumerate().find_map(|(position, kind)| Some((position, kind.name_of(path)?)));
+        // The table does not know the files of a program's own outputs.
+        if let Some((position, name)) = found {
+            names_by_kind.entry(position).or_default().insert(name);
+        }
     }
 
     let mut readme = Readme {
@@ -125,10 +126,6 @@ fn view<'t>(kinds: &[FileKind], tree: &'t Tree, node: &'t str) -> Readme<'t> {
         };
         let destination = if kind.destination == "-" { None } else { Some(kind.destination) };
         group.push(FileRow { names, destination, contents: Raw::word(kind.contents) });
-    }
-    if !unknown.is_empty() {
-        let contents = Raw::word("from an output that a program has added");
-        readme.derived.push(FileRow { names: unknown, destination: None, contents });
     }
     readme
 }
