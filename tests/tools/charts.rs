@@ -5,8 +5,10 @@ use serde_json::{Value, json};
 use crate::support::compose::yaml;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::terraform_edits::edited;
+use crate::support::tools::{installed, python, run};
 
 const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
+const BEHIND_BALANCER: &str = include_str!("../data/kubernetes/application-load-balancer.yaml");
 
 fn with(keys: &str) -> String {
     edited(PLAIN, &[("rancher.example.com}", &format!("Rancher.example.com, {keys}}}"))])
@@ -76,4 +78,69 @@ fn a_private_authority_takes_the_place_of_cert_manager() {
             has_key
         );
     }
+}
+
+/// Returns the name of the object in a manifest of [`BEHIND_BALANCER`], and the values in it.
+fn behind_balancer(edits: &[(&str, &str)], manifest: &str) -> (Value, Value) {
+    let tree = rendered(&edited(BEHIND_BALANCER, edits)).tree;
+    assert!(tree.get("nodes/control-1/charts/10-cert-manager.yaml").is_none());
+    let object = yaml(&[file(&tree, &format!("nodes/control-1/charts/{manifest}.yaml"))], None).remove(0);
+    let values = yaml(&[object["spec"]["valuesContent"].as_str().unwrap()], None).remove(0);
+    (object["metadata"]["name"].clone(), values)
+}
+
+#[test]
+fn behind_a_load_balancer_that_ends_tls_rancher_has_no_certificate() {
+    let (_, public) = behind_balancer(&[], "20-rancher");
+    assert_eq!([&public["tls"], &public["agentTLSMode"]], ["external", "system-store"]);
+    assert_eq!(public["ingress"], json!({"ingressClassName": "traefik"}));
+    assert!(rendered(BEHIND_BALANCER).tree.get("nodes/control-1/charts/10-certificate.yaml").is_none());
+
+    let edits = [
+        ("kind: application", "kind: application, listeners: {listen: 443/https, certificate: company}"),
+        ("ui.example.com", "ui.example.com, private-ca: true"),
+    ];
+    let (_, private) = behind_balancer(&edits, "20-rancher");
+    assert_eq!(
+        [&private["tls"], &private["privateCA"], &private["agentTLSMode"]],
+        [&json!("external"), &json!(true), &Value::Null]
+    );
+    let tree = rendered(&edited(BEHIND_BALANCER, &edits)).tree;
+    let secrets = file(&tree, "nodes/control-1/charts/10-certificate.yaml");
+    assert!(secrets.contains("RANCHER_TLS_CA") && !secrets.contains("RANCHER_TLS_KEY"), "{secrets}");
+}
+
+#[test]
+fn each_ingress_controller_gets_the_ranges_of_the_load_balancer() {
+    let (name, nginx) = behind_balancer(
+        &[("  ingress: door", "  ingress: door\n  ingress-controller: ingress-nginx")],
+        "05-ingress",
+    );
+    assert_eq!(name, "rke2-ingress-nginx");
+    assert_eq!(
+        nginx["controller"]["config"],
+        json!({"use-forwarded-headers": "true", "proxy-real-ip-cidr": "10.9.101.0/24,10.9.102.0/24,10.9.103.0/24", "keep-alive": "3605"})
+    );
+    let (name, k3s) = behind_balancer(&[("rke2r1", "k3s1"), ("engine: rke2", "engine: k3s")], "05-ingress");
+    assert_eq!(
+        [&name, &k3s["deployment"]["kind"], &k3s["service"]["spec"]["externalTrafficPolicy"]],
+        ["traefik", "DaemonSet", "Local"]
+    );
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn traefik_believes_only_the_load_balancer_that_a_request_had_tls() {
+    let (name, values) = behind_balancer(&[], "05-ingress");
+    assert_eq!(name, "rke2-traefik");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/data/kubernetes/behind_balancer.py");
+    let answers = run(python().arg(script).arg(installed("traefik/traefik")).arg(values.to_string()));
+    assert_eq!(
+        answers.trim(),
+        "health check: 200 OK
+page: 200 rancher
+health path of rancher: 200 rancher
+websocket: 101 echo
+page from a node: 302 redirect"
+    );
 }

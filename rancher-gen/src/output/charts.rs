@@ -1,9 +1,11 @@
-//! The manifests that install cert-manager and Rancher. Each server has all of them, and applies them in name order.
+//! The manifests that configure the ingress controller, and install cert-manager and Rancher. Each server has all of them,
+//! and applies them in name order.
 //!
 //! `install` uses them. The model has checked the user's values, and the node inserts secrets and archives.
 
 use rancher_topology::document::IngressController;
-use rancher_topology::topology::{Kubernetes, NodeId, Rancher, RancherCertificate};
+use rancher_topology::scalar::Distribution;
+use rancher_topology::topology::{ExternalTls, Kubernetes, NodeId, Rancher, RancherCertificate};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -28,14 +30,26 @@ struct Chart {
 #[derive(Serialize)]
 struct Secrets {
     names: [Raw; 3],
+    /// False if the load balancer has the certificate, so that Rancher needs only its authority.
+    has_certificate: bool,
+}
+
+/// The values for a chart that the distribution installs.
+#[derive(Serialize)]
+struct ChartConfig {
+    name: Raw,
+    values: Vec<Raw>,
 }
 
 pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let Some(cluster) = cx.topology.kubernetes.as_ref().filter(|own| own.is_server(node)) else {
         return Ok(());
     };
-    let Some(rancher) = &cluster.rancher else { return Ok(()) };
     let path = |name: &str| format!("nodes/{}/charts/{name}.yaml", cx.topology[node].name);
+    if let Some(external) = &cluster.external_tls {
+        out.template(cx, &path("05-ingress"), "charts/ingress.yaml.j2", &ingress_config(cluster, external)?)?;
+    }
+    let Some(rancher) = &cluster.rancher else { return Ok(()) };
     let chart = |name, namespace, repository, version: String, values: Value| {
         let mut lines = Vec::new();
         block(&values, 0, &mut lines)?;
@@ -52,8 +66,9 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         let (version, values) = (format!("v{}", version.value), cert_manager_values(cluster));
         let view = chart("cert-manager", "cert-manager", "https://charts.jetstack.io", version, values)?;
         out.template(cx, &path("10-cert-manager"), "charts/chart.yaml.j2", &view)?;
-    } else {
-        let view = Secrets { names: Rancher::TLS_SECRETS.map(Raw::word) };
+    } else if rancher.certificate != RancherCertificate::External {
+        let has_certificate = rancher.certificate == RancherCertificate::Private;
+        let view = Secrets { names: Rancher::TLS_SECRETS.map(Raw::word), has_certificate };
         out.template(cx, &path("10-certificate"), "charts/certificate.yaml.j2", &view)?;
     }
     // This repository gets public releases before `stable` does. The version is pinned either way.
@@ -66,6 +81,48 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         rancher_values(cluster, rancher),
     )?;
     out.template(cx, &path("20-rancher"), "charts/chart.yaml.j2", &view)
+}
+
+/// Rancher redirects to HTTPS unless `X-Forwarded-Proto` says `https`, and by default both controllers overwrite that header.
+///
+/// Sources: `redirect.go` in rancher/dynamiclistener; the charts in rancher/rke2-charts.
+fn ingress_config(cluster: &Kubernetes, external: &ExternalTls) -> Result<ChartConfig, Unquotable> {
+    let ranges: Vec<String> = external.trusted_ranges.iter().map(ToString::to_string).collect();
+    // If the controller closed an idle connection first, a request that is under way would get the status 502.
+    let keep_alive = external.idle_timeout.milliseconds / 1_000 + 5;
+    let (name, values) = if *cluster.ingress_controller == IngressController::IngressNginx {
+        let config = json!({
+            "use-forwarded-headers": "true",
+            "proxy-real-ip-cidr": ranges.join(","),
+            "keep-alive": keep_alive.to_string(),
+        });
+        ("rke2-ingress-nginx", json!({"controller": {"config": config}}))
+    } else {
+        let mut values = json!({
+            "ports": {"web": {
+                "forwardedHeaders": {"trustedIPs": ranges},
+                "transport": {"respondingTimeouts": {"idleTimeout": format!("{keep_alive}s")}},
+            }},
+            // The checks of AWS name no host, so they would get 404. The longer rule of an Ingress wins over this one.
+            "ingressRoute": {"healthcheck": {
+                "enabled": true,
+                "entryPoints": ["web"],
+                "matchRule": format!("Path(`{}`)", ExternalTls::HEALTH_PATH),
+            }},
+        });
+        if cluster.distribution == Distribution::K3s {
+            // Traefik sees the address of the load balancer only if no other node passes the connection on.
+            // Source: k3s-io/klipper-lb, issue 31.
+            values["deployment"] = json!({"kind": "DaemonSet"});
+            values["service"] = json!({"spec": {"externalTrafficPolicy": "Local"}});
+            ("traefik", values)
+        } else {
+            ("rke2-traefik", values)
+        }
+    };
+    let mut lines = Vec::new();
+    block(&values, 0, &mut lines)?;
+    Ok(ChartConfig { name: Raw::word(name), values: lines })
 }
 
 fn registry(cluster: &Kubernetes) -> Option<&str> {
@@ -113,19 +170,19 @@ fn rancher_values(cluster: &Kubernetes, rancher: &Rancher) -> Value {
         // They raise the timeouts that would close the connections of Rancher's agents.
         values["ingress"]["includeDefaultExtraAnnotations"] = true.into();
     }
-    values["ingress"]["tls"]["source"] = match &rancher.certificate {
-        RancherCertificate::LetsEncrypt(email) => {
-            values["letsEncrypt"] = json!({"email": email, "ingress": {"class": class}});
-            // By default, agents trust only an authority that Rancher itself names.
-            values["agentTLSMode"] = "system-store".into();
-            "letsEncrypt".into()
-        }
-        RancherCertificate::Private => {
-            values["privateCA"] = true.into();
-            "secret".into()
-        }
-        _ => "rancher".into(),
+    // By default, agents trust only an authority that Rancher itself names.
+    let of_certificate = match &rancher.certificate {
+        RancherCertificate::LetsEncrypt(email) => json!({
+            "letsEncrypt": {"email": email, "ingress": {"class": class}},
+            "agentTLSMode": "system-store",
+            "ingress": {"tls": {"source": "letsEncrypt"}},
+        }),
+        RancherCertificate::Private => json!({"privateCA": true, "ingress": {"tls": {"source": "secret"}}}),
+        RancherCertificate::External => json!({"tls": "external", "agentTLSMode": "system-store"}),
+        RancherCertificate::ExternalPrivate => json!({"tls": "external", "privateCA": true}),
+        _ => json!({"ingress": {"tls": {"source": "rancher"}}}),
     };
+    merge(&mut values, &of_certificate);
     if let Some(registry) = registry(cluster) {
         values["systemDefaultRegistry"] = registry.into();
         values["useBundledSystemChart"] = true.into();

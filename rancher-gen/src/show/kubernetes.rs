@@ -16,6 +16,9 @@ pub(super) fn kubernetes(topology: &Topology, cluster: &Kubernetes) -> Shown {
     own.maybe("agents", cluster.agent_service.map(|_| places(topology, &cluster.agents)));
     own.add("address", text(&cluster.host));
     own.maybe("ingress", cluster.ingress.map(|id| text(&topology[id].name)));
+    if let Some(external) = &cluster.external_tls {
+        own.list("trusted-proxies", external.trusted_ranges.iter().map(text));
+    }
     own.list("names", cluster.names.iter().map(text));
     own.add("cni", known(&cluster.cni, word));
     own.add("ingress-controller", known(&cluster.ingress_controller, word));
@@ -53,7 +56,9 @@ pub(super) fn kubernetes(topology: &Topology, cluster: &Kubernetes) -> Shown {
         fields.add("hostname", text(&rancher.hostname));
         match &rancher.certificate {
             RancherCertificate::LetsEncrypt(email) => fields.add("lets-encrypt", text(email)),
-            RancherCertificate::Private => fields.truth("private-ca", true),
+            RancherCertificate::Private | RancherCertificate::ExternalPrivate => {
+                fields.truth("private-ca", true)
+            }
             _ => {}
         }
         fields.maybe("cert-manager", rancher.cert_manager.as_ref().map(|version| known(version, text)));

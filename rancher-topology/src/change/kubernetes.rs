@@ -136,6 +136,17 @@ pub fn notes(old: &Topology, new: &Topology) -> Vec<String> {
     if *was.ingress_controller != *is.ingress_controller {
         all.push("the ingress controller changes: the ports 80 and 443 are interrupted, and each Ingress needs the new class".to_owned());
     }
+    match (&was.external_tls, &is.external_tls) {
+        (None, Some(_)) => all.push(
+            "the ingress controller gets a HelmChartConfig for the load balancer, which replaces one of your own".to_owned(),
+        ),
+        (Some(_), None) => all.push(
+            "the ingress controller still trusts forwarded headers, which clients can now forge: delete its HelmChartConfig \
+             in kube-system"
+                .to_owned(),
+        ),
+        _ => {}
+    }
     for key in ["node-label", "node-taint"] {
         let configs = [(&was.server_config, &is.server_config), (&was.agent_config, &is.agent_config)];
         if configs.iter().any(|(before, after)| setting(before, key) != setting(after, key)) {

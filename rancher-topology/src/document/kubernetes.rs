@@ -24,7 +24,8 @@ pub struct Kubernetes {
     /// The fixed address for the API and for joining nodes: `10.0.1.100`. It is a free IP address in the subnet of the servers, an entry
     /// of `load-balancers`, or outside AWS a DNS name with the addresses of all servers: `k8s.example.com`.
     pub address: Spanned<Name>,
-    /// The address for the ports 80 and 443: a second IP address or load balancer. Default: the value of `address`.
+    /// The address for the ports 80 and 443: a second IP address or load balancer. One with `kind: application` ends TLS.
+    /// Default: the value of `address`.
     #[serde(default)]
     pub ingress: Option<Spanned<Name>>,
     /// More host names or IP addresses for the certificate of the API.
@@ -86,7 +87,7 @@ pub struct Rancher {
     #[serde(default)]
     pub lets_encrypt: Option<Spanned<String>>,
     /// Takes the certificate, its key and its authority from the secrets `RANCHER_TLS_CERT`, `RANCHER_TLS_KEY` and
-    /// `RANCHER_TLS_CA`.
+    /// `RANCHER_TLS_CA`. Behind an Application Load Balancer, it takes only the authority.
     #[serde(default)]
     pub private_ca: Option<Spanned<bool>>,
     /// The version of cert-manager. Default: `1.20.2`.

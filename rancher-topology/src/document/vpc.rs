@@ -21,6 +21,17 @@ pub enum Nat {
     None,
 }
 
+impl Nat {
+    /// Returns the word in the topology file.
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::PerZone => "per-zone",
+            Self::Single => "single",
+            Self::None => "none",
+        }
+    }
+}
+
 /// A service of AWS that the network reaches without the internet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]

@@ -1,7 +1,7 @@
 //! The defaults that an edition has changed. Code asks for such a default by its name, and never compares editions.
 
 use super::{Known, Topology};
-use crate::document::{Deploy, Edition};
+use crate::document::{Deploy, Edition, LoadBalancerKind};
 use crate::scalar::Distribution;
 
 /// A default that would change a running node or resource, so that only files of a later edition have it.
@@ -13,17 +13,19 @@ pub enum EditionDefault {
     AbortUploads,
     /// The units of keepalived and RKE2 have no inline script.
     UnitScripts,
+    /// On an Application Load Balancer, the priority of a site's rule follows from its domain.
+    FixedRulePriorities,
 }
 
 impl EditionDefault {
     /// All of them, in the order in which they are printed.
-    pub const ALL: &[Self] = &[Self::AbortUploads, Self::UnitScripts];
+    pub const ALL: &[Self] = &[Self::AbortUploads, Self::UnitScripts, Self::FixedRulePriorities];
 
     /// Returns the first edition that has this default.
     #[must_use]
     pub const fn since(self) -> Edition {
         match self {
-            Self::AbortUploads | Self::UnitScripts => Edition::E2027,
+            Self::AbortUploads | Self::UnitScripts | Self::FixedRulePriorities => Edition::E2027,
         }
     }
 
@@ -33,6 +35,7 @@ impl EditionDefault {
         match self {
             Self::AbortUploads => "abort-uploads",
             Self::UnitScripts => "unit-scripts",
+            Self::FixedRulePriorities => "fixed-rule-priorities",
         }
     }
 
@@ -43,6 +46,9 @@ impl EditionDefault {
             Self::AbortUploads => "the bucket for the nodes' files removes the parts of interrupted uploads",
             Self::UnitScripts => {
                 "the units of keepalived and RKE2 run script files in place of inline commands"
+            }
+            Self::FixedRulePriorities => {
+                "on AWS, a new site, path or redirect leaves the listener rules of the others alone"
             }
         }
     }
@@ -59,6 +65,10 @@ impl EditionDefault {
                         .as_ref()
                         .is_some_and(|cluster| cluster.distribution == Distribution::Rke2)
             }
+            Self::FixedRulePriorities => (topology.load_balancers.iter())
+                .filter(|balancer| *balancer.kind == LoadBalancerKind::Application)
+                .flat_map(|balancer| &balancer.listeners)
+                .any(super::Listener::has_rules_for_fixed_priorities),
         }
     }
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{Known, LoadBalancerId, NodeId, ServiceId, Topology};
 use crate::diagnostic::Span;
 use crate::document::{Cni, IngressController};
-use crate::scalar::{ChartVersion, Distribution, KubernetesVersion};
+use crate::scalar::{ChartVersion, Distribution, Duration, KubernetesVersion};
 
 /// The resolved section `kubernetes`.
 #[derive(Debug, Clone)]
@@ -32,6 +32,8 @@ pub struct Kubernetes {
     pub address: LoadBalancerId,
     /// The load balancer for the ports 80 and 443. It can be the same as `address`.
     pub ingress: Option<LoadBalancerId>,
+    /// The facts for the ingress controller, if `ingress` is a load balancer that ends TLS.
+    pub external_tls: Option<ExternalTls>,
     /// The fixed address: an IP address, or a host name in the network.
     pub host: String,
     /// The names in the certificate of the API, starting with `host`.
@@ -64,6 +66,21 @@ pub struct Kubernetes {
     pub rancher: Option<Rancher>,
     /// The location in the topology file.
     pub span: Span,
+}
+
+/// A load balancer that ends TLS, and sends plain HTTP to port 80 of the nodes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExternalTls {
+    /// The addresses whose `X-Forwarded-*` headers count: the subnets of the load balancer.
+    pub trusted_ranges: Vec<Ipv4Net>,
+    /// The time for which the load balancer keeps a silent connection.
+    pub idle_timeout: Duration,
+}
+
+impl ExternalTls {
+    /// The path at which the ingress controller itself answers the checks of the load balancer.
+    pub const HEALTH_PATH: &str = "/healthz";
 }
 
 /// The sources of an installation without the internet.
@@ -100,7 +117,7 @@ pub struct Rancher {
     pub hostname: String,
     /// The source of the certificate.
     pub certificate: RancherCertificate,
-    /// The version of cert-manager. `None` if the certificate comes from secrets.
+    /// The version of cert-manager. `None` if the certificate comes from secrets, or is in the load balancer.
     pub cert_manager: Option<Known<ChartVersion>>,
     /// The user's values for the chart. None of them follows from another field.
     pub values: Vec<(String, Value)>,
@@ -116,6 +133,10 @@ pub enum RancherCertificate {
     LetsEncrypt(String),
     /// The values of [`Rancher::TLS_SECRETS`].
     Private,
+    /// The load balancer, with a certificate that the agents' systems trust.
+    External,
+    /// The load balancer, with a certificate of the authority in the last of [`Rancher::TLS_SECRETS`].
+    ExternalPrivate,
 }
 
 impl Rancher {

@@ -6,6 +6,7 @@ mod access;
 mod acme;
 mod alerts;
 mod assertion;
+mod aws_priorities;
 mod aws_rules;
 mod backups;
 mod bridges;
@@ -16,6 +17,7 @@ pub(crate) mod data_disk;
 mod data_users;
 mod database;
 mod database_cluster;
+pub(crate) mod derived;
 pub(crate) mod described;
 mod domain;
 pub(crate) mod domain_routes;
@@ -80,7 +82,7 @@ pub use host_names::{HostName, HostTarget};
 pub use instances::{Instance, Namespace};
 pub use job::Job;
 pub use known::{Known, Origin};
-pub use kubernetes::{AirGap, Kubernetes, Rancher, RancherCertificate, Snapshots};
+pub use kubernetes::{AirGap, ExternalTls, Kubernetes, Rancher, RancherCertificate, Snapshots};
 pub use membership::Membership;
 pub use mounted::MountedFile;
 pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, is_secret_path, made_writable};
@@ -232,6 +234,8 @@ pub struct Topology {
     pub assertions: Vec<Assertion>,
     instances_of_nodes: Vec<Vec<InstanceId>>,
     first_instances: Vec<usize>,
+    /// The entries that follow from short forms.
+    derived: Vec<derived::DerivedEntry>,
     /// The services by name and by role.
     services_by_name: std::collections::BTreeMap<String, Vec<ServiceId>>,
     /// The services by their `aliases` and `container-name`, in lower case.

@@ -222,6 +222,7 @@ pub struct LoadBalancer {
 /// A load balancer port, and the target port that it forwards to.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct Listener {
     /// The port and protocol on the load balancer.
     pub listen: ListenerPort,
@@ -245,6 +246,8 @@ pub struct Listener {
     pub(super) issued: Vec<super::Domain>,
     /// True if the first target group gets the traffic that matches no rule.
     pub(super) has_default_group: bool,
+    /// True if the rules on AWS get their priorities from their conditions.
+    pub(crate) has_fixed_priorities: bool,
     /// The names of more certificates, chosen by the requested host name.
     pub extra_certificates: Vec<Name>,
     /// The AWS security policy, if the listener of an application or network load balancer terminates TLS.

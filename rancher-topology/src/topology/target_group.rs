@@ -45,6 +45,8 @@ pub struct ListenerRule {
     pub group: usize,
     /// The checks and changes for these requests.
     pub settings: super::RuleSettings,
+    /// For the rule of a `domain` on AWS: the position of that domain among all in the file.
+    pub(super) site: Option<usize>,
 }
 
 impl ListenerRule {

@@ -90,6 +90,7 @@ fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>,
         topology.without_outside_texts(|topology| {
             let context = Context::new(&document, topology);
             run(lints_for(&document), &document, Some(&context), &mut findings);
+            topology.explain_derived_names(&mut findings.found);
             refused.is_empty().then_some((context.flows, context.policy))
         })
     } else {

@@ -3,7 +3,9 @@
 use serde_json::Value;
 
 use super::account::Account;
+use super::sites::ZONE;
 use crate::support::fixtures::terraform_edits::Project;
+use crate::support::tools::run;
 
 /// Applies a topology, checks that a second plan is empty, and returns the resources.
 fn applied(text: &str) -> Vec<Value> {
@@ -47,4 +49,27 @@ fn k3s_is_applied_with_its_database() {
     let resources = applied(include_str!("../../../examples/rancher-k3s-aws/topology.yaml"));
     assert_eq!(checks(&resources), ["443 443", "6443 6443", "80 80"]);
     assert_eq!(of_type(&resources, "aws_db_instance").next().unwrap()["multi_az"], true);
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn rancher_is_applied_behind_a_load_balancer_that_ends_tls() {
+    let project = Project::new();
+    let account = Account::start(&project);
+    std::fs::write(project.path().join("zone.tf"), ZONE).unwrap();
+    run(&mut account.shell("terraform apply"));
+    project.render(include_str!("../../data/kubernetes/application-load-balancer.yaml"), &[]);
+    account.terraform("apply -parallelism=30");
+    account.terraform("plan -parallelism=30 -no-color -detailed-exitcode");
+    account.audit();
+    let state: Value =
+        serde_json::from_slice(&std::fs::read(project.path().join("state.json")).unwrap()).unwrap();
+    let resources = state["values"]["root_module"]["resources"].as_array().unwrap();
+    let find =
+        |kind, key: &str, value: &str| of_type(resources, kind).find(|values| values[key] == value).unwrap();
+    assert_eq!(find("aws_lb", "load_balancer_type", "application")["idle_timeout"], 3600);
+    assert_eq!(find("aws_lb_listener", "protocol", "HTTP")["default_action"][0]["type"], "redirect");
+    let certificate = find("aws_acm_certificate", "domain_name", "ui.example.com");
+    assert_eq!(find("aws_lb_listener", "protocol", "HTTPS")["certificate_arn"], certificate["arn"]);
+    assert_eq!(find("aws_lb_target_group", "protocol", "HTTP")["health_check"][0]["path"], "/healthz");
 }

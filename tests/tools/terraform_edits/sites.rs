@@ -1,5 +1,6 @@
 //! The rules of sites on an Application Load Balancer, with the real provider.
 
+use std::collections::BTreeSet;
 use std::fs;
 
 use super::account::Account;
@@ -8,7 +9,7 @@ use crate::support::fixtures::haproxy::{SITES_ON_AWS, private_sites_on_aws};
 use crate::support::fixtures::terraform_edits::Project;
 use crate::support::tools::run;
 
-const ZONE: &str = r#"resource "aws_route53_zone" "public" { name = "example.com" }
+pub(super) const ZONE: &str = r#"resource "aws_route53_zone" "public" { name = "example.com" }
 provider "aws" { region = "eu-west-1" }
 "#;
 
@@ -41,4 +42,38 @@ fn the_rules_are_applied_audited_and_changed() {
             );
         }
     }
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn with_the_edition_a_new_path_leaves_the_other_rules_out_of_the_plan() {
+    let project = Project::new();
+    let account = Account::start(&project);
+    fs::write(project.path().join("zone.tf"), ZONE).unwrap();
+    run(&mut account.shell("terraform apply"));
+    // Applies a file, and returns the changes.
+    let apply = |text: &str| {
+        project.render(text, &[]);
+        let mut changes = account.changes("apply -parallelism=30");
+        // The mock forgets the extra certificates of a listener that it modifies.
+        changes.retain(|(_, address)| !address.starts_with("aws_lb_listener_certificate."));
+        changes
+    };
+    let count = |changes: &BTreeSet<(String, String)>, wanted: &str| {
+        changes
+            .iter()
+            .filter(|(action, address)| action == wanted && address.starts_with("aws_lb_listener_rule."))
+            .count()
+    };
+    apply(SITES_ON_AWS);
+
+    let with_edition = format!("edition: 2027\n{SITES_ON_AWS}");
+    let step = apply(&with_edition);
+    assert_eq!([count(&step, "delete"), count(&step, "create"), step.len()], [8, 8, 16], "{step:?}");
+
+    let api = "  api: {image: 'api:1.0.0', domain: example.com/api/v1, listen: 9000}\n";
+    let added = apply(&format!("{with_edition}{api}"));
+    assert!(added.iter().all(|(action, _)| action == "create"), "{added:?}");
+    assert_eq!(count(&added, "create"), 1, "{added:?}");
+    account.audit();
 }

@@ -68,6 +68,9 @@ pub(super) fn title(change: &ResourceChange, count: usize) -> String {
         (Effect::Deferred, _) => format!("{subject} {is} changed only in the next maintenance window"),
         (Effect::Ignored, _) => format!("{subject} will keep the old setting until replaced"),
         (Effect::Interrupted, Resource::Listener(..)) => format!("{subject} {is} closed for a moment"),
+        (Effect::Interrupted, Resource::ListenerV2(..)) if change.explanation.is_some() => {
+            format!("{subject} can send requests to the wrong targets during the apply")
+        }
         (Effect::Interrupted, Resource::ListenerV2(..)) => {
             format!("{subject} can fail until {its} new targets are healthy")
         }
@@ -89,6 +92,9 @@ pub(super) fn title(change: &ResourceChange, count: usize) -> String {
 }
 
 pub(super) fn reason(change: &ResourceChange) -> String {
+    if let Some(explanation) = &change.explanation {
+        return explanation.reason.clone();
+    }
     match &change.cause {
         Cause::Removed if matches!(change.resource, Resource::Gateway(_)) => {
             "no pool or load balancer is public any more".to_owned()
@@ -159,7 +165,10 @@ const fn setting(setting: Setting) -> &'static str {
 
 /// Returns the safe way. An effect has none if the remedy belongs to its cause, such as a replaced network.
 pub(super) fn remedy(change: &ResourceChange) -> Option<&'static str> {
-    let ResourceChange { resource, effect, cause, .. } = change;
+    let ResourceChange { resource, effect, cause, explanation, .. } = change;
+    if let Some(remedy) = explanation.as_ref().and_then(|explanation| explanation.remedy) {
+        return Some(remedy);
+    }
     Some(match (resource, effect, cause) {
         (Resource::LoadBalancerV2(_), _, Cause::Renamed) => {
             "write `renamed-from`. Otherwise the apply deletes the listeners, which ends all traffic, and then fails at \
@@ -373,9 +382,7 @@ fn for_load_balancer_v2(effect: Effect, cause: &Cause) -> &'static str {
         (_, Cause::Changed(Setting::ClientAddress, ..)) => {
             "the installed firewalls block the clients. Open them before the apply: rancher-gen deploy FILE --open-firewalls"
         }
-        (Effect::Interrupted, _) => {
-            "apply at a quiet time. A new rule at the end of `rules` leaves the other rules alone"
-        }
+        (Effect::Interrupted, _) => "apply at a quiet time",
         (Effect::Deleted, _) => {
             "nothing stops the plan: the apply deletes the listeners, which ends all traffic, and then fails at deletion \
              protection. First move the DNS records to another load balancer, and apply the old topology with \

@@ -37,10 +37,12 @@ impl KubernetesStep {
         }
     }
 
-    const fn describe(&self) -> &'static str {
+    fn describe(&self, topology: &Topology) -> &'static str {
+        let has_rancher = topology.kubernetes.as_ref().is_some_and(|cluster| cluster.rancher.is_some());
         match self.action {
             KubernetesAction::Snapshot => "takes a snapshot of etcd",
-            KubernetesAction::ApplyCharts => "applies the charts, and waits for Rancher",
+            KubernetesAction::ApplyCharts if has_rancher => "applies the charts, and waits for Rancher",
+            KubernetesAction::ApplyCharts => "configures the ingress controller",
             KubernetesAction::RotateToken => "rotates the token of the cluster",
             KubernetesAction::RotateCertificates => "restarts with new certificates",
             KubernetesAction::Stop => "stops with all its pods",
@@ -64,9 +66,9 @@ impl KubernetesStep {
 }
 
 impl Step for KubernetesStep {
-    fn tasks(&self, _: &Topology, _: &Builds) -> Vec<Task> {
+    fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
         let drain = self.drain.as_ref().and_then(Drain::task);
-        drain.into_iter().chain([Task::new(self.node(), ACTION, self.describe())]).collect()
+        drain.into_iter().chain([Task::new(self.node(), ACTION, self.describe(topology))]).collect()
     }
 
     fn effects(&self) -> Vec<StepEffect<'_>> {

@@ -109,7 +109,7 @@ pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Part
                 (target_key(topology, &group.key(), *id), Target { group: group.key(), pool, node })
             }));
         }
-        rules.extend((1..).zip(own.aws_rules()).map(|(priority, aws_rule)| rule(own, priority, aws_rule)));
+        rules.extend(own.aws_rules().into_iter().map(|aws_rule| rule(own, aws_rule)));
         certificates.extend(
             own.extra_certificates
                 .iter()
@@ -136,8 +136,8 @@ pub(super) fn parts(topology: &Topology, balancer: &LoadBalancer) -> Result<Part
     })
 }
 
-fn rule(listener: &topology::Listener, priority: usize, aws_rule: AwsRule<'_>) -> Rule {
-    let port = listener.listen.port;
+fn rule(listener: &topology::Listener, aws_rule: AwsRule<'_>) -> Rule {
+    let (port, priority) = (listener.listen.port, aws_rule.priority);
     let mut rule = Rule {
         key: format!("{port} rule {priority}"),
         listener: port.to_string(),

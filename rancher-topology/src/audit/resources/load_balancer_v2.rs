@@ -19,7 +19,8 @@ pub(super) fn facts(balancer: &LoadBalancer) -> [(Fact, ExpectedValue); 4] {
             None => format!("{listen} redirects to {}", own.forward),
         });
         policies.extend(own.tls_policy.as_deref().map(|policy| format!("{listen} {policy}")));
-        for (number, rule) in (1..).zip(own.aws_rules()) {
+        for rule in own.aws_rules() {
+            let number = rule.priority;
             let action = match rule.action {
                 AwsAction::Forward(group) => format!("forwards to `{}`", name(balancer, group)),
                 AwsAction::Redirect(host) => format!("redirects to {listen} with the host {host}"),

@@ -28,6 +28,10 @@ impl Comparison<'_> {
         }
     }
 
+    pub(super) fn is_same_group(&self, was: &TargetGroup, is: &TargetGroup) -> bool {
+        was.key() == is.key() || is.former_keys(self.new).contains(&was.key())
+    }
+
     fn listener_v2(&mut self, listener: &Resource, before: &Listener, after: &Listener) {
         // The provider sends the old TLS policy again (hashicorp/terraform-provider-aws#1851).
         if before.tls_policy.is_some() && after.tls_policy.is_none() {
@@ -37,27 +41,13 @@ impl Comparison<'_> {
             let cause = Cause::Changed(Setting::TargetGroup, "none".to_owned(), format!("`{}`", is.key()));
             self.add(listener, Effect::Interrupted, Some(cause));
         }
-        let new = self.new;
-        let is_same = |was: &TargetGroup, is: &TargetGroup| {
-            was.key() == is.key() || is.former_keys(new).contains(&was.key())
-        };
         let own = before.default_group().zip(after.default_group());
-        let mut actions = Vec::from_iter(own.map(|(was, is)| (was, AwsAction::Forward(is))));
-        // Terraform knows a rule by its position.
-        for (was, is) in before.aws_rules().into_iter().zip(after.aws_rules()) {
-            if let AwsAction::Forward(group) = was.action {
-                actions.push((group, is.action));
-            }
+        if let Some((was, is)) = own {
+            self.add(listener, Effect::Interrupted, self.other_target(was, AwsAction::Forward(is)));
         }
-        for (was, is) in actions {
-            if !matches!(is, AwsAction::Forward(group) if is_same(was, group)) {
-                let cause =
-                    changed(Setting::TargetGroup, &AwsAction::Forward(was).to_string(), &is.to_string());
-                self.add(listener, Effect::Interrupted, cause);
-            }
-        }
+        self.listener_rules(listener, before, after);
         for was in &before.target_groups {
-            if let Some(is) = after.target_groups.iter().find(|is| is_same(was, is)) {
+            if let Some(is) = after.target_groups.iter().find(|is| self.is_same_group(was, is)) {
                 self.add(
                     listener,
                     Effect::Endangered,

@@ -10,6 +10,7 @@ mod databases;
 mod described;
 mod existing;
 mod groups;
+mod listener_rules;
 mod load_balancers;
 mod load_balancers_v2;
 mod logins;
@@ -67,6 +68,18 @@ pub struct ResourceChange {
     pub lost_data: Vec<Name>,
     /// True if the node's next machine gets its data disk.
     pub keeps_data_disk: bool,
+    /// The edit behind the cause, if the file has no entry for the thing that changes.
+    pub explanation: Option<Explanation>,
+}
+
+/// The reason for a change in terms of the topology file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// The reason.
+    pub reason: String,
+    /// The way to avoid the change. `None` if there is none.
+    pub remedy: Option<&'static str>,
 }
 
 /// A resource in AWS.
@@ -326,13 +339,24 @@ impl<'t> Comparison<'t> {
     /// Records an effect if it has a cause, and returns true in that case.
     fn add(&mut self, resource: &Resource, effect: Effect, cause: Option<Cause>) -> bool {
         let Some(cause) = cause else { return false };
+        self.add_explained(resource, effect, cause, None);
+        true
+    }
+
+    fn add_explained(
+        &mut self,
+        resource: &Resource,
+        effect: Effect,
+        cause: Cause,
+        explanation: Option<Explanation>,
+    ) {
         self.found.changes.push(ResourceChange {
             resource: resource.clone(),
             effect,
             cause,
             lost_data: Vec::new(),
             keeps_data_disk: false,
+            explanation,
         });
-        true
     }
 }

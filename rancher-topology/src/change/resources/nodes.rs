@@ -99,6 +99,7 @@ impl Comparison<'_> {
             cause,
             lost_data,
             keeps_data_disk,
+            explanation: None,
         });
     }
 

@@ -1,6 +1,7 @@
 //! Routes, NAT gateways, Elastic IPs and VPC endpoints.
 
-use super::{Cause, Comparison, Effect, Resource, Setting, changed};
+use super::{Cause, Comparison, Effect, Explanation, Resource, Setting, changed};
+use crate::document::Nat;
 use crate::topology::{SubnetId, Topology};
 
 impl Comparison<'_> {
@@ -42,14 +43,54 @@ impl Comparison<'_> {
         for (zone, before) in old.nat_gateways() {
             let gateway = Resource::NatGateway(zone.clone());
             if let Some(&after) = next.get(zone) {
-                let moved =
-                    (!self.stays_among(before, &[after])).then(|| self.other_subnets(&[before], &[after]));
-                self.add(&gateway, Effect::Replaced, moved);
+                if !self.stays_among(before, &[after]) {
+                    let cause = self.other_subnets(&[before], &[after]);
+                    self.add_explained(&gateway, Effect::Replaced, cause, self.earlier_subnet(before, after));
+                }
             } else {
-                self.add(&gateway, Effect::Deleted, Some(Cause::Removed));
-                self.add(&Resource::NatAddress(zone.clone()), Effect::Deleted, Some(Cause::Removed));
+                let explanation = self.lost_gateway(before);
+                for resource in [gateway, Resource::NatAddress(zone.clone())] {
+                    self.add_explained(&resource, Effect::Deleted, Cause::Removed, Some(explanation.clone()));
+                }
             }
         }
+    }
+
+    /// Explains why the zone of a subnet has no NAT gateway any more. The file has no entry for a gateway.
+    fn lost_gateway(&self, before: SubnetId) -> Explanation {
+        let (old, new) = (self.old, self.new);
+        let single = new.nat_gateways().into_values().next().filter(|_| *new.network.nat == Nat::Single);
+        let has_private_subnet =
+            new.subnets.iter().any(|subnet| subnet.private && subnet.zone == old[before].zone);
+        let reason = if *old.network.nat != *new.network.nat {
+            format!("`nat` changes from {} to {}", old.network.nat.as_str(), new.network.nat.as_str())
+        } else if let Some(after) = single {
+            if has_private_subnet && let Some(explanation) = self.earlier_subnet(before, after) {
+                return explanation;
+            }
+            format!(
+                "the gateway of `nat: single` moves from {} to {}, now the first public subnet in a zone with private ones",
+                old[before].name, new[after].name
+            )
+        } else {
+            "no private subnet uses the gateway of this zone any more".to_owned()
+        };
+        Explanation { reason, remedy: None }
+    }
+
+    /// Explains a gateway that leaves a subnet in which it could stay.
+    fn earlier_subnet(&self, before: SubnetId, after: SubnetId) -> Option<Explanation> {
+        let kept =
+            self.kept_subnets.get(&before).map(|id| &self.new[*id]).filter(|subnet| !subnet.private)?;
+        Some(Explanation {
+            reason: format!(
+                "the order of `subnets` moves the gateway: the public subnet {} now comes before {}",
+                self.new[after].name, kept.name
+            ),
+            remedy: Some(
+                "to keep the gateway and its address, write its subnet first, and new subnets at the end of `subnets`",
+            ),
+        })
     }
 
     fn elastic_ips(&mut self) {

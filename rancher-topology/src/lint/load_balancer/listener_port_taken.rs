@@ -2,8 +2,9 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::Protocol;
-use crate::topology::{Service, ServiceNetwork};
+use crate::scalar::{Name, Protocol};
+use crate::topology::derived::ShortForm;
+use crate::topology::{Service, ServiceId, ServiceNetwork, Topology};
 
 pub(super) const LINT: Lint = Lint {
     id: "listener-port-taken",
@@ -91,9 +92,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     Some(_) => format!(
                         "this connection from another node publishes the port, so let `{other}` listen on another one"
                     ),
-                    None => format!(
-                        "move `{other}` to another host port. A service with `domain` needs only `listen`, and no `publish`"
-                    ),
+                    None => help_for_all_addresses(topology, &topology[id].name, found),
                 };
                 findings.push(
                     LINT.finding(message, derived.map_or(listener.span, |own| own.span))
@@ -114,5 +113,27 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     .help(help),
             );
         }
+    }
+}
+
+/// Returns the help for a load balancer without `address`. The other server is sshd if it is no service.
+fn help_for_all_addresses(topology: &Topology, balancer: &Name, server: Option<ServiceId>) -> String {
+    let server = server.map(|id| &topology[id].name);
+    let of_server = server.and_then(|name| topology.short_form_of(name));
+    match (topology.short_form_of(balancer), server, of_server) {
+        (Some(ShortForm::Database), Some(name), None) => {
+            format!("move `{name}` to another host port, or give the database another `port`")
+        }
+        (Some(ShortForm::Database), ..) => "give the database another `port`".to_owned(),
+        (Some(ShortForm::Domain), _, Some(form)) => {
+            format!("keep the services with `domain` away from {}, whose ports are fixed", form.nodes())
+        }
+        (_, _, Some(form)) => {
+            format!("choose another port, or keep the load balancer away from {}", form.nodes())
+        }
+        (_, Some(name), None) => format!(
+            "move `{name}` to another host port. A service with `domain` needs only `listen`, and no `publish`"
+        ),
+        (_, None, None) => "move sshd to another port, and write that as `ssh-port` of the pool".to_owned(),
     }
 }

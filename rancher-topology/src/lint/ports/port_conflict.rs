@@ -8,6 +8,7 @@ use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::flow::declared_of_nodes;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::{PortRange, Ports, Protocol, Publish};
+use crate::topology::derived::ShortForm;
 use crate::topology::{MeshId, NodeId, ServiceId, ServiceKind, ServiceNetwork, Topology};
 
 pub(super) const LINT: Lint = Lint {
@@ -279,7 +280,7 @@ fn is_reported_elsewhere(
 }
 
 impl Conflict {
-    /// Builds the finding. Its primary location is `main`, or the second listener by default.
+    /// Builds the finding. Its primary location is `main`, or by default the second listener that the file has.
     fn finding(&self, cx: &Context, holder: SocketSource, main: Option<SocketSource>) -> Diagnostic {
         let topology = cx.topology;
         let mut all: Vec<SocketSource> = [holder].into_iter().chain(self.others.iter().copied()).collect();
@@ -295,13 +296,20 @@ impl Conflict {
             [one, two] => format!("is used by both `{one}` and `{two}`"),
             more => format!("is used by {}", names(more.iter().copied())),
         };
-        let main = main.unwrap_or(all[1]);
+        // The user can change only a listener that the file has.
+        let written = all[1..].iter().chain(&all[..1]).find(|source| source.short_form(topology).is_none());
+        let changed = main.filter(|source| source.short_form(topology).is_none()).or(written.copied());
+        let help = match changed {
+            Some(source) => self.help(cx, source),
+            None => separate(topology, &all),
+        };
+        let main = main.or(changed).unwrap_or(all[1]);
         let others = all.iter().filter(|source| **source != main);
         let finding = LINT
             .finding(format!("port {} {place} {who}", self.ports), main.span(cx))
             .here(label(cx, main))
             .why("only one listener can bind a port: the second fails, and the order can change with every boot")
-            .help(self.help(cx, main));
+            .help(help);
         let finding = match self
             .moved(cx, main)
             .filter(|_| !main.is_published_by_product(topology) && main.cause(topology).is_none())
@@ -344,7 +352,9 @@ impl Conflict {
                     cx.topology[id].name
                 )
             }
-            SocketSource::Listen(id, _) => format!("make `{}` listen on another port", cx.topology[id].name),
+            SocketSource::Listen(id, _) => {
+                format!("make `{}` listen on another port, or change its `placement`", cx.topology[id].name)
+            }
             SocketSource::Carried(mesh) => {
                 let count = cx.topology[cx.topology[mesh].pool].nodes.len();
                 format!(
@@ -354,6 +364,14 @@ impl Conflict {
             SocketSource::Entry(_) => "choose another `entry` port, and publish it".to_owned(),
         }
     }
+}
+
+/// Returns the help for listeners that all follow from short forms, so that no key changes their ports.
+fn separate(topology: &Topology, sources: &[SocketSource]) -> String {
+    let mut places: Vec<&str> =
+        sources.iter().filter_map(|source| source.short_form(topology)).map(ShortForm::nodes).collect();
+    places.dedup();
+    format!("these ports are fixed, so keep {} apart", places.join(" and "))
 }
 
 impl ReplicaConflict {

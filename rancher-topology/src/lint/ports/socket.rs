@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use crate::diagnostic::{MOST_PLACES, Span};
 use crate::lint::Context;
 use crate::scalar::{PortRange, Ports, Protocol};
+use crate::topology::derived::ShortForm;
 use crate::topology::{Mesh, MeshId, ServiceId, ServiceKind, ServiceNetwork, Topology};
 
 /// The value in the topology file that declares a listener.
@@ -60,6 +61,12 @@ impl SocketSource {
     /// Returns whether a product publishes this port. The file then has no entry that a fix could replace.
     pub(super) fn is_published_by_product(self, topology: &Topology) -> bool {
         matches!(self, Self::Publish(id, _) if topology[id].product.as_ref().is_some_and(|product| product.publishes))
+    }
+
+    /// Returns the short form that has added the listener's service.
+    pub(super) fn short_form(self, topology: &Topology) -> Option<ShortForm> {
+        let (Self::Listen(id, _) | Self::Publish(id, _)) = self else { return None };
+        topology.short_form_of(&topology[id].name)
     }
 
     /// The name of the service or the mesh.

@@ -63,7 +63,7 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
     };
     let mut expanded = document.clone();
     let common = document::Service {
-        traffic_to: traffic(&mut expanded, section),
+        traffic_to: traffic(&mut expanded, section, lost, errors),
         environment: secrets(document, section).collect(),
         ..document::Service::default()
     };
@@ -115,7 +115,12 @@ fn secrets(
 }
 
 /// Returns the connections of the jobs, and adds the endpoint for them.
-fn traffic(document: &mut Document, section: &document::Backups) -> OneOrMany<Spanned<TrafficTo>> {
+fn traffic(
+    document: &mut Document,
+    section: &document::Backups,
+    lost: &Lost,
+    errors: &mut Vec<Diagnostic>,
+) -> OneOrMany<Spanned<TrafficTo>> {
     let (host, port) = match &section.to.storage {
         Storage::S3(host, port) | Storage::Sftp(host, port) if section.traffic_to.is_empty() => {
             (host.as_str(), *port)
@@ -131,7 +136,21 @@ fn traffic(document: &mut Document, section: &document::Backups) -> OneOrMany<Sp
         ports: OneOrMany(vec![at(&port.to_string(), span)]),
         ..document::External::default()
     };
-    document.endpoints.entry(at(ENDPOINT, span)).or_insert(Spanned::new(endpoint, span));
+    let name: Spanned<Name> = at(ENDPOINT, span);
+    if let Some((_, name, written)) = document.endpoints.get_full_mut(&name)
+        && written.ports.is_empty()
+    {
+        // The ports may be a value that was dropped and reported.
+        if !lost.values {
+            let message = format!("the backups go to the endpoint `{ENDPOINT}`, which has no `ports`");
+            let error = Diagnostic::error("reserved-name", message, name.span);
+            errors.push(
+                error.help(format!("add `ports: {port}` if it is their server, or choose another name")),
+            );
+        }
+        written.ports.clone_from(&endpoint.ports);
+    }
+    document.endpoints.entry(name).or_insert(Spanned::new(endpoint, span));
     let to = at::<Connection>(ENDPOINT, span).value;
     OneOrMany(vec![Spanned::new(TrafficTo { to, through: None, scope: Scope::EveryNode }, span)])
 }

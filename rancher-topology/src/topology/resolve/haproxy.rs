@@ -12,6 +12,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, Provider, Scheme, Spanned};
 use crate::scalar::{Duration, ListenerProtocol};
+use crate::topology::derived::ShortForm;
 use crate::topology::{Haproxy, Known, Listener, LoadBalancerId, NodeId, Topology};
 
 /// 24 days in milliseconds. `haproxy` refuses timers that do not fit into 31 bits.
@@ -24,7 +25,10 @@ impl Resolver<'_> {
             let is_direct = super::kubernetes::is_direct_address(self.document, &topology[id].name);
             let address = first(&spec.address).unwrap_or(topology[id].span);
             let place = first(&spec.placement).filter(|_| !is_direct).unwrap_or(address);
-            self.haproxy_system(topology, &nodes, place);
+            // `kubernetes` refuses the same systems.
+            if !is_direct {
+                self.haproxy_system(topology, &nodes, place);
+            }
             if let Some(address) = &spec.address {
                 self.failover_nodes(topology, &nodes, place, is_direct);
                 self.virtual_address(topology, address, &nodes);
@@ -86,7 +90,12 @@ impl Resolver<'_> {
             ("trusted-proxies", first(&spec.trusted_proxies), None),
         ];
         let kind = spec.kind.as_ref().filter(|kind| kind.value == LoadBalancerKind::Haproxy);
-        if let Some(kind) = kind.filter(|_| *topology.network.provider == Provider::Aws) {
+        let is_on_aws = *topology.network.provider == Provider::Aws;
+        if let Some(kind) = kind.filter(|_| is_on_aws) {
+            // The `placement` of the database has that error.
+            if is_of_database(topology, id) {
+                return None;
+            }
             self.error(
                 misplaced("`kind: haproxy` does not work on AWS", kind.span)
                     .why("a VPC ignores the ARP announcements that move the virtual address")
@@ -100,7 +109,11 @@ impl Resolver<'_> {
                 _ if self.lost.values => {}
                 (None, Some(span), _) => self.error(
                     without_effect(format!("`{key}` has no effect on this kind of load balancer"), span)
-                        .help("write `kind: haproxy`, or remove the key"),
+                        .help(if is_on_aws {
+                            "remove the key"
+                        } else {
+                            "write `kind: haproxy`, or remove the key"
+                        }),
                 ),
                 (Some(_), None, Some(help)) => self.error(
                     Diagnostic::error("missing-key", format!("`{key}` is missing"), topology[id].span)
@@ -156,13 +169,25 @@ impl Resolver<'_> {
             other.services[0] == own.services[0]
                 && own.virtual_address().and(other.virtual_address()).is_none()
         });
-        for other in neighbours.flat_map(|(other, _)| &topology[other].listeners) {
-            if let Some(twin) = all.iter().find(|own| own.listen.port == other.listen.port) {
+        for (neighbour, _) in neighbours {
+            let help = if is_of_database(topology, id) || is_of_database(topology, neighbour) {
+                "give the database another `port`"
+            } else {
+                "write one listener with `rules`. The `domain` of a service joins the load balancer `sites`"
+            };
+            for other in &topology[neighbour].listeners {
+                let Some(twin) = all.iter().find(|own| own.listen.port == other.listen.port) else {
+                    continue;
+                };
                 self.error(
-                    Diagnostic::error("duplicate-listener", format!("two listeners on port {}", other.listen.port), twin.span)
-                        .also(other.span, "the other listener")
-                        .why("a load balancer without `address` has its ports on all addresses of its nodes")
-                        .help("write one listener with `rules`. The `domain` of a service joins the load balancer `sites`"),
+                    Diagnostic::error(
+                        "duplicate-listener",
+                        format!("two listeners on port {}", other.listen.port),
+                        twin.span,
+                    )
+                    .also(other.span, "the other listener")
+                    .why("a load balancer without `address` has its ports on all addresses of its nodes")
+                    .help(help),
                 );
             }
         }
@@ -178,7 +203,11 @@ impl Resolver<'_> {
                     domain.span,
                 )
                 .why("the certificate authority checks the name on port 80")
-                .help("add the listener `{listen: 80/http, redirect: 443/https}`"),
+                .help(if all.iter().any(|own| own.listen.port == 80) {
+                    "write `80/http` for the listener on that port"
+                } else {
+                    "add the listener `{listen: 80/http, redirect: 443/https}`"
+                }),
             );
         }
     }
@@ -267,6 +296,10 @@ impl Resolver<'_> {
             return self.error(error.also(topology[id].span, "the other load balancer"));
         }
     }
+}
+
+fn is_of_database(topology: &Topology, balancer: LoadBalancerId) -> bool {
+    topology.short_form_of(&topology[balancer].name) == Some(ShortForm::Database)
 }
 
 fn without_effect(message: impl Into<String>, span: Span) -> Diagnostic {

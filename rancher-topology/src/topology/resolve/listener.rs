@@ -65,6 +65,7 @@ impl Resolver<'_> {
             certificate: spec.certificate.as_deref().or(spec.certificate_secret.as_deref()).cloned(),
             certificate_is_secret: spec.certificate_secret.is_some(),
             has_default_group: spec.stated_forward().is_some(),
+            has_fixed_priorities: false,
             extra_certificates: sorted(spec.extra_certificates.iter().map(|name| name.value.clone())),
             tls_policy: (kind.is_v2() && spec.listen.protocol.needs_certificate()).then(|| {
                 Known::or(
@@ -127,6 +128,11 @@ impl Resolver<'_> {
             paths: sorted(spec.path.iter().map(|path| path.as_str().trim().to_owned())),
             group,
             settings: RuleSettings::default(),
+            site: if kind == LoadBalancerKind::Application {
+                super::sites::domain_of(self.document, spec)
+            } else {
+                None
+            },
         }
     }
 }

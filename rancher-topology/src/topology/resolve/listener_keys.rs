@@ -63,7 +63,13 @@ impl Resolver<'_> {
         let inherits = |own: &Spanned<Listener>| {
             own.redirect.is_none() && own.targets.is_none() && own.health_check.is_none()
         };
-        if !spec.listeners.iter().any(inherits) {
+        // The rule for the `domain` of a service takes the check over, with its location.
+        let is_in_site = |check: &Spanned<HealthTarget>| {
+            let rules = spec.listeners.iter().flat_map(|listener| &listener.rules);
+            let mut of_sites = rules.filter(|rule| super::sites::domain_of(self.document, rule).is_some());
+            of_sites.any(|rule| at(rule.health_check.as_ref()) == Some(check.span))
+        };
+        if !spec.listeners.iter().any(inherits) && !spec.health_check.as_ref().is_some_and(is_in_site) {
             self.without_effect(
                 "health-check",
                 at(spec.health_check.as_ref()),

@@ -59,10 +59,16 @@ pub(super) fn refuse(rules: &[Spanned<ListenerRule>], is_on_aws: bool, diagnosti
                     .help("split it into several rules"),
             );
         } else if let Some(earlier) = rules[..position].iter().take(MOST_RULES).find(hides) {
+            // The rule for a `domain` has the location of that name, and comes after all written rules.
+            let (message, help) = if rule.host.first().is_some_and(|host| host.span == rule.span) {
+                ("this domain gets no request", "remove that rule, or narrow its `host` or `path`")
+            } else {
+                ("this rule never applies", "put the narrower rule first")
+            };
             diagnostics.push(
-                error("this rule never applies", rule.span)
+                error(message, rule.span)
                     .also(earlier.span, "this rule gets all its requests first")
-                    .help("put the narrower rule first"),
+                    .help(help),
             );
         }
     }

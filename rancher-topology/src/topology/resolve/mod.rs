@@ -51,6 +51,7 @@ mod second_ports;
 pub(crate) mod secret;
 mod service_network;
 mod services;
+mod short_forms;
 mod sites;
 mod system;
 mod tags;
@@ -69,6 +70,7 @@ use indexmap::IndexMap;
 
 pub(crate) use self::hosts::ssh_entry;
 pub(crate) use self::remote_names::PUBLIC_TRAFFIC;
+use super::derived::DerivedEntry;
 use super::references::Checker;
 use super::{GroupId, Instance, InstanceId, NodeId, ServiceId, SubnetId, Topology, TrafficTarget};
 use crate::collections::{CollectBTree as _, OrderByKey as _};
@@ -106,21 +108,13 @@ pub fn resolve(document: &Document, lost: &Lost) -> Resolution {
 
 pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJobs) -> Resolution {
     let mut errors = Vec::new();
-    let with_sites = sites::expand(document, lost, &mut errors);
-    let expanded =
-        kubernetes::expand(with_sites.as_ref().unwrap_or(document), lost, &mut errors).or(with_sites);
-    // The sites come first, because they give their load balancer the kind that `behind` needs.
-    let expanded = fronts::expand(expanded.as_ref().unwrap_or(document)).or(expanded);
-    let (with_databases, placed_databases) =
-        database_clusters::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors);
-    let expanded = with_databases.or(expanded);
-    let expanded = backups::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
-    let expanded = wireguard::expand(expanded.as_ref().unwrap_or(document), lost, &mut errors).or(expanded);
-    let document = expanded.as_ref().unwrap_or(document);
+    let expansion = short_forms::Expansion::of(document, lost, &mut errors);
+    let document = expansion.document();
     let mut resolver = Resolver {
         diagnostics: errors,
         moved_jobs,
-        placed_databases: &placed_databases,
+        placed_databases: &expansion.placed_databases,
+        derived: &expansion.derived,
         ..Resolver::new(document, lost)
     };
     let topology = resolver.topology();
@@ -128,17 +122,20 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
     let accepted = secret::take_accepted(document, &mut refused);
     let is_whole = refused.is_empty();
     aws::refuse(document, &topology, lost, &mut refused);
+    expansion.report_taken_names(&mut refused);
+    topology.explain_derived_names(&mut refused);
     refused.order_by_key(|d| d.labels.first().map(|label| label.span));
     // A YAML alias repeats the errors of its anchor. Report each once.
     let mut reported = BTreeSet::new();
     refused.retain(|d| reported.insert((d.id, d.message.clone(), d.labels.first().map(|label| label.span))));
-    Resolution { topology: is_whole.then_some(topology), refused, accepted, expanded }
+    Resolution { topology: is_whole.then_some(topology), refused, accepted, expanded: expansion.expanded }
 }
 
 struct Resolver<'d> {
     document: &'d Document,
     lost: &'d Lost,
     placed_databases: &'d [database_clusters::Placed],
+    derived: &'d [DerivedEntry],
     diagnostics: Vec<Diagnostic>,
     /// The number of containers so far, counted before they are created.
     instances: usize,
@@ -155,6 +152,7 @@ impl<'d> Resolver<'d> {
             document,
             lost,
             placed_databases: &[],
+            derived: &[],
             diagnostics: Vec::new(),
             instances: 0,
             nodes_named: IndexMap::new(),
@@ -212,6 +210,7 @@ impl<'d> Resolver<'d> {
             kubernetes: None,
             rancher_1: None,
             assertions: Vec::new(),
+            derived: self.derived.to_vec(),
             instances_of_nodes: Vec::new(),
             first_instances: Vec::new(),
             services_by_name: std::collections::BTreeMap::new(),

@@ -5,7 +5,8 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, AccessLog, LoadBalancerKind, Maintenance, Spanned};
 use crate::scalar::{AddressRange, Name};
 use crate::topology::{
-    External, ExternalId, HostRedirect, Listener, Page, RuleClient, RuleSettings, TargetGroup, Topology,
+    EditionDefault, External, ExternalId, HostRedirect, Listener, Page, RuleClient, RuleSettings,
+    TargetGroup, Topology,
 };
 
 /// The headers that frame a message. Source: RFC 9110, sections 7.6.1 and 8; RFC 9112, section 6.
@@ -14,6 +15,7 @@ const FRAMING_HEADERS: [&str; 5] =
 
 impl Resolver<'_> {
     pub(super) fn rule_settings(&mut self, topology: &mut Topology) {
+        let has_fixed_priorities = topology.has_default(EditionDefault::FixedRulePriorities);
         let Topology { load_balancers, externals, .. } = topology;
         for (balancer, balancer_spec) in load_balancers.iter_mut().zip(self.document.load_balancers.values())
         {
@@ -35,6 +37,7 @@ impl Resolver<'_> {
             }
             for (listener, spec) in balancer.listeners.iter_mut().zip(&balancer_spec.listeners) {
                 listener.logs_all = access_log.is_some_and(|written| written.value == AccessLog::All);
+                listener.has_fixed_priorities = has_fixed_priorities;
                 self.host_redirects(listener, spec);
                 for (rule, rule_spec) in listener.rules.iter_mut().zip(&spec.rules) {
                     rule.settings = self.settings_of_rule(rule_spec, externals, listener.logs_all);

@@ -24,7 +24,7 @@ impl Resolver<'_> {
             let services: Vec<ServiceId> = services.into_iter().collect();
             for (position, one) in services.iter().enumerate() {
                 for other in &services[..position] {
-                    self.collisions(&topology[*one], &topology[*other]);
+                    self.collisions(topology, &topology[*one], &topology[*other]);
                 }
             }
             if !has_cycle {
@@ -104,7 +104,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn collisions(&mut self, one: &Service, other: &Service) {
+    fn collisions(&mut self, topology: &Topology, one: &Service, other: &Service) {
         let (Some(own), Some(others)) = (&one.process, &other.process) else { return };
         let mut paths = one.files.iter().map(|file| &file.path);
         let path = paths.find(|path| {
@@ -118,10 +118,17 @@ impl Resolver<'_> {
         let message = format!("`{}` and `{}` both use {shared} on a node", other.name, one.name);
         // Load balancers share their processes, except with a virtual address on the servers of Kubernetes.
         let are_balancers = one.kind == ServiceKind::Balancer && other.kind == ServiceKind::Balancer;
+        let is_written = |service: &Service| {
+            service.kind != ServiceKind::Balancer && topology.short_form_of(&service.name).is_none()
+        };
+        // The user can change only a service that the file has.
+        let (one, other) = if is_written(other) && !is_written(one) { (other, one) } else { (one, other) };
         let help = if are_balancers && self.document.kubernetes.is_some() {
-            "place the load balancer on nodes outside the Kubernetes cluster, or write a free IP address in `address` or `ingress` instead"
+            "place the load balancer on nodes outside the Kubernetes cluster, or write a free IP address in `address` or `ingress` instead".to_owned()
+        } else if is_written(one) && !is_written(other) {
+            format!("place `{}` on other nodes, or give it another unit and other files", one.name)
         } else {
-            "place them on different nodes, or give each its own unit and files"
+            "place them on different nodes, or give each its own unit and files".to_owned()
         };
         self.error(
             Diagnostic::error("process-conflict", message, one.span)

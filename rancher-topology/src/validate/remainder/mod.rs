@@ -56,6 +56,7 @@ pub(super) fn findings(text: &str, environment: Option<&str>, errors: &[Diagnost
             check(&context, &mut findings);
         }
     }
+    topology.explain_derived_names(&mut findings.found);
 
     // The caller also has the open ports of written rules, which `world-open` finds without a topology.
     let is_in_endpoint = |span| outline.uses_of(span).iter().all(|keys| keys.first() == Some(&"endpoints"));

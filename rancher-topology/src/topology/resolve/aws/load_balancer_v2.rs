@@ -82,7 +82,11 @@ fn quotas(balancer: &LoadBalancer, diagnostics: &mut Vec<Diagnostic>) {
                     balancer.span,
                 )
                 .why(format!("the quota of AWS is {most}"))
-                .help("move some of them to a second load balancer"),
+                .help(if balancer.name.as_str() == document::LoadBalancer::SITES {
+                    "for some services, replace `domain` by a listener of a second load balancer"
+                } else {
+                    "move some of them to a second load balancer"
+                }),
             );
         }
     }

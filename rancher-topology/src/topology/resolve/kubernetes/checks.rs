@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use super::{Resolver, refused};
+use super::{Resolver, external_tls, refused};
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::{Cni, IngressController, Kubernetes, Spanned};
 use crate::scalar::{Distribution, DnsName, KUBERNETES, RANCHER};
@@ -63,6 +63,7 @@ impl Resolver<'_> {
         }
         self.check_versions(spec);
         self.check_combinations(spec);
+        self.check_external_tls(spec);
         self.check_pod_network_in_mesh(spec);
         self.check_datastore(spec);
         self.check_networks(spec, topology);
@@ -218,6 +219,39 @@ impl Resolver<'_> {
         for (span, applies, message, help) in rows {
             if let Some(span) = span.filter(|_| applies) {
                 self.error(refused(message, span).help(help));
+            }
+        }
+    }
+
+    /// Refuses the keys for a certificate inside the cluster, if the load balancer has the certificate.
+    fn check_external_tls(&mut self, spec: &Kubernetes) {
+        let Some(rancher) = spec.rancher.as_ref().filter(|_| external_tls::is_used(self.document, spec))
+        else {
+            return;
+        };
+        // With `private-ca`, both keys have an error already.
+        if spec.has_private_ca() {
+            return;
+        }
+        let keys = [
+            ("lets-encrypt", place(rancher.lets_encrypt.as_ref())),
+            ("cert-manager", place(rancher.cert_manager.as_ref())),
+        ];
+        for (key, span) in keys {
+            let Some(span) = span else { continue };
+            self.error(
+                refused(format!("`{key}` has no effect behind an Application Load Balancer"), span)
+                    .why("the load balancer ends TLS, with a certificate of AWS")
+                    .help(format!("remove `{key}`, or give the load balancer `kind: network`")),
+            );
+        }
+        for (key, value) in &rancher.values {
+            if key.as_str() == "agentTLSMode" && value.value == "strict" {
+                self.error(
+                    refused("the agents would refuse the certificate of the load balancer", value.span)
+                        .why("in the mode `strict`, they trust only an authority that Rancher names")
+                        .help("remove `agentTLSMode`, or name your authority with `private-ca: true`"),
+                );
             }
         }
     }

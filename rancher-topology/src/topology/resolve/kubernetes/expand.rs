@@ -5,7 +5,7 @@
 use std::net::Ipv4Addr;
 use std::str::FromStr;
 
-use super::{WEB_PORTS, process, refused};
+use super::{WEB_PORTS, external_tls, process, refused};
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{
     Document, Kubernetes, Listener, LoadBalancer, LoadBalancerKind, Lost, OneOrMany, Provider, Scheme, Scope,
@@ -119,9 +119,16 @@ struct Expansion<'a> {
     servers: Vec<Spanned<Name>>,
     /// The pools of the agents.
     agents: Vec<Spanned<Name>>,
-    /// The ports that have a listener, each with its load balancer.
-    routes: Vec<(u16, Spanned<Name>)>,
+    routes: Vec<Route>,
     document: Document,
+}
+
+/// A listener of the cluster.
+struct Route {
+    balancer: Spanned<Name>,
+    listen: u16,
+    /// The port on the nodes. `None` for a redirect.
+    forward: Option<u16>,
 }
 
 impl Expansion<'_> {
@@ -161,8 +168,10 @@ impl Expansion<'_> {
         let [address, ingress] = balancers(&self.document, spec);
         let mut ports = vec![API_PORT, spec.distribution().join_port()];
         ports.dedup();
-        let web = if spec.ingress_service().is_some() { &WEB_PORTS[..] } else { &[] };
-        if ingress == address || (web.is_empty() && spec.ingress.is_none()) {
+        // `ingress` without a controller is an error already. With listeners, its load balancer adds none.
+        let web =
+            if spec.ingress_service().is_some() || spec.ingress.is_some() { &WEB_PORTS[..] } else { &[] };
+        if ingress == address || web.is_empty() {
             self.balancer(&spec.address, &address, &[&ports, web].concat());
         } else {
             self.balancer(&spec.address, &address, &ports);
@@ -194,9 +203,11 @@ impl Expansion<'_> {
         let servers = OneOrMany(self.servers.clone());
         // The ingress controller runs on every node, so the servers can serve all ports.
         let targets = if has_api || is_direct { servers.clone() } else { self.all_pools() };
-        let kind = if self.is_on_aws() { LoadBalancerKind::Network } else { LoadBalancerKind::Haproxy };
+        let is_on_aws = self.is_on_aws();
+        let kind = if is_on_aws { LoadBalancerKind::Network } else { LoadBalancerKind::Haproxy };
+        let ends_tls = !has_api && external_tls::is_used(&self.document, self.spec);
         if is_direct {
-            if self.is_on_aws() {
+            if is_on_aws {
                 return self.errors.push(
                     refused("a virtual address does not work on AWS", span)
                         .why("a VPC ignores the ARP announcements that move the address")
@@ -211,9 +222,27 @@ impl Expansion<'_> {
             };
             self.document.load_balancers.insert(name.clone(), Spanned::new(own, span));
         }
+        if name.as_str() == LoadBalancer::SITES
+            && self.document.services.values().any(|own| !own.domain.is_empty())
+        {
+            return self.errors.push(
+                refused("the cluster cannot share the load balancer of the services with `domain`", span)
+                    .help("give the cluster a load balancer with another name"),
+            );
+        }
         let Some(balancer) = self.document.load_balancers.get_mut(name) else {
             return self.unknown_balancer(written);
         };
+        match unsuitable_kind(balancer, ends_tls, is_on_aws) {
+            Some(error) => {
+                self.errors.push(error);
+                // The written listeners are meant for that kind. With a substitute, they add no errors of their own.
+                balancer.kind = None;
+                balancer.listeners.clear();
+            }
+            None if ends_tls => {}
+            None => self.errors.extend(written_listeners(balancer, ports)),
+        }
         self.errors.extend(contradictions(balancer, ports));
         balancer.kind.get_or_insert(Spanned::new(kind, span));
         (balancer.targets, balancer.health_check) = (targets, None);
@@ -230,6 +259,13 @@ impl Expansion<'_> {
         }
         // `kubectl logs --follow` and the tunnels of Rancher's agents can be silent for a long time.
         balancer.idle_timeout.get_or_insert(Spanned::new(Duration { milliseconds: 3_600_000 }, span));
+        if ends_tls {
+            external_tls::add_listeners(balancer, self.spec, span, self.lost.values, self.errors);
+            let [plain, secure] = WEB_PORTS;
+            self.routes.push(Route { balancer: name.clone(), listen: plain, forward: None });
+            self.routes.push(Route { balancer: name.clone(), listen: secure, forward: Some(plain) });
+            return;
+        }
         for &port in ports {
             let tcp = Spanned::new(ListenerPort { port, protocol: ListenerProtocol::Tcp }, span);
             // RKE2 answers on the port for joining before it is a member. Source: rancher/rke2-docs, pull request 231.
@@ -243,7 +279,7 @@ impl Expansion<'_> {
             };
             balancer.listeners.retain(|own| own.listen.port != port);
             balancer.listeners.push(Spanned::new(listener, span));
-            self.routes.push((port, name.clone()));
+            self.routes.push(Route { balancer: name.clone(), listen: port, forward: Some(port) });
         }
     }
 
@@ -270,13 +306,22 @@ impl Expansion<'_> {
         is_wanted: impl Fn(u16) -> bool,
     ) -> Vec<Spanned<TrafficTo>> {
         let is_api = service.as_str() == "kubernetes";
-        let routes =
-            self.routes.iter().filter(|(port, _)| WEB_PORTS.contains(port) != is_api && is_wanted(*port));
-        let connection = |(port, balancer): &(u16, Spanned<Name>)| {
-            let ports = Some(PortNumber::saturating(*port).tcp());
-            let to = |name: &Name| Connection { kind: None, to: name.clone(), ports };
-            let through = Some(Spanned::new(to(balancer), span));
-            Spanned::new(TrafficTo { to: to(service), through, scope: Scope::EveryNode }, span)
+        let routes = self
+            .routes
+            .iter()
+            .filter(|route| WEB_PORTS.contains(&route.listen) != is_api && is_wanted(route.listen));
+        let to = |name: &Name, port| Connection {
+            kind: None,
+            to: name.clone(),
+            ports: Some(PortNumber::saturating(port).tcp()),
+        };
+        let connection = |route: &Route| {
+            let listener = to(&route.balancer, route.listen);
+            let (to, through) = match route.forward {
+                Some(port) => (to(service, port), Some(Spanned::new(listener, span))),
+                None => (Connection { kind: Some(EndpointKind::LoadBalancer), ..listener }, None),
+            };
+            Spanned::new(TrafficTo { to, through, scope: Scope::EveryNode }, span)
         };
         routes.map(connection).collect()
     }
@@ -398,22 +443,41 @@ fn features(spec: &Kubernetes) -> Vec<&'static str> {
     plug_in.into_iter().chain(has_metrics.then_some("metrics")).collect()
 }
 
-/// Returns an error for each written key of a load balancer that does not fit the cluster's ports.
-fn contradictions(balancer: &LoadBalancer, ports: &[u16]) -> Vec<Diagnostic> {
-    let derived = |what: &str, span| {
-        refused(format!("`kubernetes` sets {what} of this load balancer"), span).help("remove it here")
+fn unsuitable_kind(balancer: &LoadBalancer, ends_tls: bool, is_on_aws: bool) -> Option<Diagnostic> {
+    let kind = balancer.kind.as_ref()?;
+    let (why, help) = match kind.value {
+        LoadBalancerKind::Network if is_on_aws => return None,
+        LoadBalancerKind::Haproxy if !is_on_aws => return None,
+        LoadBalancerKind::Application if ends_tls => return None,
+        _ if !is_on_aws => ("it is a load balancer of AWS", "write `kind: haproxy`"),
+        LoadBalancerKind::Application => (
+            "the clients of the API log in with certificates, so the servers have to end TLS themselves",
+            "write `kind: network`. To end TLS for the ports 80 and 443, name a second load balancer with \
+             `kind: application` in `ingress`",
+        ),
+        LoadBalancerKind::Haproxy => {
+            ("a VPC ignores the ARP announcements that move its address", "write `kind: network`")
+        }
+        _ => ("each port of the cluster needs its own health check", "write `kind: network`"),
     };
-    let listeners = balancer.listeners.iter().filter(|own| ports.contains(&own.listen.port));
-    let mut all: Vec<_> = listeners.map(|own| derived("this listener", own.span)).collect();
-    all.extend(balancer.targets.first().map(|name| derived("the targets", name.span)));
-    all.extend(balancer.health_check.as_ref().map(|check| derived("the health checks", check.span)));
-    let is_tcp =
-        |kind: LoadBalancerKind| matches!(kind, LoadBalancerKind::Network | LoadBalancerKind::Haproxy);
-    all.extend(balancer.kind.as_ref().filter(|kind| !is_tcp(kind.value)).map(|kind| {
-        refused(format!("`kind: {}` does not suit a Kubernetes cluster", kind.as_str()), kind.span)
-            .why("the servers and the ingress controller terminate TLS themselves, and each port needs its own check")
-            .help("write `kind: network` on AWS, and `kind: haproxy` elsewhere")
-    }));
+    let message = format!("`kind: {}` does not suit this load balancer of `kubernetes`", kind.as_str());
+    Some(refused(message, kind.span).why(why).help(help))
+}
+
+fn set_by_cluster(what: &str, span: Span) -> Diagnostic {
+    refused(format!("`kubernetes` sets {what} of this load balancer"), span).help("remove it here")
+}
+
+fn written_listeners(balancer: &LoadBalancer, ports: &[u16]) -> Vec<Diagnostic> {
+    let listeners = balancer.listeners.iter().filter(|listener| ports.contains(&listener.listen.port));
+    listeners.map(|listener| set_by_cluster("this listener", listener.span)).collect()
+}
+
+/// Returns an error for each other written key of a load balancer that does not fit the cluster's ports.
+fn contradictions(balancer: &LoadBalancer, ports: &[u16]) -> Vec<Diagnostic> {
+    let mut all =
+        Vec::from_iter(balancer.targets.first().map(|name| set_by_cluster("the targets", name.span)));
+    all.extend(balancer.health_check.as_ref().map(|check| set_by_cluster("the health checks", check.span)));
     let public = balancer.scheme.as_ref().filter(|scheme| scheme.value == Scheme::InternetFacing);
     all.extend(public.filter(|_| ports.contains(&API_PORT)).map(|scheme| {
         refused("the fixed address of the cluster would be open to the internet", scheme.span)

@@ -8,6 +8,7 @@
 
 mod checks;
 mod expand;
+mod external_tls;
 mod process;
 mod settings;
 
@@ -23,7 +24,8 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Cni, IngressController, Product, ProductPort, Quorum, Spanned};
 use crate::scalar::{ChartVersion, Distribution, Name};
 use crate::topology::{
-    AirGap, Known, Kubernetes, LoadBalancerId, Rancher, RancherCertificate, ServiceId, Snapshots, Topology,
+    AirGap, ExternalTls, Known, Kubernetes, LoadBalancerId, Rancher, RancherCertificate, ServiceId,
+    Snapshots, Topology,
 };
 
 /// The version that Rancher's own Terraform module installs. Source: rancher/terraform-rancher2-aws, `variables.tf`.
@@ -118,7 +120,8 @@ impl Resolver<'_> {
         self.check_kubernetes(spec, topology);
         let (distribution, snapshots) = (spec.distribution(), self.snapshots(spec, topology));
         let [server_config, agent_config] = self.configs(spec);
-        let rancher = spec.rancher.as_ref().map(|own| self.rancher(spec, own));
+        let ends_tls = external_tls::is_used(document, spec);
+        let rancher = spec.rancher.as_ref().map(|own| self.rancher(spec, own, ends_tls));
         let service =
             |name: &str| document.services.keys().position(|own| own.as_str() == name).map(ServiceId);
         let balancer = |name: Name| document.load_balancers.keys().position(|own| own.value == name);
@@ -133,10 +136,14 @@ impl Resolver<'_> {
             process.is_in_pods = true;
         }
         if spec.has_private_ca() {
-            topology.services[server_service.0]
-                .secrets_in_manifests
-                .extend(Rancher::TLS_SECRETS.map(Name::literal));
+            let [.., authority] = Rancher::TLS_SECRETS;
+            let secrets = Rancher::TLS_SECRETS.into_iter().filter(|name| !ends_tls || *name == authority);
+            topology.services[server_service.0].secrets_in_manifests.extend(secrets.map(Name::literal));
         }
+        let external_tls = ingress.filter(|_| ends_tls).map(|id| ExternalTls {
+            trusted_ranges: topology[id].subnets.iter().map(|subnet| topology[*subnet].cidr).collect(),
+            idle_timeout: *topology[id].idle_timeout,
+        });
         let fixed = &topology[address];
         let host = match (expand::dns_name(document, spec), &fixed.haproxy) {
             (Some(name), _) => name.to_string(),
@@ -156,6 +163,7 @@ impl Resolver<'_> {
             ingress_service,
             address,
             ingress: ingress_service.and(ingress),
+            external_tls,
             host,
             names: names.into_iter().collect(),
             cni: spec.plug_in(),
@@ -206,17 +214,26 @@ impl Resolver<'_> {
         })
     }
 
-    fn rancher(&mut self, cluster: &document::Kubernetes, spec: &document::Rancher) -> Rancher {
+    fn rancher(
+        &mut self,
+        cluster: &document::Kubernetes,
+        spec: &document::Rancher,
+        ends_tls: bool,
+    ) -> Rancher {
         let certificate = match &spec.lets_encrypt {
+            _ if ends_tls && cluster.has_private_ca() => RancherCertificate::ExternalPrivate,
+            _ if ends_tls => RancherCertificate::External,
             _ if cluster.has_private_ca() => RancherCertificate::Private,
             Some(email) => RancherCertificate::LetsEncrypt(email.trim().to_owned()),
             None => RancherCertificate::Own,
         };
         let written = spec.cert_manager.as_deref().copied();
+        let needs_cert_manager =
+            matches!(certificate, RancherCertificate::Own | RancherCertificate::LetsEncrypt(_));
         Rancher {
             version: spec.version.value,
             hostname: spec.hostname.to_string(),
-            cert_manager: (certificate != RancherCertificate::Private).then(|| {
+            cert_manager: needs_cert_manager.then(|| {
                 Known::or(written, || CERT_MANAGER, "the version in Rancher's own Terraform module")
             }),
             certificate,

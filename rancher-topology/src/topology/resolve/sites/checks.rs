@@ -2,8 +2,8 @@
 
 use super::{Site, main_host};
 use crate::diagnostic::Diagnostic;
-use crate::document::{Document, Lost, Provider, Service};
-use crate::scalar::Image;
+use crate::document::{Document, Listener, LoadBalancer, LoadBalancerKind, Lost, Provider, Service};
+use crate::scalar::{Image, ListenerPort};
 
 pub(super) fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) {
     for (name, spec) in &document.services {
@@ -101,6 +101,37 @@ pub(super) fn refuse_plain_overlaps(plain: &[&Site<'_>], secure: &[&Site<'_>], e
                 .help("write the same `https` in both services, or give them separate names"),
         );
     }
+}
+
+/// Refuses another kind in the written entry `sites`. With a substitute, the derived listeners add no errors of their own.
+pub(super) fn refuse_kind(
+    balancer: &mut LoadBalancer,
+    needed: LoadBalancerKind,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let Some(kind) = balancer.kind.take_if(|kind| kind.value != needed) else { return };
+    let message = format!("`kind: {}` cannot serve the `domain` of a service here", kind.as_str());
+    errors.push(
+        Diagnostic::error("load-balancer-key", message, kind.span)
+            .why(format!(
+                "the load balancer `sites` serves these domains, and needs `kind: {}`",
+                needed.as_str()
+            ))
+            .help("remove `kind`, or give this load balancer another name"),
+    );
+}
+
+/// Refuses a written listener on a port that the sites need, and puts an empty one in its place.
+pub(super) fn refuse_listener(listener: &mut Listener, needed: ListenerPort, errors: &mut Vec<Diagnostic>) {
+    let (span, help) = match &listener.redirect {
+        Some(redirect) if listener.listen.value == needed => (redirect.span, "remove `redirect`".to_owned()),
+        _ => (listener.listen.span, format!("write `{needed}`, or give this listener another port")),
+    };
+    let message = format!("the `domain` of a service needs a listener that serves {needed}");
+    errors.push(Diagnostic::error("listener-protocols", message, span).help(help));
+    let mut listen = listener.listen.clone();
+    listen.value = needed;
+    *listener = Listener { listen, ..Listener::new(needed) };
 }
 
 fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use self::checks::{check, likely_port, refuse_plain_overlaps};
+use self::checks::{check, likely_port, refuse_kind, refuse_listener, refuse_plain_overlaps};
 use self::rules::Rules;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{
@@ -144,6 +144,7 @@ fn with_balancer(written: &Document, errors: &mut Vec<Diagnostic>) -> Option<Doc
         Spanned::new(LoadBalancer { targets: OneOrMany::default(), ..LoadBalancer::new(name) }, span)
     });
     let kind = if is_on_aws { LoadBalancerKind::Application } else { LoadBalancerKind::Haproxy };
+    refuse_kind(balancer, kind, errors);
     balancer.kind.get_or_insert(Spanned::new(kind, span));
     let places: IndexSet<_> = all.iter().flat_map(|site| &site.spec.placement).collect();
     let places: OneOrMany<_> = places.into_iter().cloned().collect();
@@ -156,14 +157,11 @@ fn with_balancer(written: &Document, errors: &mut Vec<Diagnostic>) -> Option<Doc
     let (secure, plain): (Vec<&Site<'_>>, Vec<&Site<'_>>) = all.iter().partition(|site| site.has_https());
     refuse_plain_overlaps(&plain, &secure, errors);
     if !secure.is_empty() {
-        let listener = listener(balancer, HTTP, span);
-        if listener.stated_forward().is_none() {
-            listener.redirect.get_or_insert(Spanned::new(HTTPS, span));
-        }
+        redirect_to_https(balancer, span, errors);
     }
-    serve(balancer, HTTPS, &secure, is_on_aws);
+    serve(balancer, HTTPS, &secure, is_on_aws, errors);
     let plain_port = plain_port(balancer);
-    serve(balancer, plain_port, &plain, is_on_aws);
+    serve(balancer, plain_port, &plain, is_on_aws, errors);
     for site in &all {
         let service = document.services.get_mut(site.name);
         if let Some(Probe::Http(probe)) =
@@ -179,6 +177,28 @@ fn with_balancer(written: &Document, errors: &mut Vec<Diagnostic>) -> Option<Doc
     Some(document)
 }
 
+/// Gives port 80 a redirect, unless the file has another use for it.
+fn redirect_to_https(balancer: &mut LoadBalancer, span: Span, errors: &mut Vec<Diagnostic>) {
+    let plain = listener(balancer, HTTP, span);
+    if plain.stated_forward().is_some() || plain.redirect.is_some() {
+        return;
+    }
+    if !speaks_http(plain) {
+        refuse_listener(plain, HTTP, errors);
+    }
+    plain.redirect = Some(Spanned::new(HTTPS, span));
+    let mut listeners = balancer.listeners.iter_mut();
+    if let Some(secure) = listeners.find(|listener| listener.listen.port == HTTPS.port)
+        && (secure.listen.value != HTTPS || secure.redirect.is_some())
+    {
+        refuse_listener(secure, HTTPS, errors);
+    }
+}
+
+fn speaks_http(listener: &Listener) -> bool {
+    matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https)
+}
+
 /// A written HTTP listener without a destination takes the plain sites, so that another server can have port 80.
 fn plain_port(balancer: &LoadBalancer) -> ListenerPort {
     let unused = balancer.listeners.iter().find(|listener| {
@@ -191,10 +211,19 @@ fn plain_port(balancer: &LoadBalancer) -> ListenerPort {
 }
 
 /// Adds the names, redirects and rules of some sites to a listener.
-fn serve(balancer: &mut LoadBalancer, listen: ListenerPort, sites: &[&Site<'_>], is_on_aws: bool) {
+fn serve(
+    balancer: &mut LoadBalancer,
+    listen: ListenerPort,
+    sites: &[&Site<'_>],
+    is_on_aws: bool,
+    errors: &mut Vec<Diagnostic>,
+) {
     let Some(first) = sites.first() else { return };
     let inherited_check = balancer.health_check.clone();
     let listener = listener(balancer, listen, first.span);
+    if !speaks_http(listener) {
+        refuse_listener(listener, listen, errors);
+    }
     add_names(listener, sites);
     // The check of a listener with its own `forward` is meant for that port.
     let written_check = match listener.stated_forward() {
@@ -265,6 +294,17 @@ fn listener(balancer: &mut LoadBalancer, listen: ListenerPort, span: Span) -> &m
         all.len() - 1
     });
     &mut all[position]
+}
+
+/// Returns the position, among all domains of services, of the one that a rule was derived from.
+pub(super) fn domain_of(document: &Document, rule: &Spanned<ListenerRule>) -> Option<usize> {
+    let host = rule.host.first()?.as_str();
+    let path = rule.path.first().map_or("", |path| path.as_str());
+    // The location alone does not tell, because a document that a program builds has none.
+    let mut domains = document.services.values().flat_map(|service| &service.domain);
+    domains.position(|domain| {
+        domain.span == rule.span && domain.host().as_str() == host && domain.path() == path
+    })
 }
 
 /// Publishes the ports for the load balancer. An entry in the document would replace the ports of a `product`.

@@ -93,6 +93,8 @@ impl Rules<'_> {
         if let Some(written) = self.written_check
             && let Some(port) = site.host_port_for_check(written.port)
         {
+            // AWS refuses a check without a path, and that error has to name the written port.
+            let port = if self.is_on_aws && written.path.is_empty() { written.port } else { port };
             return (protocol, Spanned::new(HealthTarget { port, ..written.value.clone() }, written.span));
         }
         let (checked, path) = match site.probe() {

@@ -126,7 +126,7 @@ impl<'a> KubernetesCluster<'a> {
     pub(in crate::deploy::plan) fn needs_charts(&self) -> bool {
         let has_charts =
             self.api_answers() && self.servers.first().is_some_and(|node| self.member(*node).has_charts);
-        self.settings.rancher.is_some() && !has_charts
+        (self.settings.rancher.is_some() || self.settings.external_tls.is_some()) && !has_charts
     }
 
     /// The present Rancher can refuse the new Kubernetes, so in an upgrade the charts come before the nodes.
