@@ -21,7 +21,7 @@ fn a_change_needs_the_tests_of_its_subject() {
         ("tests/machines/patroni.rs\nREADME.md", "kernel labs linters long-labs:patroni plain tools"),
         (
             "templates/terraform/nodes.tf.j2",
-            "kernel labs linters plain provider tools versions:terraform_edits",
+            "kernel labs linters plain provider scanners tools versions:terraform_edits",
         ),
     ] {
         assert_eq!(touched(files), words, "{files}");

@@ -31,6 +31,7 @@ pub(super) fn database(topology: &Topology, database: &Database) -> Shown {
     own.maybe("endpoint-in-secret", database.host_secret.as_ref().map(text));
     own.maybe("password-in-secret", database.password.as_ref().map(text));
     own.maybe("maintenance-window", database.maintenance_window.as_ref().map(text));
+    own.named("settings", database.settings.iter().map(|(name, value)| (name.clone(), text(value))));
     own.list("users", database.users.iter().map(|own| user(topology, own)));
     own.done()
 }

@@ -6,7 +6,7 @@ use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
 use rancher_topology::topology::{External, Origin, Wireguard};
 
 use super::Shown;
-use super::values::{Fields, count, from, known, text, traffic, word};
+use super::values::{Fields, count, from, known, number, text, traffic, word};
 
 pub(super) fn network(topology: &Topology) -> Shown {
     let network = &topology.network;
@@ -28,6 +28,11 @@ pub(super) fn network(topology: &Topology) -> Shown {
     }
     own.maybe("nat", topology.subnets.iter().any(|subnet| subnet.private).then(|| known(&network.nat, word)));
     own.list("vpc-endpoints", network.vpc_endpoints.iter().map(word));
+    own.list("logs", network.logs.iter().map(word));
+    if !network.logs.is_empty() {
+        own.add("log-days", known(&network.log_days, number));
+    }
+    own.maybe("kms-key", network.kms_key.as_ref().map(text));
     own.maybe("stated-subnets", network.stated_subnets.map(count));
     if topology.uses_service_network() {
         own.add("service-network", known(&network.service_network, text));

@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 use rancher_topology::Topology;
-use rancher_topology::document::Provider;
+use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::scalar::Os;
 use rancher_topology::topology::{Access, DataDisk, Pool};
 
@@ -82,7 +82,9 @@ pub(super) fn pool(topology: &Topology, pool: &Pool) -> Shown {
                 own.add("index", count(node.index));
             }
             own.list("public", node.public.iter().map(text));
-            own.maybe("ssh", pool.is_listed.then(|| text(&topology.ssh_destination(*id))));
+            if pool.is_listed && *topology.deploy != Deploy::SystemsManager {
+                own.add("ssh", text(&topology.ssh_destination(*id)));
+            }
             own.maybe(
                 "subnet",
                 topology.stated_subnets().get(node.subnet.position()).map(|own| text(&own.name)),

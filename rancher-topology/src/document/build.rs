@@ -59,6 +59,7 @@ constructor! {
     /// Creates a network without subnets.
     Network(name: Name, cidr: Ipv4Net) {name: name.into(), cidr: cidr.into()}
     provider stated_subnets subnets service_network allow renamed_from terraform_module nat vpc_endpoints id unique_names
+    logs log_days kms_key
 }
 
 constructor! {

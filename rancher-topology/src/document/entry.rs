@@ -330,7 +330,8 @@ pub struct Database {
     /// With `placement`, the copies that a commit waits for. Default: `strict`.
     #[serde(default)]
     pub replication: Option<Spanned<super::DatabaseReplication>>,
-    /// With `placement`, settings of PostgreSQL: `settings: {max_connections: 200, shared_buffers: 2GB}`.
+    /// Settings of the server. With `placement`: `settings: {max_connections: 200, shared_buffers: 2GB}`. On AWS, they are
+    /// parameters of RDS, which have no units, and a change applies at the next reboot: `settings: {work_mem: 8192}`.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::labels")]
     pub settings: indexmap::IndexMap<Spanned<crate::scalar::Key>, String>,

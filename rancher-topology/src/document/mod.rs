@@ -95,7 +95,7 @@ pub use sites::{AccessLog, Maintenance, SitePassword, SiteProtocol};
 pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
 pub use versions::{PackagedVersion, ProductFault, ProductVersions};
-pub use vpc::{Access, Nat, VpcEndpoint};
+pub use vpc::{Access, AwsLog, Nat, VpcEndpoint};
 pub use write::Layout;
 pub use written::WrittenKey;
 

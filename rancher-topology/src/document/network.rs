@@ -6,8 +6,8 @@ use ipnet::Ipv4Net;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Allow, Named, Nat, OneOrMany, Spanned, VpcEndpoint};
-use crate::scalar::{Name, ResourceId, Text};
+use super::{Allow, AwsLog, Named, Nat, OneOrMany, Spanned, VpcEndpoint};
+use crate::scalar::{KmsKey, Name, ResourceId, Text};
 
 /// The cluster's network. On AWS, it is a VPC.
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
@@ -54,6 +54,16 @@ pub struct Network {
     /// into one account. Applied resources keep their names, and secrets keep their path.
     #[serde(default)]
     pub unique_names: bool,
+    /// The logs that AWS writes and keeps: `[flows, load-balancers, databases, nodes-bucket]`.
+    #[serde(default)]
+    pub logs: OneOrMany<Spanned<AwsLog>>,
+    /// The number of days that AWS keeps the `logs`, such as 30, 90 or 731. Default: 365.
+    #[serde(default)]
+    pub log_days: Option<Spanned<u32>>,
+    /// Your key for the disks, databases, caches, database logs and the nodes' bucket on AWS. Set it before the first apply,
+    /// because existing data cannot get another key. Default: the keys that AWS manages.
+    #[serde(default)]
+    pub kms_key: Option<Spanned<KmsKey>>,
 }
 
 impl Network {

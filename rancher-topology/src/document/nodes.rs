@@ -17,7 +17,7 @@ use crate::scalar::{Engine, Key, Name, Os, Text};
 #[schemars(extend("if" = {"not": {"required": ["hosts"]}}, "then" = {"required": ["first-address"]}))]
 pub struct Pool {
     /// The nodes by name, in place of `count` and `first-address`: `{shop-1: {address: 10.0.0.2, public: 203.0.113.17}}`.
-    /// `shop-1: 10.0.0.2` is short for the address alone. Not on AWS.
+    /// `shop-1: 10.0.0.2` is short for the address alone. On AWS, the address decides the subnet.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::named_hosts")]
     pub hosts: Named<Host>,
@@ -114,11 +114,12 @@ pub struct Host {
     #[schemars(schema_with = "super::schema::host_address")]
     pub address: Spanned<Ipv4Addr>,
     /// The addresses at which the internet reaches the node: `[203.0.113.17, "2001:db8::1"]`. The provider may translate them.
+    /// Not on AWS.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::ip_addresses")]
     pub public: OneOrMany<Spanned<IpAddr>>,
     /// The destination for ssh: an alias, `deploy@shop.example.com` or `ssh://deploy@203.0.113.17:2222`. Default: the
-    /// public address, or else `address`.
+    /// public address, or else `address`. On AWS, it needs `deploy: ssh`.
     #[serde(default)]
     pub ssh: Option<Spanned<Text>>,
     /// The data centre or room of the node: `zone: fsn1`. The nodes of a zone can fail together, or lose their link to

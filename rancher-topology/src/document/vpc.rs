@@ -1,4 +1,4 @@
-//! NAT gateways, VPC endpoints and the permissions of nodes on AWS.
+//! NAT gateways, VPC endpoints, logs and the permissions of nodes on AWS.
 
 use std::fmt;
 
@@ -45,6 +45,21 @@ pub enum VpcEndpoint {
     Ecr,
     /// The service that the logging driver `awslogs` writes to.
     Logs,
+}
+
+/// A kind of log that AWS writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum AwsLog {
+    /// The flow logs of the VPC, with the allowed and the blocked connections.
+    Flows,
+    /// The access logs of the load balancers. A network load balancer logs only listeners with TLS.
+    LoadBalancers,
+    /// The logs of the database servers on RDS, in log groups.
+    Databases,
+    /// The requests to the bucket with the files of the nodes.
+    NodesBucket,
 }
 
 /// The permissions of a pool's IAM role.

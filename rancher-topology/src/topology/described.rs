@@ -1,4 +1,4 @@
-//! AWS resources that are described by rows: data disks, their snapshots, public records, certificates and the users of caches.
+//! AWS resources that are described by rows: data disks, their snapshots, public records, certificates, logs and the users of caches.
 //!
 //! A row has an attribute's value, its place in Terraform, and the effect of a change with its remedy. The Terraform output,
 //! `change::resources` and `audit` read the same row, so a new attribute needs only its row and a line in its template.
@@ -65,10 +65,27 @@ pub struct Described {
 pub struct Address {
     /// The resource type.
     pub resource: &'static str,
-    /// The pool or cache that names the block. `None` for the block `_domain`.
+    /// The pool, database or load balancer that names the block. `None` for the blocks `_domain` and `_logs`.
     pub owner: Option<Name>,
-    /// The key in `for_each`.
+    /// The key in `for_each`. It is empty if the block has none.
     pub key: String,
+}
+
+impl Address {
+    /// Returns the address of a block without `for_each`. Without an owner, that is the block `_logs`.
+    pub(crate) fn of_block(resource: &'static str, owner: Option<&Name>) -> Self {
+        Self { resource, owner: owner.cloned(), key: String::new() }
+    }
+
+    pub(crate) fn of_node(resource: &'static str, name: super::NodeName) -> Self {
+        Self { resource, owner: Some(name.pool), key: name.node.to_string() }
+    }
+
+    pub(crate) fn of_database(database: &Database) -> Self {
+        let is_cache = database.create_as.is_cache();
+        let resource = if is_cache { "aws_elasticache_replication_group" } else { "aws_db_instance" };
+        Self::of_block(resource, Some(&database.name))
+    }
 }
 
 /// An attribute of a described resource.
@@ -88,7 +105,7 @@ pub struct Attribute {
 }
 
 impl Attribute {
-    fn new(
+    pub(super) fn new(
         title: &'static str,
         argument: &'static str,
         pointer: Option<&'static str>,
@@ -97,7 +114,7 @@ impl Attribute {
         Self { title, argument, value: value.into(), pointer, change: |_, _| None }
     }
 
-    fn changing(self, change: fn(&Value, &Value) -> Option<Consequence>) -> Self {
+    pub(super) fn changing(self, change: fn(&Value, &Value) -> Option<Consequence>) -> Self {
         Self { change, ..self }
     }
 }
@@ -128,27 +145,66 @@ impl Topology {
             all.extend(issued.contains(&domain.name).then(|| certificate(&name, zone.clone())));
             all.push(record(&name, zone));
         }
+        all.extend(self.described_logs());
         all
+    }
+
+    /// Returns the keys and logs of nodes, databases and load balancers, for `audit`. Other code renders these resources.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn described_in_part(&self) -> Vec<Described> {
+        let mut all = Vec::new();
+        let mut add = |kind, name: &Name, address, attribute: Option<Attribute>| {
+            let Some(attribute) = attribute else { return };
+            let (name, attributes) = (name.to_string(), vec![attribute]);
+            all.push(Described { kind, name, address, former: Vec::new(), attributes, removal: None });
+        };
+        for id in self.node_ids() {
+            let address = Address::of_node("aws_instance", self.node_name(id));
+            add("instance", &self[id].name, address, self.key_attribute("/root_block_device/0/kms_key_id"));
+        }
+        for database in &self.databases {
+            add(
+                "database",
+                &database.name,
+                Address::of_database(database),
+                self.key_attribute("/kms_key_id"),
+            );
+        }
+        for balancer in self.load_balancers.iter().filter(|balancer| self.has_access_logs(balancer)) {
+            let resource = if balancer.kind.is_v2() { "aws_lb" } else { "aws_elb" };
+            let enabled = Attribute::new("access logs", "enabled", Some("/access_logs/0/enabled"), true);
+            add(
+                "load balancer",
+                &balancer.name,
+                Address::of_block(resource, Some(&balancer.name)),
+                Some(enabled),
+            );
+        }
+        all
+    }
+
+    /// Returns the row for `kms-key`, if the file has one. It comes last, because the rows of two files are compared by position.
+    /// `change::resources` has the effects of another key.
+    pub(super) fn key_attribute(&self, pointer: &'static str) -> Option<Attribute> {
+        let key = self.network.kms_key.as_ref()?;
+        Some(Attribute::new("`kms-key`", "kms_key", Some(pointer), key.to_string()))
     }
 
     fn disk(&self, node: NodeId, disk: &DataDisk) -> [Described; 2] {
         let described = |kind, resource, attributes, removal| {
-            let address = |name: super::NodeName| Address {
-                resource,
-                owner: Some(name.pool),
-                key: name.node.to_string(),
-            };
+            let address = |name| Address::of_node(resource, name);
             let former = self[node].renamed_from.iter().cloned().map(address).collect();
             let (name, address) = (self[node].name.to_string(), address(self.node_name(node)));
             Described { kind, name, address, former, attributes, removal }
         };
         let zone = self[self[node].subnet].zone.as_deref().unwrap_or_default();
-        let volume = vec![
+        let mut volume = vec![
             Attribute::new("the zone", "zone", Some("/availability_zone"), zone).changing(|_, _| {
                 Some((
                     Effect::Replaced,
-                    "a disk cannot leave its zone, so `prevent_destroy` stops the plan. Keep the order of `first-address`, or add a \
-                     pool in the new zone and move the services there",
+                    "a disk cannot leave its zone, so `prevent_destroy` stops the plan. Keep the order of `first-address` or the \
+                     subnet of the host, or add a pool in the new zone and move the services there",
                 ))
             }),
             Attribute::new("the size in GiB", "size", Some("/size"), disk.size).changing(|old, new| {
@@ -157,6 +213,7 @@ impl Topology {
             Attribute::new("the volume type", "type", Some("/type"), "gp3"),
             Attribute::new("the encryption", "encrypted", Some("/encrypted"), true),
         ];
+        volume.extend(self.key_attribute("/kms_key_id"));
         let attachment = vec![
             Attribute::new("the device name", "device", Some("/device_name"), format!("/dev/{}", DataDisk::DEVICE)),
             Attribute::new("`mount`", "mount", None, disk.mount.as_str()).changing(|_, _| {

@@ -57,7 +57,7 @@ impl EditionDefault {
     #[must_use]
     pub fn concerns(self, topology: &Topology) -> bool {
         match self {
-            Self::AbortUploads => *topology.deploy == Deploy::SystemsManager,
+            Self::AbortUploads => *topology.deploy == Deploy::SystemsManager && !topology.nodes.is_empty(),
             Self::UnitScripts => {
                 topology.haproxies().any(|(_, haproxy)| haproxy.virtual_address().is_some())
                     || topology

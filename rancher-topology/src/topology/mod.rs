@@ -33,6 +33,7 @@ mod instances;
 mod job;
 mod known;
 mod kubernetes;
+mod logs;
 mod membership;
 mod mounted;
 mod network;

@@ -42,6 +42,12 @@ pub struct Network {
     pub vpc_endpoints: Vec<crate::document::VpcEndpoint>,
     /// The id of an existing VPC, which Terraform only reads.
     pub id: Option<ResourceId>,
+    /// The kinds of logs that the file lists, sorted. [`Topology::keeps_log`](super::Topology::keeps_log) tells if one has a source.
+    pub logs: Vec<crate::document::AwsLog>,
+    /// The number of days that AWS keeps these logs.
+    pub log_days: Known<u32>,
+    /// The key that encrypts the stored data on AWS. `None` stands for the keys that AWS manages.
+    pub kms_key: Option<crate::scalar::KmsKey>,
 }
 
 impl Network {
@@ -310,6 +316,8 @@ pub struct Database {
     pub backup_days: Known<u32>,
     /// The weekly time for maintenance. `None` lets AWS choose.
     pub maintenance_window: Option<crate::scalar::WeeklyWindow>,
+    /// The parameters of RDS that the file sets, by their names in lowercase.
+    pub settings: std::collections::BTreeMap<String, String>,
     /// The users for applications.
     pub users: Vec<super::DatabaseUser>,
     /// The secret with the password of a cache.

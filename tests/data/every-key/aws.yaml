@@ -4,6 +4,7 @@ network:
   name: lan
   provider: aws
   cidr: 10.0.0.0/16
+  logs: [load-balancers, databases]
   subnets:
     a: {cidr: 10.0.1.0/24, zone: eu-west-1a}
     b: {cidr: 10.0.2.0/24, zone: eu-west-1b}
@@ -12,6 +13,7 @@ network:
 nodes:
   app: {count: 2, first-address: {a: 10.0.1.10, b: 10.0.2.10}, os: debian-13, engine: docker-29}
   other: {first-address: {c: 10.0.3.10}, os: debian-13, engine: docker-29, groups: extra, access: {session-manager: true}}
+  listed: {hosts: {elm: {address: 10.0.1.50}}, os: debian-13, engine: docker-29}
 endpoints:
   office: {addresses: 198.51.100.0/24, traffic-to: ["app:22", classic]}
 security-groups:

@@ -37,7 +37,7 @@ values:
     alerts: [{webhook: {secret: HOOK}}]
     registries: [{docker.io: {user: deploy, password: {secret: REGISTRY_TOKEN}}}]
     assert: [[office cannot reach app on 22/tcp], [app cannot reach internet on 443/tcp]]
-  Network: {name: [another], cidr: [10.0.0.0/17, 10.0.0.0/15], stated-subnets: [9], service-network: [172.30.0.0/24], vpc-endpoints: [s3], id: [vpc-0123456789abcdef0]}
+  Network: {name: [another], cidr: [10.0.0.0/17, 10.0.0.0/15], stated-subnets: [9], service-network: [172.30.0.0/24], vpc-endpoints: [s3], id: [vpc-0123456789abcdef0], logs: [flows], log-days: [30], kms-key: ["arn:aws:kms:eu-west-1:111122223333:key/1234abcd"]}
   Subnet: {cidr: [10.0.1.0/25, 10.0.2.0/25, 10.0.3.0/25, 10.0.4.0/25], zone: [eu-west-1c], assumed: [A guess], id: [subnet-0123456789abcdef0]}
   Overlay: {cidr: [10.44.0.0/16], carried-by: [other]}
   Bridge: {cidr: [172.22.2.0/24], ipv6-cidr: ["fd4d:6169:6c63::/64"], mtu: [1400], create-options: [[--attachable]]}
@@ -70,7 +70,7 @@ values:
   Database:
     placement: [app]
     witness: [app-4]
-    settings: [{work_mem: 8MB}]
+    settings: [{work_mem: 8MB}, {work_mem: "8192"}]
     extensions: [pg_trgm]
     packages: [postgresql-17-pgvector]
     backup: [{schedule: hourly}]

@@ -2,6 +2,7 @@
 //!
 //! tests/data/terraform/README.md describes the provider, the mock and the recorded plans.
 
+mod inventory;
 mod messages;
 mod table;
 mod web;

@@ -87,6 +87,19 @@ impl Account {
             .collect()
     }
 
+    /// Returns the calls of the provider that the policy in a rendered folder does not allow. The topology needs a data disk.
+    #[track_caller]
+    pub(crate) fn unallowed_calls(&self, rendered: &str) -> String {
+        const SCRIPT: &str = r#"python -c 'if True:
+            import fnmatch, json, os, sys
+            statements = json.load(open(sys.argv[1]))["Statement"]
+            allowed = [action for one in statements for action in one["Action"]] + ["sts:GetCallerIdentity", "iam:GetUser"]
+            calls = {line.split()[0] for line in open(os.environ["CALLS"])}
+            assert "ec2:AttachVolume" in calls
+            print(*(call for call in calls if not any(fnmatch.fnmatch(call, one) for one in allowed)), end="")'"#;
+        run(&mut self.shell(&format!("{SCRIPT} {rendered}/terraform/terraform-policy.json")))
+    }
+
     /// Checks that `audit` finds no difference between the mock and the topology that was rendered last.
     #[track_caller]
     pub(crate) fn audit(&self) {

@@ -11,15 +11,6 @@ use crate::support::fixtures::terraform_edits::{Project, edited};
 use crate::support::terraform_state::{data, values};
 use crate::support::tools::run;
 
-/// Prints the calls of the provider that the rendered policy does not allow.
-const UNALLOWED_CALLS: &str = r#"python -c 'if True:
-    import fnmatch, json, os
-    statements = json.load(open("production/terraform/terraform-policy.json"))["Statement"]
-    allowed = [action for one in statements for action in one["Action"]] + ["sts:GetCallerIdentity", "iam:GetUser"]
-    calls = {line.split()[0] for line in open(os.environ["CALLS"])}
-    assert "ec2:AttachVolume" in calls
-    print(*(call for call in calls if not any(fnmatch.fnmatch(call, one) for one in allowed)), end="")'"#;
-
 const CACHE: &str = "production:
     databases: {sessions: {engine: redis-7.1, password: {secret: CACHE_PASSWORD}}}
     services: {site: {traffic-to: sessions, environment: {AUTH: {secret: CACHE_PASSWORD}}}}";
@@ -149,6 +140,6 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
     shell(&format!(
         "{staging} apply {unprotected} -target=aws_lb.front; {staging} destroy -auto-approve {unprotected}"
     ));
-    assert_eq!(shell(UNALLOWED_CALLS), "");
+    assert_eq!(account.unallowed_calls("production"), "");
     shell("terraform plan -detailed-exitcode");
 }

@@ -5,11 +5,13 @@
 mod account;
 mod applied;
 mod company;
+mod inventory;
 mod kubernetes;
 mod module;
 mod one_output;
 mod private;
 mod project;
+mod scanners;
 mod sites;
 mod table;
 mod versions;

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::private::PRIVATE;
 use super::project::RENAMES;
 use crate::support::examples::{HARDENED, onto, rendered, top, web_aws, without_docs};
+use crate::support::fixtures::inventory::INVENTORY;
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::tools::{installed, program, run};
@@ -102,6 +103,7 @@ fn tflint_finds_nothing_with_its_recommended_preset() {
     for text in [
         HARDENED,
         PRIVATE,
+        INVENTORY,
         &web_aws(),
         only_nodes,
         &as_module(),

@@ -12,6 +12,7 @@ use super::project::{CERTIFICATE, RENAMES};
 use crate::support::cli::rancher_gen;
 use crate::support::examples::{rendered, top, web_aws};
 use crate::support::fixtures::aws_load_balancers::SITE;
+use crate::support::fixtures::inventory::INVENTORY;
 use crate::support::fixtures::terraform_edits::{PROVIDER, Project, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::files;
@@ -24,9 +25,10 @@ const CERTIFICATES: [(&str, &str); 3] = [
 ];
 
 /// Topologies without a network load balancer. Together with [`SITE`] and [`company`], they use every template.
-fn topologies() -> [String; 3] {
+fn topologies() -> [String; 4] {
     let renamed = Project::new().with_renames(SHOP, &edited(SHOP, &RENAMES));
-    [renamed, format!("{PRIVATE}deploy: ansible\n"), web_aws()]
+    let inventory = edited(INVENTORY, &[("  packets:", "  # packets:"), ("snapshots: 0", "snapshots: 7")]);
+    [renamed, format!("{PRIVATE}deploy: ansible\n"), web_aws(), inventory]
 }
 
 /// A topology with domains and data disks. It can be planned only in its existing VPC.
@@ -62,8 +64,10 @@ fn the_topologies_have_every_type_of_resource() {
 /// Plans every topology with the stub provider. It applies `examples/web-aws`, whose state `audit` and update.py then read.
 fn program_accepts_the_output(name: &str) {
     let folder = Folder::with_program(installed(&format!("conda/{name}")), &Tree::default());
-    let [renamed, private, web] = topologies();
-    for text in [&renamed, &private, SITE, &as_module()] {
+    let [renamed, private, web, _] = topologies();
+    // The stub has no data disks.
+    let inventory = edited(INVENTORY, &[(", data-disk: {size: 20, mount: /srv, snapshots: 0}", "")]);
+    for text in [&renamed, &private, SITE, &as_module(), &inventory] {
         folder.put(&rendered(text).tree);
         run(&mut folder.terraform(&CERTIFICATES, "plan"));
     }
@@ -132,6 +136,6 @@ fn the_oldest_provider_plans_the_output() {
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_oldest_and_the_newest_provider_plan_a_network_load_balancer() {
     for version in ["6.30.0", PROVIDER] {
-        provider_plans(version, "~> 6.29", &[SITE.to_owned()]);
+        provider_plans(version, "~> 6.29", &[SITE.to_owned(), INVENTORY.to_owned()]);
     }
 }

@@ -20,6 +20,7 @@ pub(super) fn text(changes: &[DescribedChange]) -> String {
         let title = match effect {
             Effect::Refused => format!("the apply fails at {subject}"),
             Effect::Ignored => format!("the apply does not change {subject}"),
+            Effect::Deferred => format!("{subject} {is} changed only at the next reboot"),
             Effect::Endangered => format!("data is at risk at {subject}"),
             _ => format!("{subject} {is} {}", words::effect(effect)),
         };

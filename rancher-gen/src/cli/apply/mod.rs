@@ -60,13 +60,14 @@ pub(super) struct Printed {
 struct AffectedResource {
     /// `node`, `database`, `load balancer`, `listener`, `network`, `subnet`, `internet gateway`, `NAT gateway`, `Elastic IP`,
     /// `VPC endpoint`, `role`, `security group`, `rule`, `node setup`, `host name`, `DNS record`, `certificate`,
-    /// `data disk`, `disk attachment`, `snapshot schedule` or `cluster`.
+    /// `data disk`, `disk attachment`, `snapshot schedule`, `root volume`, `pool`, `log bucket`, `log expiry`, `flow log`,
+    /// `request log`, `log group` or `cluster`.
     kind: &'static str,
     name: String,
     /// The address in Terraform. Empty if the resource has none.
     address: String,
     /// `deleted`, `replaced`, `refused` (by AWS), `endangered` (unless the nodes are prepared),
-    /// `interrupted`, `deferred` (to the maintenance window) or `ignored`.
+    /// `interrupted`, `deferred` (to the maintenance window or a reboot) or `ignored`.
     effect: &'static str,
     reason: String,
     /// The services whose stored data is deleted.
@@ -103,7 +104,12 @@ impl Apply {
 
     /// Returns true if the apply replaces the database or cache of this name.
     pub(super) fn replaces_database(&self, name: &Name) -> bool {
-        self.found.changes.iter().any(|change| {
+        let gets_another_key = self.found.described.iter().any(|change| {
+            change.effect == Effect::Replaced
+                && ["database", "cache"].contains(&change.kind)
+                && change.name == name.as_str()
+        });
+        gets_another_key || self.found.changes.iter().any(|change| {
             change.effect == Effect::Replaced
                 && matches!(&change.resource, Resource::Database(own) | Resource::Cache(own) if own == name)
         })

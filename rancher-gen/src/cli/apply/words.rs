@@ -281,8 +281,8 @@ const fn for_node(effect: Effect, cause: &Cause) -> Option<&'static str> {
             "sessions and update.py need a role. Write `access: {}` to keep one without further permissions"
         }
         (_, Cause::AddressInUse(..)) => {
-            "keep the order of `first-address`, or use free addresses. To remove a node from the middle of a pool, write the \
-             other nodes as separate pools"
+            "keep the address of each node and the order of `first-address`, or use free addresses. To remove a node from \
+             the middle of a pool, list the other nodes under `hosts`"
         }
         (Effect::Refused, _) => {
             "a disk cannot shrink. Keep `root-volume`, or replace each node: terraform apply -replace=ADDRESS -target=ADDRESS"

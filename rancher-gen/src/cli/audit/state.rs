@@ -12,6 +12,7 @@ use rancher_topology::audit::{self, ResourceDifference};
 use rancher_topology::document::Provider;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::SecurityPolicy;
+use rancher_topology::topology::Described;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
@@ -45,7 +46,8 @@ struct Resource {
     /// `missing`, `unknown` or `differs`.
     kind: &'static str,
     /// `network`, `subnet`, `NAT gateway`, `VPC endpoint`, `role`, `instance`, `load balancer`, `database`, `host name`,
-    /// `certificate`, `data disk`, `disk attachment` or `snapshot schedule`.
+    /// `certificate`, `data disk`, `disk attachment`, `snapshot schedule`, `log bucket`, `log expiry`, `flow log`,
+    /// `request log` or `log group`.
     resource: &'static str,
     /// The name in the topology, or else in the state.
     name: String,
@@ -147,8 +149,13 @@ fn described(
     aside: &mut Vec<String>,
 ) -> Vec<Resource> {
     let (mut found, mut compared) = (Vec::new(), BTreeSet::new());
+    let mut all = topology.described();
     // A record is compared as a host name.
-    for own in topology.described().iter().filter(|own| own.address.resource != "aws_route53_record") {
+    all.retain(|own| own.address.resource != "aws_route53_record");
+    // `audit::resources` has reported the missing ones.
+    let is_present = |own: &Described| managed.contains_key(&described_address(&own.address));
+    all.extend(topology.described_in_part().into_iter().filter(is_present));
+    for own in &all {
         let (resource, name) = (own.kind, &own.name);
         let missing = || Resource {
             kind: "missing",

@@ -124,6 +124,9 @@ fn network(topology: &Topology) -> Vec<Row> {
     all.known("provider", &topology.network.provider, ToString::to_string);
     if *topology.network.provider == Provider::Aws {
         all.known("deploy", &topology.deploy, ToString::to_string);
+        if !topology.network.logs.is_empty() {
+            all.known("days of logs", &topology.network.log_days, ToString::to_string);
+        }
     }
     if topology.subnets.iter().any(|subnet| subnet.private) {
         all.known("NAT gateways", &topology.network.nat, ToString::to_string);

@@ -44,7 +44,10 @@ pub fn target_group_address(balancer: &LoadBalancer, group: &TargetGroup) -> Str
 /// Returns the address of a resource that is described by rows.
 #[must_use]
 pub fn described_address(Address { resource, owner, key, .. }: &Address) -> String {
-    owner
-        .as_ref()
-        .map_or_else(|| format!("{resource}._domain[\"{key}\"]"), |name| address(resource, name, Some(key)))
+    match (owner, key.as_str()) {
+        (Some(name), "") => address(resource, name, None),
+        (Some(name), key) => address(resource, name, Some(key)),
+        (None, "") => format!("{resource}._logs"),
+        (None, key) => format!("{resource}._domain[\"{key}\"]"),
+    }
 }

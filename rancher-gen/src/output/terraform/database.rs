@@ -5,7 +5,7 @@ use rancher_topology::topology::{DatabaseId, Described, Known, Origin};
 use serde::Serialize;
 
 use super::assumed::{Assumed, assumed};
-use super::described::{Maps, maps};
+use super::described::{Argument, Maps, maps};
 use super::label::label;
 use super::{groups_of, heading, names_of};
 use crate::output::Context;
@@ -33,6 +33,7 @@ pub(super) struct Database {
     storage: u32,
     max_connections: Option<String>,
     character_set: Option<String>,
+    settings: Vec<(String, String)>,
     is_cache: bool,
     tls: bool,
     /// RDS does not store a parameter that has its default value, so each plan would show it again.
@@ -48,6 +49,8 @@ pub(super) struct Database {
     assumed: Vec<Assumed>,
     /// The user of a cache with a password.
     user: Maps,
+    /// The `for_each` of the log groups. It is empty if the logs stay on the server.
+    log_groups: Vec<(Raw, Vec<Argument>)>,
 }
 
 /// A setting that the engine lacks has no default to report.
@@ -72,6 +75,8 @@ pub(super) fn view(
     let [class, multi_az] =
         if engine.is_cache() { ["node_type", "multi_az_enabled"] } else { ["instance_class", "multi_az"] };
     let identifier = database.name.to_ascii_lowercase();
+    let mut user = maps(described, Some(&database.name))?;
+    let log_groups = user.remove("aws_cloudwatch_log_group").unwrap_or_default();
     Ok(Database {
         label: label(&database.name),
         name: database.name.to_string(),
@@ -90,6 +95,7 @@ pub(super) fn view(
         storage: *database.storage,
         max_connections: database.connection_limit().map(|limit| limit.value.to_string()),
         character_set: database.server_character_set().map(|set| set.value.to_string()),
+        settings: database.settings.clone().into_iter().collect(),
         is_cache: engine.is_cache(),
         tls: *database.tls,
         overrides_tls: *database.tls != engine.requires_tls(),
@@ -114,6 +120,7 @@ pub(super) fn view(
             ("max_connections", origin(database.connection_limit())),
             ("character_set_server", origin(database.server_character_set())),
         ]),
-        user: maps(described, Some(&database.name))?,
+        user,
+        log_groups,
     })
 }

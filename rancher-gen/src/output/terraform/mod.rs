@@ -19,6 +19,7 @@ mod image;
 pub(super) mod label;
 mod load_balancer;
 mod load_balancer_v2;
+mod logs;
 mod moved;
 mod node;
 mod permissions;
@@ -100,6 +101,8 @@ struct Cluster {
     /// The number of characters that the names in AWS leave for `name_prefix`.
     longest_prefix: usize,
     moves: Vec<moved::Move>,
+    logs: Option<logs::Logs>,
+    kms_key: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -155,6 +158,7 @@ impl Output for Terraform {
             ("load-balancers.tf", !view.load_balancers.is_empty()),
             ("dns.tf", named),
             ("domains.tf", !view.domain_targets.is_empty()),
+            ("logs.tf", view.logs.is_some()),
             ("snapshots.tf", permissions::has_snapshots(topology)),
             ("deploy-policy.tf", view.installs_itself),
             ("outputs.tf", true),
@@ -269,6 +273,8 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
             .fold(LONGEST_PREFIX, usize::min),
         unique_prefix,
         moves: moved::moves(topology, cx.policy, described)?,
+        logs: logs::view(topology),
+        kms_key: kms_key(topology),
         certificates: load_balancer::certificates(topology),
         load_balancers,
         pools: topology
@@ -281,6 +287,10 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
             })
             .collect(),
     })
+}
+
+fn kms_key(topology: &Topology) -> Option<String> {
+    topology.network.kms_key.as_ref().map(ToString::to_string)
 }
 
 fn subnets(topology: &Topology) -> Result<Vec<SubnetRow>, Unquotable> {

@@ -6,6 +6,7 @@
 //! The actions of a scope share its resources, so check each new pair.
 
 use rancher_topology::Topology;
+use rancher_topology::document::AwsLog;
 use rancher_topology::topology::Listener;
 
 use super::setup;
@@ -37,6 +38,8 @@ pub(super) enum Scope {
     Records,
     /// Keys, when EC2 uses them for a volume.
     DiskKeys,
+    /// The topology's `kms-key`, when another service uses it.
+    OwnKey,
     ServiceRoles,
     /// The parameters with the names of the caches' secrets, below any `secrets_path`.
     CachePasswords,
@@ -45,8 +48,8 @@ pub(super) enum Scope {
 }
 
 use Scope::{
-    CachePasswords, Create, Disassociate, DiskKeys, Interfaces, NetworkParts, Own, Parts, Read, Records,
-    ServiceRoles, TagNewEc2, TagNewElb, TagVolumes, Unclaimed, Unlimited,
+    CachePasswords, Create, Disassociate, DiskKeys, Interfaces, NetworkParts, Own, OwnKey, Parts, Read,
+    Records, ServiceRoles, TagNewEc2, TagNewElb, TagVolumes, Unclaimed, Unlimited,
 };
 
 pub(super) struct Row {
@@ -147,7 +150,18 @@ pub(super) const ROWS: &[Row] = &[
         "role/rancher-gen-* instance-profile/rancher-gen-* policy/rancher-gen-*",
     )]),
     row(has_host_names, "iam", &[(ServiceRoles, "CreateServiceLinkedRole", "role/aws-service-role/*")]),
-    row(setup::is_rendered, "s3", &[(Unclaimed, "*", "")]),
+    row(|own| setup::is_rendered(own) || own.has_log_bucket(), "s3", &[(Unclaimed, "*", "")]),
+    row(|own| own.network.kms_key.is_some(), "kms", &[(OwnKey, "CreateGrant Decrypt GenerateDataKey*", "")]),
+    row(|own| own.keeps_log(AwsLog::Flows), "ec2", &[
+        (Own, "*FlowLogs", ""),
+        (Parts, "CreateFlowLogs", "vpc-flow-log/*"),
+    ]),
+    row(|own| own.keeps_log(AwsLog::Flows), "logs", &[(Unlimited, "CreateLogDelivery DeleteLogDelivery", "")]),
+    // Terraform neither reads nor deletes the entries of a log group.
+    row(|own| own.keeps_log(AwsLog::Databases), "logs", &[
+        (Read, "DescribeLogGroups ListTags*", ""),
+        (Unclaimed, "CreateLogGroup PutRetentionPolicy *KmsKey Tag* Untag*", ""),
+    ]),
 ];
 
 pub(super) fn listeners(topology: &Topology) -> impl Iterator<Item = &Listener> {

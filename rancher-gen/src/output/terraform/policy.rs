@@ -34,6 +34,9 @@ pub(super) fn render(topology: &Topology, region: &str, out: &mut Rendering) -> 
             let ends =
                 fixed.split_whitespace().map(str::to_owned).chain(named(topology, *scope, row.service));
             resources.extend(ends.map(|end| format!("{start}:{end}")));
+            if *scope == Scope::OwnKey {
+                resources.extend(super::kms_key(topology));
+            }
         }
     }
     let statements = scopes.into_iter().map(|(scope, [actions, resources])| {
@@ -76,11 +79,23 @@ fn named(topology: &Topology, scope: Scope, service: &str) -> Vec<String> {
             .filter(|own| own.create_as.is_cache() == (service == "elasticache"))
             .flat_map(|own| of_database(topology, own))
             .collect(),
+        (Scope::Unclaimed, "logs") => {
+            // A renamed database keeps its identifier, and so do its log groups.
+            let prefix = topology.unique_prefix() + &topology.name_prefix();
+            databases
+                .filter(|database| !database.create_as.is_cache())
+                .flat_map(|database| database.renamed_from.iter().chain([&database.name]))
+                .map(|name| format!("log-group:/aws/rds/instance/{prefix}{}/*", name.to_ascii_lowercase()))
+                .collect()
+        }
         (Scope::Unclaimed, "s3") => {
             // A bucket keeps the name that it got before the topology had environments, or from a version up to 0.1.2.
             let prefixes = names(topology).flat_map(|name| {
                 [topology.environment.as_deref(), None].map(|own| setup::bucket_prefix(name, own))
             });
+            if !setup::is_rendered(topology) {
+                return prefixes.map(|own| own + "logs-*").collect();
+            }
             let released = format!("rancher-gen-{SUFFIX}");
             prefixes.map(|own| own + "*").chain([format!("{released}/*"), released]).collect()
         }
@@ -127,6 +142,11 @@ fn condition(topology: &Topology, region: &str, scope: Scope) -> Option<Value> {
         Scope::TagNewEc2 => json!({"Null": {"ec2:CreateAction": "false"}}),
         Scope::TagNewElb => json!({"Null": {"elasticloadbalancing:CreateAction": "false"}}),
         Scope::DiskKeys => json!({REQUIRED: {"kms:ViaService": format!("ec2.{region}.amazonaws.com")}}),
+        Scope::OwnKey => {
+            let services =
+                ["rds", "elasticache", "s3", "ssm"].map(|name| format!("{name}.{region}.amazonaws.com"));
+            json!({REQUIRED: {"kms:ViaService": services}})
+        }
         Scope::Records => {
             let inside = topology.network.domains().into_iter().map(|domain| format!("*.{domain}"));
             // `_*` would also match the validation records of all subdomains.

@@ -11,7 +11,7 @@ use ipnet::Ipv4Net;
 use rancher_topology::document::Deploy;
 use rancher_topology::policy::reaches_systems_manager;
 use rancher_topology::scalar::Name;
-use rancher_topology::topology::partition;
+use rancher_topology::topology::{EditionDefault, partition};
 use rancher_topology::{Topology, rollout};
 use serde::Serialize;
 
@@ -27,6 +27,8 @@ use crate::tree::Mode;
 struct Setup<'t> {
     topology: &'t str,
     bucket_prefix: String,
+    aborts_uploads: bool,
+    kms_key: Option<String>,
     environment: Option<&'t str>,
     region: &'t str,
     net: super::existing::Network,
@@ -151,6 +153,8 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     let mut view = Setup {
         topology: topology.name.as_str(),
         bucket_prefix: bucket_prefix(&topology.name, topology.environment.as_deref()),
+        aborts_uploads: topology.has_default(EditionDefault::AbortUploads),
+        kms_key: super::kms_key(topology),
         environment: topology.environment.as_deref(),
         region,
         net: super::existing::network(topology),
@@ -216,7 +220,9 @@ pub(super) const RANGE: usize = 21;
 /// The inline policies of a role can have 10,240 characters. If the groups do not fit, all nodes may read all secrets.
 fn readers(topology: &Topology, taken: usize, out: &mut Rendering) -> Vec<Readers> {
     const STATEMENT: usize = 220;
+    const KEY_STATEMENT: usize = 300;
 
+    let taken = if topology.network.kms_key.is_some() { taken + KEY_STATEMENT } else { taken };
     let mut nodes_of: BTreeMap<Name, Vec<Ipv4Net>> = BTreeMap::new();
     for id in topology.node_ids() {
         for secret in compose::secrets(topology, id) {

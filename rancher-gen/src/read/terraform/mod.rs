@@ -163,7 +163,7 @@ impl Reader {
             Some("nodes") => kind.starts_with("aws_iam_"),
             Some("setup") => kind.starts_with("aws_s3_"),
             Some("applied" | "bundle" | "data") => kind == "aws_s3_object",
-            Some("_domain" | "_snapshots") => true,
+            Some("_domain" | "_logs" | "_snapshots") => true,
             Some("environment") => kind == "terraform_data",
             _ => false,
         };

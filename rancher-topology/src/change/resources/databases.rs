@@ -1,11 +1,14 @@
 //! Databases. Source: Amazon RDS API Reference, ModifyDBInstance and ModifyDBSubnetGroup.
 
+use std::collections::BTreeSet;
+
 use super::renames::removed;
 use super::{Comparison, DescribedChange, Effect, Resource, Setting, changed, kept};
 use crate::change::ends;
+use crate::collections::CollectBTree as _;
 use crate::provider::aws::has_data_tiering;
 use crate::scalar::Name;
-use crate::topology::{Database, DatabaseId, NEW_CACHE_PASSWORD};
+use crate::topology::{Address, Database, DatabaseId, NEW_CACHE_PASSWORD};
 
 impl Comparison<'_> {
     pub(super) fn databases(&mut self) {
@@ -63,6 +66,7 @@ impl Comparison<'_> {
         self.add(&database, Effect::Deferred, changed(Setting::Standby, &*was.standby, &*is.standby));
         self.add(&database, Effect::Endangered, changed(Setting::Tls, &*was.tls, &*is.tls));
         self.users(&database, was, is);
+        self.settings(was, is);
         let backups = changed(Setting::BackupDays, &*was.backup_days, &*is.backup_days);
         if *is.backup_days < *was.backup_days {
             self.add(&database, Effect::Endangered, backups.clone());
@@ -81,6 +85,26 @@ impl Comparison<'_> {
             // The default limit follows the class, but changes at once.
             let limit = changed(Setting::MaxConnections, &*was.max_connections, &*is.max_connections);
             self.add(&database, Effect::Endangered, limit);
+        }
+    }
+
+    fn settings(&mut self, was: &Database, is: &Database) {
+        let names: BTreeSet<&String> = was.settings.keys().chain(is.settings.keys()).collect_btree();
+        for name in names {
+            let [before, after] = [was, is].map(|database| database.settings.get(name));
+            if before == after {
+                continue;
+            }
+            let [from, to] = [before, after].map(|value| value.map_or("the default", String::as_str));
+            self.found.described.push(DescribedChange {
+                kind: "database",
+                name: is.name.to_string(),
+                address: Some(Address::of_block("aws_db_parameter_group", Some(&is.name))),
+                effect: Effect::Deferred,
+                reason: format!("the setting `{name}` changes from {from} to {to}"),
+                remedy: "after the apply, choose a time for `aws rds reboot-db-instance`",
+                needs_preparation: false,
+            });
         }
     }
 

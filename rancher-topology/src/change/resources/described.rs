@@ -38,7 +38,8 @@ impl Comparison<'_> {
                 effect,
                 reason,
                 remedy,
-                needs_preparation: effect != Effect::Deleted || own.address.resource == "aws_ebs_volume",
+                needs_preparation: !matches!(effect, Effect::Deleted | Effect::Ignored)
+                    || own.address.resource == "aws_ebs_volume",
             });
         };
         for (before, after) in pairs {

@@ -10,6 +10,7 @@ mod databases;
 mod described;
 mod existing;
 mod groups;
+mod kms_key;
 mod listener_rules;
 mod load_balancers;
 mod load_balancers_v2;
@@ -45,7 +46,7 @@ use crate::topology::{NodeId, NodeName, Subnet, SubnetId, Topology};
 pub struct ResourceChanges {
     /// The changes, the most severe effect first.
     pub changes: Vec<ResourceChange>,
-    /// The changes that [`Resource`] has no variant for: data disks, domains, and resources that others own.
+    /// The changes that [`Resource`] has no variant for: data disks, domains, logs, keys, and resources that others own.
     pub described: Vec<DescribedChange>,
     /// Resources that look renamed and lack `renamed-from`.
     pub renames: Vec<MissingRename>,
@@ -245,6 +246,7 @@ impl ResourceChanges {
             comparison.targets(&policies[0]);
             comparison.setup();
             comparison.described();
+            comparison.kms_key();
             comparison.existing(&policies);
             comparison.logins(&policies);
         } else {

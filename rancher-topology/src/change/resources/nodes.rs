@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    Cause, Comparison, Effect, FormerNames, MissingRename, Pair, Resource, ResourceChange, Setting, by_names,
-    changed,
+    Cause, Comparison, DescribedChange, Effect, FormerNames, MissingRename, Pair, Resource, ResourceChange,
+    Setting, by_names, changed,
 };
 use crate::collections::CollectBTree as _;
 use crate::product::{Kept, data_folders, is_disposable, stored_data};
@@ -64,8 +64,21 @@ impl Comparison<'_> {
             self.loses_disk(before, None, Effect::Deleted, cause);
         }
         for pool in renamed.values().map(|id| new[*id].pool).collect_btree::<BTreeSet<_>>() {
-            let former = self.former_names(pool, &renamed);
-            self.found.renames.push(MissingRename { place: format!("nodes.{}", new[pool].name), former });
+            match self.former_names(pool, &renamed) {
+                Some(former) => {
+                    self.found.renames.push(MissingRename { place: format!("nodes.{}", new[pool].name), former });
+                }
+                None => self.found.described.push(DescribedChange {
+                    kind: "pool",
+                    name: new[pool].name.to_string(),
+                    address: None,
+                    effect: Effect::Replaced,
+                    reason: "one `renamed-from` cannot describe the former names of its nodes".to_owned(),
+                    remedy: "to keep the machines, apply several edits. First give the hosts their new names in their present \
+                             pools. Then move the hosts of one pool at a time, or replace `hosts` with `count`",
+                    needs_preparation: true,
+                }),
+            }
         }
     }
 
@@ -133,7 +146,9 @@ impl Comparison<'_> {
     }
 
     /// Returns the shortest `renamed-from` for a pool. `renamed` has the new node for each old one that seems renamed.
-    fn former_names(&self, pool: PoolId, renamed: &BTreeMap<NodeId, NodeId>) -> FormerNames {
+    ///
+    /// Returns `None` if no value keeps all machines.
+    fn former_names(&self, pool: PoolId, renamed: &BTreeMap<NodeId, NodeId>) -> Option<FormerNames> {
         let (old, new) = (self.old, self.new);
         // The value replaces the present key, so it repeats the renames that this key already covers.
         let pairs = self.machines();
@@ -141,6 +156,12 @@ impl Comparison<'_> {
             super::kept(&pairs).filter(|(before, after)| old.node_name(*before) != new.node_name(*after));
         let all = renamed.iter().map(|(before, after)| (*before, *after)).chain(stated);
         let (own, others): (Vec<_>, Vec<_>) = all.partition(|(_, after)| new[*after].pool == pool);
+        if new[pool].is_listed {
+            return self.former_names_of_hosts(pool, &own);
+        }
+        if own.iter().any(|(before, _)| !self.name_tells_pool(*before)) {
+            return None;
+        }
         let is_free = |name: &Name| {
             new.pool_ids().all(|id| id == pool || new[id].name != *name)
                 && others.iter().all(|(before, _)| old.pool_of(*before).name != *name)
@@ -151,14 +172,49 @@ impl Comparison<'_> {
             }
             let is_whole = own
                 .iter()
-                .all(|&(was, is)| old[was].pool == old[before].pool && old[was].index == new[is].index);
+                .all(|&(was, is)| old[was].pool == old[before].pool && self.number(was) == new[is].index);
             is_whole.then(|| &old.pool_of(before).name)
         });
-        match short.filter(|name| is_free(name)) {
+        Some(match short.filter(|name| is_free(name)) {
             Some(name) => FormerNames::Names(vec![name.clone()]),
-            None => FormerNames::Nodes(
-                own.iter().map(|&(was, is)| (new[is].name.clone(), old[was].name.clone())).collect(),
-            ),
+            None => self.names_by_node(&own),
+        })
+    }
+
+    /// The key names either the former pool of hosts that keep their names, or the former name of each host.
+    fn former_names_of_hosts(&self, pool: PoolId, renamed: &[(NodeId, NodeId)]) -> Option<FormerNames> {
+        let (old, new) = (self.old, self.new);
+        let former_pool = &old.pool_of(renamed.first()?.0).name;
+        let only_moves = |&(before, after): &(NodeId, NodeId)| {
+            old[before].name == new[after].name && old.pool_of(before).name == *former_pool
+        };
+        if renamed.iter().all(only_moves) {
+            return Some(FormerNames::Names(vec![former_pool.clone()]));
         }
+        let has_known_pool =
+            |before: NodeId| old.pool_of(before).name == new[pool].name || self.name_tells_pool(before);
+        if renamed.iter().all(|(before, _)| has_known_pool(*before)) {
+            return Some(self.names_by_node(renamed));
+        }
+        None
+    }
+
+    /// Returns true if an old node has the name of its pool, with or without a number.
+    fn name_tells_pool(&self, before: NodeId) -> bool {
+        let (node, pool) = (&self.old[before], self.old.pool_of(before));
+        node.name == pool.name || node.name == pool.name.numbered('-', self.number(before))
+    }
+
+    fn names_by_node(&self, renamed: &[(NodeId, NodeId)]) -> FormerNames {
+        let names = |&(before, after): &(NodeId, NodeId)| {
+            (self.new[after].name.clone(), self.old[before].name.clone())
+        };
+        FormerNames::Nodes(renamed.iter().map(names).collect())
+    }
+
+    /// Returns the number that follows the pool's name in the name of an old node, or else 1. A host can have another index.
+    fn number(&self, before: NodeId) -> usize {
+        let end = self.old[before].name.strip_prefix(self.old.pool_of(before).name.as_str());
+        end.and_then(|end| end.strip_prefix('-')?.parse().ok()).unwrap_or(1)
     }
 }

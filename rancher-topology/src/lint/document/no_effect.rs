@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::diagnostic::{Severity, Span};
-use crate::document::{LoadBalancer, Provider, WrittenKey};
+use crate::document::{AwsLog, LoadBalancer, Provider, WrittenKey};
 use crate::flow::{FlowEndpoint, Route};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::ListenerProtocol;
@@ -41,6 +41,13 @@ const NO_CONTAINERS: &str = "it applies to the containers under `services`, and 
 
 const ROWS: &[Row] = &[
     Row { place: "network", keys: &["terraform-module", "unique-names"], has_effect: is_on_aws, why: ON_AWS },
+    Row { place: "network", keys: &["logs", "kms-key"], has_effect: is_on_aws, why: ON_AWS },
+    Row {
+        place: "network",
+        keys: &["log-days"],
+        has_effect: |cx, key| is_on_aws(cx, key) && !cx.topology.network.logs.is_empty(),
+        why: "it applies to the `logs` of a network on AWS, and this network has none",
+    },
     Row { place: "nodes *", keys: &["root-volume", "public-address"], has_effect: is_on_aws, why: ON_AWS },
     // The lints of Rancher 1.x take the memory of a node from its type.
     Row {
@@ -168,11 +175,33 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         findings.push(finding.why(row.why).help("remove the key"));
     }
 
+    logs_without_source(cx, findings);
+
     for block in cx.document.chosen.iter().flat_map(|environment| &environment.unused_blocks) {
         findings.push(
             LINT.finding("this override has no effect", *block)
                 .why("no alias leads to the value that it overrides")
                 .help("use the names of an `x-` block at the top of the file, or remove it"),
         );
+    }
+}
+
+fn logs_without_source(cx: &Context<'_>, findings: &mut Findings) {
+    if *cx.topology.network.provider != Provider::Aws {
+        return;
+    }
+    for log in cx.document.network.logs.iter().filter(|log| !cx.topology.keeps_log(log.value)) {
+        let why = match log.value {
+            AwsLog::Flows => {
+                "Terraform only reads a network with an `id`, so its owner sets up its flow logs"
+            }
+            AwsLog::LoadBalancers => {
+                "the file has no load balancer, or only network load balancers without TLS"
+            }
+            AwsLog::Databases => "the file has no database on RDS",
+            AwsLog::NodesBucket => "only nodes with `deploy: systems-manager` have a bucket",
+        };
+        findings
+            .push(LINT.finding("nothing writes this log", log.span).why(why).help("remove it from `logs`"));
     }
 }

@@ -50,7 +50,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let Some((_, declared)) = cx.document.nodes.get_index(id.position()) else { continue };
         let of_subnet = declared.first_address.first().map(|(subnet, address)| subnet.span.to(address.span));
         let of_host = declared.hosts.values().find_map(|host| Some(host.zone.as_ref()?.span));
-        let Some(place) = of_subnet.or(of_host) else { continue };
+        // On AWS, an address always decides the zone.
+        let mut of_address = None;
+        if *topology.network.provider == crate::document::Provider::Aws {
+            of_address = declared.hosts.values().next().map(|host| host.address.span);
+        }
+        let Some(place) = of_subnet.or(of_host).or(of_address) else { continue };
         let others: Vec<String> =
             zones.iter().filter(|other| *other != zone).take(2).map(|zone| format!("`{zone}`")).collect();
         if others.is_empty() {

@@ -46,6 +46,11 @@ impl Resolver<'_> {
                 host_secret: None,
                 backup_days: Known::or(spec.backup_days.as_ref().map(|days| days.value), || 7, "one week"),
                 maintenance_window: spec.maintenance_window.as_ref().map(|window| window.value),
+                settings: spec
+                    .settings
+                    .iter()
+                    .map(|(name, value)| (name.to_ascii_lowercase(), value.trim().to_owned()))
+                    .collect(),
                 users: Vec::new(),
                 password: spec.password.as_ref().map(|own| own.secret.value.clone()),
                 observed_address: spec.observed_address.as_ref().map(|address| address.value),

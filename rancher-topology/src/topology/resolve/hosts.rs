@@ -34,10 +34,6 @@ impl Resolver<'_> {
                 );
             }
         }
-        if self.is_on_aws() {
-            let help = "write `count` and `first-address`, because Terraform creates the nodes";
-            return self.contradiction(pool.span, "`hosts` does not work on AWS", help);
-        }
         if place.nodes.len() + spec.hosts.len() > MOST_NODES {
             let error =
                 Diagnostic::error("node-count", format!("`{}` has too many nodes", pool.value), pool.span);
@@ -46,15 +42,7 @@ impl Resolver<'_> {
         for (index, (name, host)) in self.indexes(spec).into_iter().zip(&spec.hosts) {
             let address = host.address.value;
             self.claim(name, &Spanned::new(address.into(), host.address.span), place);
-            let mut public = BTreeSet::from_iter(as_public(address));
-            for own in host.public.iter().filter(|own| public.insert(own.value)) {
-                if is_private(&own.value.into()) {
-                    let help = "write the address that the internet reaches, or name this one in `ssh`";
-                    self.contradiction(own.span, format!("{} is not a public address", own.value), help);
-                } else {
-                    self.claim(name, own, place);
-                }
-            }
+            let public = self.public_addresses(name, host, place);
             let ssh = host.ssh.as_ref().map(|own| self.destination(own));
             let Some(subnet) = self.subnet_with(&host.address, place) else { continue };
             let zone = self.zone_of_host(host, &place.subnets[subnet.0]);
@@ -64,7 +52,7 @@ impl Resolver<'_> {
                 index,
                 address: host.mesh_address.as_deref().copied().unwrap_or(address),
                 machine_address: address,
-                public: Vec::from_iter(public),
+                public,
                 ssh,
                 subnet,
                 zone,
@@ -73,16 +61,42 @@ impl Resolver<'_> {
         }
     }
 
+    fn public_addresses(&mut self, name: &Name, host: &document::Host, place: &mut Place<'_>) -> Vec<IpAddr> {
+        // The internet reaches no address of a VPC, even if its range is public.
+        if self.is_on_aws() {
+            if let Some(span) = first(&host.public) {
+                let help = "remove `public`. For addresses that stay, write `elastic-ip: true` in the pool";
+                self.contradiction(span, "AWS chooses the public address of a node", help);
+            }
+            return Vec::new();
+        }
+        let mut public = BTreeSet::from_iter(as_public(host.address.value));
+        for address in host.public.iter().filter(|address| public.insert(address.value)) {
+            if is_private(&address.value.into()) {
+                let help = "write the address that the internet reaches, or name this one in `ssh`";
+                self.contradiction(address.span, format!("{} is not a public address", address.value), help);
+            } else {
+                self.claim(name, address, place);
+            }
+        }
+        Vec::from_iter(public)
+    }
+
     fn zone_of_host(&mut self, host: &document::Host, subnet: &Subnet) -> Option<Name> {
         let Some(zone) = &host.zone else { return subnet.zone.clone() };
         if let Some(of_subnet) = &subnet.zone
             && *of_subnet != zone.value
             && subnet.cidr.contains(&host.address.value)
         {
+            let help = if self.is_on_aws() {
+                "remove `zone` from the host, or give it an address from a subnet in that zone"
+            } else {
+                "remove `zone` from the host, or from a subnet that spans several zones"
+            };
             self.contradiction(
                 zone.span,
                 format!("the host is in the subnet `{}`, whose zone is `{of_subnet}`", subnet.name),
-                "remove `zone` from the host, or from a subnet that spans several zones",
+                help,
             );
         }
         Some(zone.value.clone())
@@ -154,13 +168,18 @@ impl Resolver<'_> {
     fn subnet_with(&mut self, address: &Spanned<Ipv4Addr>, place: &Place<'_>) -> Option<SubnetId> {
         let found = place.subnets.iter().position(|subnet| subnet.cidr.contains(&address.value));
         if found.is_none() && !place.network.is_derived() && !self.has_lost("network") {
+            let help = if self.is_on_aws() {
+                "write an address from one of the `subnets`, or add a subnet for it"
+            } else {
+                "add a subnet for it, or remove `network`, which then consists of the nodes"
+            };
             self.error(
                 Diagnostic::error(
                     "address-outside-subnet",
                     format!("{} is in no subnet", address.value),
                     address.span,
                 )
-                .help("add a subnet for it, or remove `network`, which then consists of the nodes"),
+                .help(help),
             );
         }
         found.or(place.subnets.first().map(|_| 0)).map(SubnetId)

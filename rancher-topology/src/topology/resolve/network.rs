@@ -2,11 +2,13 @@
 
 use super::Resolver;
 use super::renamed::former_names;
+use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Span};
 use crate::document::{LoadBalancer, LoadBalancerKind, Provider, Spanned};
 use crate::scalar::Name;
 use crate::topology::{Known, Network, Overlay, Subnet};
 use ipnet::{IpNet, Ipv4Net};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 impl Resolver<'_> {
@@ -76,6 +78,13 @@ impl Resolver<'_> {
             nat: self.nat(&mut subnets),
             id: spec.id.as_deref().cloned(),
             vpc_endpoints: self.vpc_endpoints(),
+            logs: Vec::from_iter(spec.logs.iter().map(|log| log.value).collect_btree::<BTreeSet<_>>()),
+            log_days: Known::or(
+                spec.log_days.as_deref().copied(),
+                || 365,
+                "one year, as many audits require",
+            ),
+            kms_key: spec.kms_key.as_deref().cloned(),
         };
         (network, subnets)
     }

@@ -83,6 +83,8 @@ impl Resolver<'_> {
         let Some((_, stated)) = self.document.nodes.get_index(pool.0) else { return all };
         let Some(key) = &stated.renamed_from else { return all };
         let nodes = &topology[pool].nodes;
+        // Terraform would move a machine by such a guess, and the position of a host says nothing about its former name.
+        let has_own_names = topology[pool].is_listed && self.is_on_aws();
         match &key.value {
             RenamedFrom::Pool(names) => {
                 for (name, id) in names.iter().flat_map(|name| nodes.iter().map(move |id| (name, *id))) {
@@ -93,6 +95,9 @@ impl Resolver<'_> {
                             NodeName { pool: name.clone(), node: topology[id].name.clone() },
                             key.span,
                         ));
+                    }
+                    if has_own_names {
+                        continue;
                     }
                     let forms = [
                         in_counted_pool(name).filter(|_| stated.count.is_none()),
@@ -111,8 +116,15 @@ impl Resolver<'_> {
                         continue;
                     };
                     for name in names {
-                        let forms = in_counted_pool(name).into_iter().chain([single(name)]);
-                        all.extend(forms.map(|former| (*id, former, name.span)));
+                        let mut forms: Vec<_> =
+                            in_counted_pool(name).into_iter().chain([single(name)]).collect();
+                        if has_own_names {
+                            forms.push(NodeName {
+                                pool: topology[pool].name.clone(),
+                                node: name.value.clone(),
+                            });
+                        }
+                        all.extend(forms.into_iter().map(|former| (*id, former, name.span)));
                     }
                 }
             }

@@ -51,12 +51,20 @@ pub(super) fn database_subnets(
 }
 
 impl Resolver<'_> {
-    /// Returns the first private or public subnet that a pool names.
-    fn subnet_of_kind<'p>(&self, pool: &'p document::Pool, private: bool) -> Option<&'p Spanned<Name>> {
-        pool.first_address.keys().find(|name| {
-            let subnet = self.document.network.subnets.get(*name);
-            subnet.is_some_and(|subnet| enabled(subnet.private.as_ref()).is_some() == private)
-        })
+    /// Returns the first private or public subnet of a pool, with the location of its name or of a host's address.
+    fn subnet_of_kind(&self, pool: &document::Pool, private: bool) -> Option<Spanned<Name>> {
+        let subnets = &self.document.network.subnets;
+        let is_of_kind = |subnet: &document::Subnet| enabled(subnet.private.as_ref()).is_some() == private;
+        for host in pool.hosts.values() {
+            let found = subnets.iter().find(|(_, subnet)| subnet.cidr.contains(&host.address.value));
+            if let Some((name, subnet)) = found
+                && is_of_kind(subnet)
+            {
+                return Some(Spanned::new(name.value.clone(), host.address.span));
+            }
+        }
+        let mut named = pool.first_address.keys();
+        named.find(|name| subnets.get(*name).is_some_and(|subnet| is_of_kind(subnet))).cloned()
     }
 
     /// Resolves `nat`, and assigns a gateway to each private subnet.
@@ -166,7 +174,7 @@ impl Resolver<'_> {
     fn pool_subnets(&mut self, topology: &Topology) {
         for (pool, spec) in topology.pools.iter().zip(self.document.nodes.values()) {
             let private = self.subnet_of_kind(spec, true);
-            if let (Some(private), Some(public)) = (private, self.subnet_of_kind(spec, false)) {
+            if let (Some(private), Some(public)) = (&private, self.subnet_of_kind(spec, false)) {
                 let message = format!(
                     "`{}` is in the private subnet `{}` and in the public subnet `{}`",
                     pool.name, private.value, public.value
@@ -180,14 +188,15 @@ impl Resolver<'_> {
             ];
             for (key, flag) in keys {
                 let Some(span) = enabled(flag.as_ref()) else { continue };
-                if let Some(private) = private {
+                if let Some(private) = &private {
                     let message =
                         format!("`{key}` needs a public subnet, and `{}` is private", private.value);
-                    self.contradiction(
-                        span,
-                        message,
-                        "remove the key, or name a public subnet in `first-address`",
-                    );
+                    let help = if pool.is_listed {
+                        "remove the key, or give the hosts addresses from a public subnet"
+                    } else {
+                        "remove the key, or name a public subnet in `first-address`"
+                    };
+                    self.contradiction(span, message, help);
                 } else if !*pool.public_address {
                     let message = format!("`{key}` contradicts `public-address: false`");
                     self.contradiction(span, message, "remove one of the two keys");

@@ -41,10 +41,15 @@ impl NodeMesh {
 /// Returns `None` if the document has no mesh, or cannot have one.
 pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     let Some(mesh) = &document.mesh else {
+        let help = if document.network.provider.as_deref() == Some(&crate::document::Provider::Aws) {
+            "remove the key: a cluster on AWS has no mesh"
+        } else {
+            "write `mesh: wireguard` at the top level, or remove the key"
+        };
         if !lost.values {
             for address in hosts(document).filter_map(|host| host.mesh_address.as_ref()) {
                 let error = refused("`mesh-address` needs a mesh", address.span);
-                errors.push(error.help("write `mesh: wireguard` at the top level, or remove the key"));
+                errors.push(error.help(help));
             }
         }
         return None;

@@ -6,6 +6,7 @@ mod client_address;
 mod database;
 mod load_balancer;
 mod load_balancer_v2;
+mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -14,7 +15,7 @@ use indexmap::IndexMap;
 
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, MOST_PLACES, Span};
-use crate::document::{Document, Lost, OneOrMany, Provider, Spanned};
+use crate::document::{Deploy, Document, Lost, OneOrMany, Provider, Spanned};
 use crate::scalar::Name;
 use crate::topology::{Known, NodeId, PoolId, Subnet, SubnetId, Topology};
 
@@ -39,6 +40,9 @@ pub(super) fn refuse(
     zones(document, topology, lost, diagnostics);
     groups(topology, names_are_known, diagnostics);
     machines(document, topology, diagnostics);
+    ssh_destinations(document, topology, diagnostics);
+    log_days(document, diagnostics);
+    key_region(document, topology, diagnostics);
     host_names(topology, diagnostics);
     name_prefix(topology, diagnostics);
     for (balancer, spec) in topology.load_balancers.iter().zip(document.load_balancers.values()) {
@@ -46,6 +50,7 @@ pub(super) fn refuse(
     }
     for (database, spec) in topology.databases.iter().zip(document.databases.values()) {
         database::refuse(topology, database, spec, names_are_known, diagnostics);
+        settings::refuse(database, spec, diagnostics);
     }
 }
 
@@ -98,10 +103,13 @@ fn reserved_addresses(
     for ((pool, subnet), nodes) in taken {
         let Some(first) = nodes.first().map(|id| &topology[*id]) else { continue };
         let cidr = topology[subnet].cidr;
-        let starts = document.nodes.get_index(pool.position()).map(|(_, spec)| &spec.first_address);
-        let start = starts.and_then(|starts| {
-            starts.iter().find(|(name, _)| name.value == topology[subnet].name).map(|(_, start)| start.span)
-        });
+        let Some((_, spec)) = document.nodes.get_index(pool.position()) else { continue };
+        let start = spec.first_address.iter().find(|(name, _)| name.value == topology[subnet].name);
+        let is_reserved = |address: Ipv4Addr| nodes.iter().any(|id| topology[*id].address == address);
+        let listed =
+            spec.hosts.values().map(|host| &host.address).filter(|address| is_reserved(address.value));
+        let mut places = start.map(|(_, start)| start).into_iter().chain(listed).map(|address| address.span);
+        let place = places.next().unwrap_or(topology[pool].span);
         let message = match nodes.len() {
             1 => format!("node `{}` has the address {}, which AWS reserves", first.name, first.address),
             count => format!(
@@ -115,7 +123,8 @@ fn reserved_addresses(
         let (low, high) =
             (u32::from(cidr.network()).saturating_add(4), u32::from(cidr.broadcast()).saturating_sub(1));
         diagnostics.push(
-            Diagnostic::error("aws-reserved-address", message, start.unwrap_or(topology[pool].span))
+            Diagnostic::error("aws-reserved-address", message, place)
+                .also_up_to(MOST_PLACES, places.map(|span| (span, "also reserved".to_owned())))
                 .why(format!("AWS reserves the first four addresses and the last one of {cidr}"))
                 .help(format!("use addresses from {} to {}", Ipv4Addr::from(low), Ipv4Addr::from(high))),
         );
@@ -191,6 +200,54 @@ fn machines(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diag
                 .help(format!("set `root-volume` to a number from {image} to 65536")),
             );
         }
+    }
+}
+
+/// Systems Manager finds a node by the id of its machine.
+fn ssh_destinations(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diagnostic>) {
+    if *topology.deploy != Deploy::SystemsManager {
+        return;
+    }
+    let hosts = document.nodes.values().flat_map(|pool| pool.hosts.values());
+    for ssh in hosts.filter_map(|host| host.ssh.as_ref()) {
+        diagnostics.push(
+            Diagnostic::error("wrong-value", "`ssh` has no effect here", ssh.span)
+                .why("`deploy` reaches nodes on AWS through Systems Manager")
+                .help("remove the key, or write `deploy: ssh` at the top level"),
+        );
+    }
+}
+
+/// Amazon CloudWatch Logs API Reference, `PutRetentionPolicy`. A bucket takes any number, but one value covers all logs.
+fn log_days(document: &Document, diagnostics: &mut Vec<Diagnostic>) {
+    const OFFERED: [u32; 22] = [
+        1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288,
+        3653,
+    ];
+    if let Some(days) = &document.network.log_days
+        && !OFFERED.contains(&days.value)
+    {
+        diagnostics.push(
+            Diagnostic::error(
+                "wrong-value",
+                format!("AWS cannot keep logs for {} days", days.value),
+                days.span,
+            )
+            .help(format!("write one of {}", OFFERED.map(|days| days.to_string()).join(", "))),
+        );
+    }
+}
+
+/// "AWS KMS keys", AWS KMS Developer Guide: a key never leaves its region.
+fn key_region(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diagnostic>) {
+    let (Some(key), Some(region)) = (&document.network.kms_key, topology.region()) else { return };
+    if key.region() != region {
+        let message = format!("the key is in {}, and the subnets are in {region}", key.region());
+        diagnostics.push(
+            Diagnostic::error("wrong-value", message, key.span)
+                .why("AWS encrypts a resource only with a key of its own region")
+                .help(format!("write the ARN of a key in {region}, or of a replica of this key there")),
+        );
     }
 }
 

@@ -53,21 +53,38 @@ fn span_of<'d, T: 'd>(values: impl IntoIterator<Item = &'d Spanned<T>>) -> Optio
     values.into_iter().next().map(|value| value.span)
 }
 
-pub(super) fn keys_that_need_placement(spec: &Database, errors: &mut Vec<Diagnostic>) {
+pub(super) fn keys_that_need_placement(document: &Document, spec: &Database, errors: &mut Vec<Diagnostic>) {
+    let is_on_aws = document.network.provider.as_deref() == Some(&Provider::Aws);
+    let failover = "remove the key; with `standby: true`, AWS keeps a copy and fails over";
+    // The last column has the way on AWS, where `placement` is refused. `settings` works there.
     let keys = [
-        ("witness", span_of(&spec.witness)),
-        ("replication", span_of(&spec.replication)),
-        ("settings", span_of(spec.settings.keys())),
-        ("extensions", span_of(&spec.extensions)),
-        ("packages", span_of(&spec.packages)),
-        ("backup", span_of(&spec.backup)),
+        ("witness", span_of(&spec.witness), Some(failover)),
+        ("replication", span_of(&spec.replication), Some(failover)),
+        ("settings", span_of(spec.settings.keys()), None),
+        (
+            "extensions",
+            span_of(&spec.extensions),
+            Some("remove the key, and run `CREATE EXTENSION` in a migration or as the administrator"),
+        ),
+        (
+            "packages",
+            span_of(&spec.packages),
+            Some("remove the key: AWS installs all extensions that it offers"),
+        ),
+        ("backup", span_of(&spec.backup), Some("remove the key: AWS keeps daily backups for `backup-days`")),
     ];
-    for (key, span) in keys {
+    for (key, span, help_on_aws) in keys {
         let Some(span) = span else { continue };
-        let error = wrong(format!("`{key}` has no effect without `placement`"), span);
-        errors.push(
-            error.help("to run PostgreSQL on your nodes, add `placement: POOL`; otherwise remove the key"),
-        );
+        if !is_on_aws {
+            let error = wrong(format!("`{key}` has no effect without `placement`"), span);
+            errors.push(error.help(if spec.engine.is_postgres() {
+                "to run PostgreSQL on your nodes, add `placement: POOL`; otherwise remove the key"
+            } else {
+                "remove the key; to run this server on your nodes, write it under `services`"
+            }));
+        } else if let Some(help) = help_on_aws {
+            errors.push(wrong(format!("`{key}` has no effect on AWS"), span).help(help));
+        }
     }
 }
 

@@ -76,7 +76,7 @@ pub(super) fn expand(
             }
             // `placement` may be a value that was dropped and reported.
             None if lost.values => {}
-            None => checks::keys_that_need_placement(spec, errors),
+            None => checks::keys_that_need_placement(written, spec, errors),
         }
     }
     if all.is_empty() {
