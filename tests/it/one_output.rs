@@ -170,6 +170,14 @@ fn a_note_names_what_the_chosen_outputs_lack() {
 fn the_installer_gets_no_firewall_that_was_left_out() {
     let tree = only(&format!("{HEAD}{WEB}"), &["compose", "systemd", "install"]).tree;
     assert_eq!(tree.below("nodes/a/iptables/").count(), 0);
+
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("club.yaml"), format!("{HEAD}{WEB}")).unwrap();
+    for outputs in ["compose,systemd,install", "systemd"] {
+        let ran = rancher_gen(folder.path(), &["render", "club.yaml", "--out", "out", "--only", outputs]);
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+        assert!(!folder.path().join("out/nodes/a/iptables").exists(), "{outputs}");
+    }
 }
 
 #[test]

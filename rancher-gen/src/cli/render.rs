@@ -1,6 +1,6 @@
 //! `rancher-gen render`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -91,8 +91,11 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let Some(topology) = &report.topology else {
         return Err(Failure::Topology(source, report.findings));
     };
-    let selection = selection(args, topology)?;
     environment::check_folder(&args.out, args.input.environment())?;
+    // Only a part of the outputs has to fit what the folder has already.
+    let present =
+        if args.only.is_empty() { BTreeSet::new() } else { tree::outputs_below(&args.out, "nodes/")? };
+    let selection = selection(args, topology, &present)?;
     if args.deny.is_some_and(|deny| deny.refuses(&report)) {
         super::tell(&report::human_report(&source, &report, true));
         super::tell("nothing was written: --deny rejects these findings\n");
@@ -107,7 +110,8 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Err(Failure::said(Exit::Usage, "the selected outputs have no per-node files"));
     }
     let folder = selection.node.map(|node| format!("nodes/{}/", topology[node].name));
-    let has_readmes = selection.only.is_empty() || !has_other_node_files(&args.out, &selection)?;
+    // Beside the files of other outputs, the READMEs stay as they are.
+    let has_readmes = present.iter().all(|name| name == output::README_OUTPUT || selection.has(name));
     if has_readmes {
         output::add_readmes(topology, &templates, &mut tree)?;
     }
@@ -166,17 +170,17 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-fn selection(args: &Args, topology: &Topology) -> Result<Selection, Failure> {
+/// `present` has the outputs in the folders of the nodes.
+fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Result<Selection, Failure> {
     let named =
         |name: &String| output::built_in().into_iter().map(output::Output::name).find(|own| own == name);
     let node = args.node.as_ref().map(|name| node(name, topology)).transpose()?;
-    Ok(Selection { only: args.only.iter().filter_map(named).collect(), node })
-}
-
-/// Returns whether the nodes' folders have files of outputs that are not selected. Their READMEs then stay as they are.
-fn has_other_node_files(out: &Path, selection: &Selection) -> Result<bool, Failure> {
-    let outputs = tree::outputs_below(out, "nodes/")?;
-    Ok(outputs.iter().any(|name| name != output::README_OUTPUT && !selection.has(name)))
+    let mut only: Vec<&str> = args.only.iter().filter_map(named).collect();
+    // The units alone would bring the rules along, and the installer there would load a firewall that was left out.
+    if only.contains(&"systemd") && present.contains("install") && !present.contains("iptables") {
+        only.push("install");
+    }
+    Ok(Selection { only, node })
 }
 
 /// Withholds the files that the previous render took from outside the project. Manifests of 0.1.1 do not list them.

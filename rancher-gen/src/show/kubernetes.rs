@@ -57,7 +57,7 @@ pub(super) fn kubernetes(topology: &Topology, cluster: &Kubernetes) -> Shown {
         match &rancher.certificate {
             RancherCertificate::LetsEncrypt(email) => fields.add("lets-encrypt", text(email)),
             RancherCertificate::Private | RancherCertificate::ExternalPrivate => {
-                fields.truth("private-ca", true)
+                fields.truth("private-ca", true);
             }
             _ => {}
         }

@@ -79,6 +79,11 @@ const PROTECTIONS: &[Protection] = &[
         loss: "a container can start before its job, or without its data",
     },
     Protection {
+        templates: &["install/install.sh.j2", "node/changes/files/plan.sh.j2"],
+        text: "\"$HERE\"/containers.sh",
+        loss: "the units lack their script",
+    },
+    Protection {
         templates: &["iptables/firewall.sh.j2"],
         text: "repair)",
         loss: "a lost firewall does not come back",

@@ -143,8 +143,9 @@ fn condition(topology: &Topology, region: &str, scope: Scope) -> Option<Value> {
         Scope::TagNewElb => json!({"Null": {"elasticloadbalancing:CreateAction": "false"}}),
         Scope::DiskKeys => json!({REQUIRED: {"kms:ViaService": format!("ec2.{region}.amazonaws.com")}}),
         Scope::OwnKey => {
-            let services =
-                ["rds", "elasticache", "s3", "ssm"].map(|name| format!("{name}.{region}.amazonaws.com"));
+            // ElastiCache also needs the name of DAX. Source: its User Guide, "At-Rest Encryption in ElastiCache".
+            let services = ["rds", "elasticache", "dax", "s3", "ssm"]
+                .map(|name| format!("{name}.{region}.amazonaws.com"));
             json!({REQUIRED: {"kms:ViaService": services}})
         }
         Scope::Records => {
