@@ -7444,9 +7444,11 @@ THEIR_NETWORKS=() OLD_NETWORKS=()
 PROBLEMS=()
 
 # Succeeds if a deployment has no network to create or to remove.
-keeps_networks() {
+keeps_networks() { ! reloads_units && has_wanted_networks; }
+
+# Succeeds if running containers use each network of this folder, and no container uses an earlier one.
+has_wanted_networks() {
     local row
-    if reloads_units; then return 1; fi
     for row in ${NETWORKS[@]+"${NETWORKS[@]}"}; do is_in_use "${row%% *}" || return; done
     for row in ${MEMBERS[@]+"${MEMBERS[@]}"}; do
         [[ ${row#* } != rancher-gen* || " ${NETWORKS[*]-} " == *" ${row#* } "* ]] || return
@@ -7603,6 +7605,7 @@ check_neighbours() {
     find_one_off_conflicts
     plan_take_over
     check_networks
+    if [[ $ACTION == inspect && "${PUT[*]-} " == *"$TAB$UNITS/$NETWORK "* ]] && has_wanted_networks; then report keeps-networks true; fi
     if [ -z "${PROBLEMS[*]-}" ]; then return 0; fi
     die "no service was changed, because of the containers and the data on $NODE:"$'\n'"$(printf '  %s\n' "${PROBLEMS[@]}" | awk '!seen[$0]++')" # never empty
 }
@@ -8592,7 +8595,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -9957,7 +9960,7 @@ install_job() { # JOB
     local line target unit own=() old=() has_record=''
     for line in ${PUT[@]+"${PUT[@]}"}; do
         target=${line#*"$TAB"}
-        if [[ ${target#"$ETC"/} =~ ^(job\.sh|guard\.sh|guarded\.list|networks\.list)$ ]] || belongs_to "$1" "$target"; then own+=("$line"); fi
+        if [[ ${target#"$ETC"/} =~ ^(containers\.sh|job\.sh|guard\.sh|guarded\.list|networks\.list)$ ]] || belongs_to "$1" "$target"; then own+=("$line"); fi
     done
     # The job was an ordinary host process before, and its new settings replace the only record of that unit.
     unit=$(process_setting "$ETC" "$1" unit)
