@@ -41,7 +41,7 @@ fn mistakes_are_named() {
         ("mount: /srv", "mount: /srv/../etc", "write an absolute path"),
         ("mount: /srv", "mount: /srv/sit", "stores data in `/srv/site`, outside the data disk"),
         ("mount: /srv", "mount: /home/", "/home has files on a new machine"),
-        ("size: 100", "size: 100, kms-key: a", "NAME_override.tf"),
+        ("size: 100", "size: 100, kms-key: a", "`kms-key` under `network`"),
         ("  id: vpc", "  account: 1\n  id: vpc", "provider_override.tf"),
         ("10.40.1.0/24", "100.64.1.0/24", "only one range of an existing VPC"),
         ("size: 100", "size: 0", "a disk cannot have 0 GiB"),

@@ -63,7 +63,7 @@ outputs
 ";
     let (text, outputs) = ran.out.split_at(ran.out.find("\noutputs\n").unwrap() + "\noutputs\n".len());
     assert_eq!(text, expected, "{}", ran.out);
-    assert!(outputs.contains("iptables: 3 changed: nodes/box-1/iptables/"), "{outputs}");
+    assert!(outputs.contains("iptables: 6 changed: nodes/box-1/iptables/"), "{outputs}");
 
     let markdown = diff(OLD, &new, &["--format", "markdown"]).out;
     assert!(

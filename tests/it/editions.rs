@@ -32,12 +32,9 @@ fn json_of(topology: &str, line: &str, command: &str) -> Value {
 #[test]
 fn show_gives_the_edition_as_the_reason_of_a_default() {
     let effect = EditionDefault::UnitScripts.effect();
-    for (line, is_on, word) in [
-        ("", false, "with"),
-        ("edition: 2026", false, "with"),
-        ("edition: 2027", true, "since"),
-        ("edition: '2027'", true, "since"),
-    ] {
+    for (line, is_on, word) in
+        [("", false, "with"), ("edition: 2026", false, "with"), ("edition: 2027", true, "since")]
+    {
         let expected =
             json!({"unit-scripts": {"value": is_on, "assumed": format!("{word} edition 2027, {effect}")}});
         assert_eq!(json_of(PROXIES, line, "show new.yaml")["edition-defaults"], expected, "{line}");
@@ -52,7 +49,7 @@ fn an_earlier_edition_is_no_finding_and_an_unknown_one_is_an_error() {
     assert_eq!(findings(""), findings("edition: 2027"));
     let ran = run(PROXIES, "edition: 2031", "validate new.yaml");
     assert_eq!(ran.code, Some(3), "{ran:?}");
-    assert_says(&ran.out, "2027");
+    assert_says(&ran.out, "no edition 2031: write `2027`, or upgrade rancher-gen");
 }
 
 #[test]

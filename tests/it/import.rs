@@ -400,7 +400,7 @@ fn a_new_node_gets_the_networks_and_the_labels() {
             "driver: macvlan, ipam: {config: [{subnet: 10.0.1.0/24}, {subnet: 10.0.2.0/24}]}",
             "--subnet=10.0.2.0/24 --driver=macvlan --subnet=10.0.1.0/24",
         ),
-        ("name: proxy", "docker network create proxy"),
+        ("name: proxy", "containers.sh create-network proxy"),
         ("driver_opts: {com.docker.network.bridge.enable_icc: 'false'}", "enable_icc=false shop_default"),
         (
             "driver: macvlan, driver_opts: {parent: eth0}, ipam: {config: [{subnet: 10.0.1.0/24, gateway: 10.0.1.9}]}",

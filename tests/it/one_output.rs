@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use rancher_gen::output::{RenderError, Rendered, Selection, render};
+use rancher_gen::output::{Output, RenderError, Rendered, Selection, built_in, render};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::Tree;
 use regex::Regex;
@@ -114,10 +114,11 @@ fn a_note_names_what_the_chosen_outputs_lack() {
     let aws = "name: club\nnetwork: {name: vpc, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}\n\
                nodes: {app: {first-address: 10.0.1.10, os: debian-13, engine: docker-29}}\n";
     let (plain, everything) = (format!("{HEAD}{WEB}"), format!("{HEAD}{EVERYTHING}"));
-    let rows: [(&str, &[&str], &[&str]); 11] = [
+    let rows: [(&str, &[&str], &[&str]); 12] = [
         (&plain, &["compose"], &[]),
         (&plain, &["systemd"], &[]),
         (&plain, &["iptables"], &[]),
+        (&plain, &["terraform"], &["terraform: it has files only for a network with `provider: aws`"]),
         (
             &plain,
             &["compose", "systemd", "install"],
@@ -297,6 +298,16 @@ fn a_part_of_the_outputs_describes_itself_and_leaves_the_readme_of_a_larger_fold
         }
         render("");
     }
+}
+
+/// On AWS, Terraform hashes the rendered folder of a node, and `deploy` compares that with its own files.
+#[test]
+fn deploy_has_the_same_folders_as_a_complete_render() {
+    let text = format!("{HEAD}{WEB}");
+    let deployed: Vec<_> =
+        built_in().into_iter().filter(|output| output.is_deployed()).map(Output::name).collect();
+    let (part, whole) = (only(&text, &deployed).tree, rendered(&text).tree);
+    assert!(part.below("nodes/").eq(whole.below("nodes/")));
 }
 
 #[test]

@@ -264,7 +264,10 @@ fn assert_keeps_definitions(release: &Release) {
         assert_eq!(now.code, Some(0), "{}", now.err);
         let after = definitions(&folder.path().join("now"));
         for (path, before) in definitions(&folder.path().join("released")) {
-            assert_eq!(after.get(&path).map(|text| with_first_ports(text)), Some(before), "{path} of {file}");
+            // The variables for the ports came with 0.1.5.
+            let comparable =
+                |text: &String| if release.version < "0.1.5" { with_first_ports(text) } else { text.clone() };
+            assert_eq!(after.get(&path).map(comparable), Some(before), "{path} of {file}");
             compared += 1;
         }
     }

@@ -93,8 +93,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     };
     environment::check_folder(&args.out, args.input.environment())?;
     // Only a part of the outputs has to fit what the folder has already.
+    let nodes = args.node.as_ref().map_or_else(|| "nodes/".to_owned(), |name| format!("nodes/{name}/"));
     let present =
-        if args.only.is_empty() { BTreeSet::new() } else { tree::outputs_below(&args.out, "nodes/")? };
+        if args.only.is_empty() { BTreeSet::new() } else { tree::outputs_below(&args.out, &nodes)? };
     let selection = selection(args, topology, &present)?;
     if args.deny.is_some_and(|deny| deny.refuses(&report)) {
         super::tell(&report::human_report(&source, &report, true));

@@ -385,15 +385,16 @@ fn render_all(
         whole.notes.extend(part.notes);
     }
     whole.notes.extend(selection.notes(topology));
-    // A part of the outputs can be written into a folder that has the others, whose README it must not replace.
-    if selection.only.is_empty() {
-        add_readmes(topology, templates, &mut whole.tree)?;
-    }
     if selection.node.is_none() && selection.has(docs::Docs.name()) {
         // The page links to the other files, so it comes last.
         whole.output = docs::Docs.name();
         let is_whole = built_in().iter().all(|output| selection.has(output.name()));
         map::render(&cx, is_whole, &mut whole)?;
+    }
+    // A smaller part can be written into a folder that has the others, whose README it must not replace.
+    // On AWS, `deploy` compares the digest of a node's whole folder with the applied one, so it needs the README too.
+    if built_in().iter().all(|output| !output.is_deployed() || selection.has(output.name())) {
+        add_readmes(topology, templates, &mut whole.tree)?;
     }
     withhold(topology, &mut whole.tree, |file| file.is_outside || file.archive.is_some());
     withhold_secret_names(topology, &mut whole.tree);

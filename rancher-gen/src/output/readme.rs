@@ -16,7 +16,8 @@ use crate::tree::{File, Mode, Tree};
 pub const README_OUTPUT: &str = "readme";
 
 /// The guide to using the outputs without the installer.
-pub(super) const GUIDE: &str = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/guides/one-output.md");
+const GUIDE: &str =
+    concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/guides/one-output.md#use-one-output-alone");
 
 /// A row of `templates/readme/files.txt`.
 struct FileKind {

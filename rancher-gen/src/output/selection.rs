@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::document::Deploy;
+use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::topology::{NodeId, Service};
 
 use super::docs::many;
@@ -70,6 +70,9 @@ impl Selection {
         let missing = many::listed(FOR_NODES.iter().filter(|output| !self.has(output)));
         if missing.is_empty() {
             return notes;
+        }
+        if self.has("terraform") && *topology.network.provider != Provider::Aws {
+            notes.push("terraform: it has files only for a network with `provider: aws`".to_owned());
         }
         if self.node.is_none() && self.has("terraform") && *topology.deploy == Deploy::SystemsManager {
             notes.push(format!(

@@ -48,8 +48,8 @@ fn is_jinja(path: &str) -> bool {
 #[doc(hidden)]
 #[must_use]
 pub fn built_in_file(path: &str) -> &'static str {
-    match FILES.binary_search_by_key(&path, |(known, _)| known) {
-        Ok(position) => FILES[position].1,
-        Err(_) => panic!("templates/{path} does not exist"),
-    }
+    let Ok(position) = FILES.binary_search_by_key(&path, |(known, _)| known) else {
+        panic!("templates/{path} does not exist");
+    };
+    FILES[position].1
 }

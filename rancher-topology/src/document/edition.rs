@@ -4,23 +4,23 @@ use std::borrow::Cow;
 use std::fmt;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// A set of defaults. A better default that would change a running node or resource comes only with a new edition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Edition {
     /// The defaults of 0.1.5 and earlier, which a file without `edition` has.
-    #[serde(rename = "2026")]
     E2026,
     /// The defaults since 0.1.6.
-    #[serde(rename = "2027")]
     E2027,
 }
 
 impl Edition {
     /// The edition for new files.
     pub const NEWEST: Self = Self::E2027;
+
+    const ALL: [Self; 2] = [Self::E2026, Self::E2027];
 
     /// Returns the number in the topology file.
     #[must_use]
@@ -35,6 +35,17 @@ impl Edition {
 impl fmt::Display for Edition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.year().fmt(f)
+    }
+}
+
+impl<'de> Deserialize<'de> for Edition {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let year = u16::deserialize(deserializer)?;
+        Self::ALL.into_iter().find(|edition| edition.year() == year).ok_or_else(|| {
+            let newest = Self::NEWEST;
+            let upgrade = if year > newest.year() { ", or upgrade rancher-gen" } else { "" };
+            de::Error::custom(format!("this version has no edition {year}: write `{newest}`{upgrade}"))
+        })
     }
 }
 
@@ -53,7 +64,7 @@ impl JsonSchema for Edition {
         json_schema!({
             "description": "A set of defaults.",
             "type": "integer",
-            "enum": [Self::E2026, Self::E2027],
+            "enum": Self::ALL,
         })
     }
 }

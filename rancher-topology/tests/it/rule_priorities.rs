@@ -84,9 +84,9 @@ fn both_editions_give_each_request_the_same_answer() {
 /// Applied states have these numbers, so a change of them would delete and create every rule.
 #[test]
 fn the_priorities_never_change() {
-    assert_eq!(Vec::from_iter(rules(SITES).into_keys()), Vec::from_iter(1..=12));
+    assert_eq!(rules(SITES).into_keys().collect::<Vec<_>>(), (1..=12).collect::<Vec<_>>());
     assert_eq!(
-        Vec::from_iter(rules(&edited(SITES, EDITION)).into_keys()),
+        rules(&edited(SITES, EDITION)).into_keys().collect::<Vec<_>>(),
         [
             12_618, 12_629, 12_718, 14_500, 22_168, 22_379, 23_168, 32_336, 33_912, 39_321, 40_537, 46_418,
             47_321

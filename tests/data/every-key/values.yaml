@@ -31,6 +31,7 @@ values:
     traffic-to: ["internet:587", "app:2222"]
   Document:
     name: [another]
+    edition: [2027]
     mesh: [{kind: wireguard}]
     acme: [{directory: "https://ca.example.com/directory"}]
     backups: [{to: "s3://shop-backups"}]
@@ -246,6 +247,7 @@ exceptions:
   # These can be without an effect on files and answers, and without a finding.
   silent:
     Document.renamed-from Network.renamed-from Subnet.renamed-from Pool.renamed-from SecurityGroup.renamed-from Database.renamed-from LoadBalancer.renamed-from: they match an item with its earlier version, in `plan`, `diff` and `deploy`
+    Document.edition: only some topologies have a default that it changes; `editions.rs` tests those
     Service.commands: only `run` and `exec` read them
     Host.index: only a reference to the index and tunnels use it; `products/members.rs` tests both
     Host.ssh Service.update-delay LoadBalancer.drain-timeout: they tell `deploy` how to log in and how long to wait

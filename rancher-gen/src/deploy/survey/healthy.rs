@@ -32,7 +32,9 @@ use crate::rollout::changed_files_of;
 pub type Files = BTreeMap<String, Arc<str>>;
 
 /// The starts of the names in a node's folder that `install.sh` only reads.
-const NOT_INSTALLED: [&str; 12] = [
+const NOT_INSTALLED: [&str; 14] = [
+    "README.md",
+    "iptables/complete/",
     "mesh/",
     "install.sh",
     "node.conf",

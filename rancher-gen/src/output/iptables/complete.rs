@@ -11,13 +11,14 @@ use serde::Serialize;
 use super::rules::{self, LargeGroups};
 use super::sets;
 use crate::output::docs::many;
-use crate::output::readme::GUIDE;
 use crate::output::{Context, RenderError, Rendering};
 use crate::quote::Format;
 use crate::template::{Piece, Raw};
 
 /// The most rules that replace sets, in all nodes together. Where all nodes allow each other, their number is quadratic.
 pub(super) const MOST_LISTED_RULES: usize = 2_000_000;
+
+const GUIDE: &str = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/guides/one-output.md#iptables");
 
 /// `iptables-restore` reads the declarations of the chains first.
 const JUMP: &str = "\n-A PREROUTING -j RANCHER-GEN\n-A ";
@@ -29,6 +30,7 @@ struct CompleteFile<'t> {
     other_family: u8,
     program: Raw,
     guide: &'static str,
+    has_engine: bool,
     ssh_port: u16,
     ssh_blocked: bool,
     interfaces: String,
@@ -81,6 +83,7 @@ pub(super) fn render(
         other_family,
         program: Raw::word(program),
         guide: GUIDE,
+        has_engine: pool.has_engine(),
         ssh_port: *pool.ssh_port,
         ssh_blocked: !allows_port(host, *pool.ssh_port, is_v4),
         interfaces: many::listed(&host.interface_patterns),

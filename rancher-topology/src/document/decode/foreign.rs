@@ -110,8 +110,10 @@ const OVERRIDE: Foreign = Help(concat!(
     env!("CARGO_PKG_REPOSITORY"),
     "/blob/main/docs/aws.md#apply"
 ));
-const KMS_KEY: (&str, Foreign) =
-    ("kms kms_key kms_key_id kms_key_arn kms_key_alias encryption_key", OVERRIDE);
+const KMS_KEY: (&str, Foreign) = (
+    "kms kms_key kms_key_id kms_key_arn kms_key_alias encryption_key",
+    Help("write `kms-key` under `network`, for all disks and databases"),
+);
 const ACCOUNT: (&str, Foreign) = (
     "account account_id aws_account aws_account_id allowed_account_ids profile aws_profile assume_role role_arn",
     Help(concat!(

@@ -21,12 +21,12 @@ struct FindingRow {
     message: String,
 }
 
-/// Returns the errors first. The findings that `allow` accepts have their own section.
+/// Returns the errors first, in an order that the layout of the file does not change. The findings that `allow` accepts have their own section.
 pub(super) fn of(report: Option<&Report>) -> Findings {
     let Some(report) = report else { return Findings::default() };
     let mut findings: Vec<_> =
         report.findings.iter().filter(|finding| finding.severity != Severity::Note).collect();
-    findings.order_by_key(|finding| finding.severity);
+    findings.order_by_key(|finding| (finding.severity, finding.id, finding.message.as_str()));
     let rows = findings.iter().take(MOST_LISTED).map(|finding| FindingRow {
         is_error: finding.severity == Severity::Error,
         id: finding.id,
