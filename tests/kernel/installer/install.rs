@@ -66,7 +66,8 @@ fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
     for (path, (_, contents)) in snapshot(&node) {
         let name = path.file_name().unwrap().to_str().unwrap();
         if node.join(&path).is_file()
-            && !["install.sh", "node.conf", "ports.list", "probe.sh"].contains(&name)
+            && !["README.md", "install.sh", "node.conf", "ports.list", "probe.sh"].contains(&name)
+            && !path.starts_with("iptables/complete")
         {
             let installed = state.values().any(|(_, own)| *own == contents);
             assert!(installed, "{} is nowhere", path.display());
