@@ -4,8 +4,10 @@
 //! cargo run --example inventory -- examples/inventory/hosts.csv rendered
 //! ```
 
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{self, Write};
+use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::ExitCode;
 use std::{env, fs};
@@ -15,7 +17,6 @@ use rancher_gen::output::{Context, Output, RenderError, Rendering, Selection, re
 use rancher_gen::report::{Source, human_report};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::{self, Mode};
-use rancher_topology::document::{Host, Named};
 use rancher_topology::prelude::*;
 use serde_json::json;
 
@@ -39,9 +40,8 @@ pub(crate) fn run(inventory: &Path, folder: &Path, out: &mut impl Write) -> Resu
     let hosts = fs::read_to_string(inventory).map_err(|error| format!("{}: {error}", inventory.display()))?;
     let pools = read_pools(&hosts)?;
 
-    // Findings point into a text, so the document is written before it is validated.
-    let source = Source { name: "shop".to_owned(), text: cluster(&pools, "1.0.0")?.to_yaml() };
-    let report = validate(&source.text);
+    let report = Validator::new().document(&cluster(&pools, "1.0.0")?);
+    let source = Source { name: "shop".to_owned(), text: report.text.clone() };
     write!(out, "{}", human_report(&source, &report, false))?;
     if report.worst() == Some(Severity::Error) {
         return Err("the cluster would not work".into());
@@ -61,49 +61,46 @@ pub(crate) fn run(inventory: &Path, folder: &Path, out: &mut impl Write) -> Resu
     Ok(())
 }
 
-/// Reads the lines `NAME,ROLE,ADDRESS` below a header. Each role becomes a pool.
-fn read_pools(inventory: &str) -> Result<Named<Pool>, Box<dyn Error>> {
-    let empty_pool = Pool::of_hosts(Named::new(), Os::Debian13, "docker-29".parse()?);
-    let mut pools = Named::<Pool>::new();
+/// The names and addresses of the hosts, by their role.
+type Pools<'a> = BTreeMap<&'a str, Vec<(&'a str, Ipv4Addr)>>;
+
+/// Reads the lines `NAME,ROLE,ADDRESS` below a header.
+fn read_pools(inventory: &str) -> Result<Pools<'_>, Box<dyn Error>> {
+    let mut pools = Pools::new();
     for line in inventory.lines().skip(1) {
         let fields: Vec<&str> = line.split(',').collect();
         let [name, role, address] = fields[..] else {
             return Err(format!("`{line}` is not of the form NAME,ROLE,ADDRESS").into());
         };
-        let pool = pools.entry(role.parse()?).or_insert_with(|| empty_pool.clone().into());
-        if pool.hosts.insert(name.parse()?, Host::new(address.parse()?).into()).is_some() {
-            return Err(format!("`{name}` is listed twice").into());
-        }
+        pools.entry(role).or_default().push((name, address.parse()?));
     }
     Ok(pools)
 }
 
-/// Describes the shop in one of its releases.
-fn cluster(pools: &Named<Pool>, release: &str) -> Result<Document, Box<dyn Error>> {
-    let mut file = Document::new("shop".parse()?, Network::derived());
-    file.nodes.clone_from(pools);
-
-    let image = format!("example/shop:{release}");
-    let mut site = Service::new(&image, "web".parse()?);
-    site.publish.push("80:3000".parse()?);
-    site.health = Some(Health::new(Probe::Http(HttpProbe::new(3000, "/up".parse()?))).into());
-    file.services.insert("site".parse()?, site.into());
-
-    let mut exporter = Service { image: "prom/node-exporter:v1.9.1".parse()?, ..Service::default() };
-    exporter.placement = pools.keys().cloned().collect();
-    exporter.publish.push(format!("{METRICS_PORT}:{METRICS_PORT}").parse()?);
-    file.services.insert("exporter".parse()?, exporter.into());
+/// Describes the shop in one of its releases. Each role becomes a pool.
+fn cluster(pools: &Pools<'_>, release: &str) -> Result<Document, Box<dyn Error>> {
+    let mut shop = Builder::new("shop", Edition::E2027);
+    let site = shop
+        .service("site", format!("example/shop:{release}"))
+        .publish(80, 3000)
+        .health(3000, "/up")
+        .handle();
+    let exporter =
+        shop.service("exporter", "prom/node-exporter:v1.9.1").publish(METRICS_PORT, METRICS_PORT).handle();
 
     // The firewalls admit only the declared connections.
-    let mut office = External::default();
-    office.addresses.push("10.0.9.0/24".parse()?);
-    office.traffic_to.push("site".parse()?);
-    office.traffic_to.push("exporter".parse()?);
-    for pool in pools.keys() {
-        office.traffic_to.push(format!("{}:22", pool.as_str()).parse()?);
+    let office = shop.endpoint("office").addresses("10.0.9.0/24".parse()?);
+    let office = office.traffic_to(site).traffic_to(exporter).handle();
+
+    for (role, hosts) in pools {
+        let pool = shop.pool(role, Os::Debian13, "docker-29").hosts(hosts.iter().copied()).handle();
+        shop[office].traffic_to(pool.port(22));
+        shop[exporter].on(pool);
+        if *role == "web" {
+            shop[site].on(pool);
+        }
     }
-    file.endpoints.insert("office".parse()?, office.into());
-    Ok(file)
+    Ok(shop.finish()?)
 }
 
 /// Lists the exporter of each node for Prometheus' `file_sd_configs`.

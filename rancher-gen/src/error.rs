@@ -13,7 +13,8 @@ use crate::report::{self, Source};
 use crate::template::TemplateError;
 use crate::tree::TreeError;
 
-/// An error that ends an operation. `Display` prints it with its details and advice.
+/// An error that ends an operation. `Display` prints it with its details and advice. So does `Debug`, which
+/// a `main` prints after `?`.
 ///
 /// [`source`](std::error::Error::source) returns the underlying error, of the type that the [`ErrorKind`] names. The
 /// message already includes its text.
@@ -29,7 +30,6 @@ use crate::tree::TreeError;
 /// let cause = error.source().and_then(|cause| cause.downcast_ref::<std::io::Error>());
 /// assert_eq!(cause.map(std::io::Error::kind), Some(std::io::ErrorKind::NotFound));
 /// ```
-#[derive(Debug)]
 #[non_exhaustive]
 pub enum Error {
     /// The topology or another input file is invalid.
@@ -165,6 +165,12 @@ impl Display for Error {
                 more.iter().try_for_each(|line| write!(f, "\n  {line}"))
             }
         }
+    }
+}
+
+impl std::fmt::Debug for Error {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        Display::fmt(self, f)
     }
 }
 

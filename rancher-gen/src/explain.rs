@@ -1,13 +1,14 @@
 //! Lint documentation as terminal text and as Markdown, generated from the lint registry.
 //!
-//! **Not stable:** this module exists for the command line. See [Stability](crate#stability).
+//! The functions that take a [`Lint`] also describe one of your own. The others are **not stable**, because they exist for
+//! the command line. See [Stability](crate#stability).
 
 use std::fmt::Write as _;
 
 use rancher_topology::lint::{Family, Lint};
 use rancher_topology::validate::complete;
 use rancher_topology::validate::sets;
-use rancher_topology::{Severity, validate};
+use rancher_topology::{Severity, Validator, validate};
 
 use crate::report::{self, Source, WIDTH, wrapped};
 
@@ -42,14 +43,10 @@ pub fn list() -> String {
 /// Describes a lint: its severity, summary, reason and source.
 #[must_use]
 pub fn text(lint: &Lint) -> String {
-    let mut out = format!(
-        "{} ({})\n\n{}\n\n{}\n\nSource: {}\n",
-        lint.id,
-        severity(lint.severity),
-        wrapped(lint.summary, WIDTH),
-        wrapped(lint.reason, WIDTH),
-        wrapped(lint.source, WIDTH - 8)
-    );
+    let mut out = format!("{} ({})\n\n{}\n", lint.id, severity(lint.severity), wrapped(lint.summary, WIDTH));
+    add_paragraph(&mut out, "", &wrapped(lint.reason, WIDTH));
+    add_paragraph(&mut out, "Source: ", &wrapped(lint.source, WIDTH - 8));
+    add_paragraph(&mut out, "More: ", lint.url.unwrap_or_default());
     if !lint.can_be_allowed() {
         out.push_str("\nThis error prevents rendering, and `allow` cannot suppress it.\n");
     }
@@ -60,6 +57,9 @@ pub fn text(lint: &Lint) -> String {
 #[must_use]
 pub fn explained(lint: &Lint, colour: bool) -> String {
     let mut out = text(lint);
+    if lint.bad.is_empty() {
+        return out;
+    }
     let _ = write!(out, "\nAn example:\n\n{}\n", indented(lint.bad));
     out.push_str(&found(lint, colour));
     let good = if lint.good.trim().is_empty() { "    (nothing)\n".to_owned() } else { indented(lint.good) };
@@ -69,13 +69,10 @@ pub fn explained(lint: &Lint, colour: bool) -> String {
 
 /// Returns the contents of [`text`] as Markdown.
 pub(crate) fn description(lint: &Lint) -> String {
-    let mut out = format!(
-        "**{}.** {}\n\n{}\n\nSource: {}\n",
-        capital(severity(lint.severity)),
-        lint.summary,
-        lint.reason,
-        lint.source
-    );
+    let mut out = format!("**{}.** {}\n", capital(severity(lint.severity)), lint.summary);
+    add_paragraph(&mut out, "", lint.reason);
+    add_paragraph(&mut out, "Source: ", lint.source);
+    add_paragraph(&mut out, "More: ", lint.url.unwrap_or_default());
     if !lint.can_be_allowed() {
         out.push_str("\nThis error prevents rendering, and `allow` cannot suppress it.\n");
     }
@@ -83,9 +80,22 @@ pub(crate) fn description(lint: &Lint) -> String {
 }
 
 /// Returns the contents of [`explained`] as Markdown.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// const OWNER: Lint = Lint::new("company/owner-label", Severity::Error, "A service has no owner.", |_, _| {})
+///     .with_reason("Nobody is called when it fails.");
+///
+/// let page = rancher_gen::explain::markdown(&OWNER);
+/// assert_eq!(page, "**Error.** A service has no owner.\n\nNobody is called when it fails.\n");
+/// ```
 #[must_use]
 pub fn markdown(lint: &Lint) -> String {
     let mut out = description(lint);
+    if lint.bad.is_empty() {
+        return out;
+    }
     let _ = write!(
         out,
         "\n```yaml\n{}```\n\n```text\n{}```\n",
@@ -154,9 +164,16 @@ fn families() -> impl Iterator<Item = (String, &'static str, &'static Family)> {
 /// Formats the first finding that a lint reports for its bad example.
 fn found(lint: &Lint, colour: bool) -> String {
     let source = Source { name: "example.yaml".to_owned(), text: complete(lint.bad) };
-    let report = validate(&source.text);
+    let report = Validator::new().lint(lint).text(&source.text);
     let first = report.findings.iter().position(|finding| finding.id == lint.id);
     first.map_or_else(String::new, |at| report::snippets(&source, &report.findings[at..=at], colour))
+}
+
+/// The lint of another tool can lack any of its texts.
+fn add_paragraph(out: &mut String, prefix: &str, text: &str) {
+    if !text.is_empty() {
+        let _ = writeln!(out, "\n{prefix}{text}");
+    }
 }
 
 fn severity(severity: Severity) -> &'static str {

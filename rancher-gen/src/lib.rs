@@ -1,78 +1,67 @@
-//! Imports, renders and deploys a cluster that one topology file describes.
+//! Renders and deploys a cluster: compose files, Terraform, iptables rules, systemd units, installers and documentation.
 //!
-//! This is the library behind the `rancher-gen` command. The model of the cluster is in [`rancher_topology`].
-//!
-//! | Task | Start with |
-//! | --- | --- |
-//! | Write a topology file for existing Compose projects | [`import::import`] |
-//! | Render compose files, Terraform, iptables rules, systemd units and documentation | [`output::render`] |
-//! | Render files of your own with them | [`output::render_with`] |
-//! | Plan a change without contacting the nodes | [`deploy::plan()`] |
-//! | Bring a version to the nodes, ask for their status, or run a job | [`deploy::Cluster`] |
-//! | Test a program without machines | [`deploy::SimulatedNodes`] |
-//! | Parse the output of `iptables-save`, `docker inspect` or `terraform show -json` | [`read`] |
-//! | Handle a particular error, or find its exit code | [`error::ErrorKind`], [`exit::Exit`] |
-//!
-//! The example `inventory` builds a cluster from a list of hosts, validates it, renders it with an output of its own,
-//! and plans a change.
-//!
-//! # From a topology to files
-//!
-//! The central types, in the order of use:
-//!
-//! 1. [`rancher_topology::Topology`] is the input. [`rancher_topology::Topology::from_yaml`] creates it.
-//! 2. [`template::Templates`] has the built-in templates, or your replacements for them.
-//! 3. [`output::Selection`] chooses the outputs and nodes. The default selects everything.
-//! 4. [`tree::Tree`] has the files that [`output::render`] produces, in memory.
-//! 5. [`tree::write()`] writes the tree to a folder, and [`tree::check`] compares it with a folder.
+//! This is the library behind the `rancher-gen` command. The model of the cluster is in [`rancher_topology`], which this
+//! crate re-exports.
 //!
 //! ```
 //! use rancher_gen::output::{Selection, render};
+//! use rancher_gen::rancher_topology::prelude::*;
 //! use rancher_gen::template::Templates;
 //! use rancher_gen::tree::{self, Options};
-//! use rancher_topology::Topology;
 //!
-//! let topology = Topology::from_yaml("
-//! name: shop
-//! network: {name: lab, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
-//! nodes:
-//!   front: {count: 2, first-address: 10.0.1.10, os: debian-13, engine: docker-29}
-//!   back: {first-address: 10.0.1.20, os: debian-13, engine: docker-29}
-//! services:
-//!   web: {image: nginx:1.27.2, placement: front, publish: [80:80], traffic-to: api}
-//!   api: {image: example.com/api:1.0, placement: back, publish: [8080:8080]}
-//! ")?;
+//! fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let mut site = Builder::new("shop", Edition::E2027);
+//!     let hosts = [("shop-1", "10.0.1.10".parse()?), ("shop-2", "10.0.1.11".parse()?)];
+//!     let app = site.pool("app", Os::Debian13, "docker-29").hosts(hosts).handle();
+//!     let web = site.service("web", "nginx:1.29.1").on(app).publish(80, 80).handle();
+//!     site.endpoint("office").addresses("10.0.9.0/24".parse()?).traffic_to(web).traffic_to(app.port(22));
+//!     let topology = site.finish()?.to_topology()?;
 //!
-//! let rendered = render(&topology, &Templates::embedded(), &Selection::default())?;
-//! let compose = rendered.tree.get("nodes/front-1/compose.yaml").ok_or("the node has no containers")?;
-//! assert!(compose.contents.contains("nginx:1.27.2"));
+//!     // The files are in memory. `Selection::only` would choose some outputs.
+//!     let rendered = render(&topology, &Templates::embedded(), &Selection::default())?;
+//!     let compose = rendered.tree.get("nodes/shop-1/compose.yaml").ok_or("the node has no containers")?;
+//!     assert!(compose.contents.contains("nginx:1.29.1"));
 //!
-//! // Without `force`, files that the user edited are never overwritten.
-//! // `scope` selects the files of earlier runs that may be removed if they are no longer rendered.
-//! let folder = tempfile::tempdir()?;
-//! tree::write(&rendered.tree, folder.path(), &Options { force: false, scope: &|_, _| true })?;
-//! assert!(tree::check(&rendered.tree, folder.path(), &|_, _| true)?.is_empty());
-//! # Ok::<(), Box<dyn std::error::Error>>(())
+//!     // Without `force`, files that the user edited are never overwritten.
+//!     // `scope` selects the files of earlier runs that may be removed if they are no longer rendered.
+//!     let folder = tempfile::tempdir()?;
+//!     tree::write(&rendered.tree, folder.path(), &Options { force: false, scope: &|_, _| true })?;
+//!     assert!(tree::check(&rendered.tree, folder.path(), &|_, _| true)?.is_empty());
+//!     Ok(())
+//! }
 //! ```
 //!
-//! If a service takes a configuration file from a `source`, use [`rancher_topology::validate::validate_with`], or call
-//! [`rancher_topology::Topology::read_sources`] before rendering.
+//! For a topology file, start with [`rancher_topology::Topology::from_yaml`] or a [`rancher_topology::Validator`]. If a service
+//! takes a configuration file from a `source`, pass [`sources`](rancher_topology::Validator::sources) to the validator, or
+//! call [`rancher_topology::Topology::read_sources`] before rendering.
 //!
-//! # Printing findings
+//! # What most programs need
 //!
-//! [`report`] formats findings as terminal text, JSON, SARIF or GitHub annotations.
+//! | Task | Module | Start with |
+//! | --- | --- | --- |
+//! | Render the files, also with outputs of your own | [`output`] | [`output::render`], [`output::render_with`] |
+//! | Replace built-in templates | [`template`] | [`template::Templates`] |
+//! | Write the files to a folder, or compare them with one | [`tree`] | [`tree::write()`], [`tree::check`] |
+//! | Print findings as text, JSON, SARIF or GitHub annotations | [`report`] | [`report::human_report`] |
+//! | Plan a change, deploy it, or ask for the status | [`deploy`] | [`deploy::plan()`], [`deploy::Cluster`], [`deploy::SimulatedNodes`] |
 //!
 //! ```
 //! use rancher_gen::report::{Source, human_report};
 //!
-//! let source = Source {
-//!     name: "cluster.yaml".into(),
-//!     text: "name: shop\nnetwork: {name: lab, cidr: 10.0.0.1/16, subnets: {}}\n".into(),
-//! };
-//! let report = rancher_topology::validate(&source.text);
+//! let report = rancher_topology::validate("name: shop\nnetwork: {name: lab, cidr: 10.0.0.1/16, subnets: {}}\n");
+//! let source = Source { name: "cluster.yaml".into(), text: report.text.clone() };
 //! let colour = false;
 //! assert!(human_report(&source, &report, colour).starts_with("error[host-bits]"));
 //! ```
+//!
+//! # Other tasks
+//!
+//! | Task | Start with |
+//! | --- | --- |
+//! | Write a topology file for existing Compose projects | [`import::import`] |
+//! | Parse the output of `iptables-save`, `docker inspect` or `terraform show -json` | [`read`] |
+//! | Write the page of a lint | [`explain::markdown`] |
+//! | Handle a particular error, or find its exit code | [`error::ErrorKind`], [`exit::Exit`] |
 //!
 //! # Features
 //!
@@ -84,7 +73,7 @@
 //! These items are **not stable**. They are public only because the command or its built-in outputs need them. Existing
 //! code that uses them keeps working, but new code should not depend on them.
 //!
-//! - The modules [`explain`], [`rollout`], [`show`] and [`text`], and the functions in [`quote`].
+//! - The modules [`rollout`], [`show`] and [`text`], the functions in [`quote`], and the lists of lints in [`explain`].
 //! - The submodules of [`output`], and the names and variables of the built-in templates.
 //!
 //! What an output of your own needs is stable: [`output::Output`], [`output::Context`] and [`output::Rendering`].
@@ -121,6 +110,9 @@ pub mod template;
 pub mod text;
 pub mod tree;
 
+/// The model, in the version that this crate renders.
+pub use rancher_topology;
+
 /// Compiles and runs any Rust examples in README.md.
 #[cfg(doctest)]
 #[allow(rustdoc::invalid_codeblock_attributes, reason = "`file=NAME` is for the tests of the manual")]
@@ -131,3 +123,8 @@ struct Readme;
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/guides/crates.md")]
 struct CratesGuide;
+
+/// Compiles and runs the example in the guide to own lints.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/guides/own-lints.md")]
+struct LintsGuide;

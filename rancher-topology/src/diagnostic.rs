@@ -2,6 +2,8 @@
 //!
 //! Locations are byte ranges in the topology file. Colours, widths and line numbers are left to the caller.
 
+use std::fmt;
+
 use serde::Serialize;
 
 /// The maximum number of errors that one run lists.
@@ -34,6 +36,13 @@ impl Span {
 }
 
 /// The severity of a diagnostic.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// // The worst comes first.
+/// assert_eq!([Severity::Note, Severity::Error].iter().min(), Some(&Severity::Error));
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
@@ -55,6 +64,16 @@ pub struct Label {
 }
 
 /// One problem in a topology file.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let text = "name: shop\nnetwork: {name: lab, cidr: 10.0.0.1/16, subnets: {}}\n";
+/// let finding = &validate(text).findings[0];
+/// assert_eq!((finding.id, finding.severity), ("host-bits", Severity::Error));
+/// let span = finding.labels[0].span;
+/// assert_eq!(&text[span.start..span.end], "10.0.0.1/16");
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Diagnostic {
     /// The stable id of this kind of problem, in kebab case.
@@ -257,6 +276,15 @@ impl Diagnostic {
         self
     }
 }
+
+/// Prints the message.
+impl fmt::Display for Diagnostic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Diagnostic {}
 
 /// Returns the known name that is closest to a mistyped one, if any is close enough.
 ///

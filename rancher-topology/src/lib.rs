@@ -1,88 +1,67 @@
 //! A typed model of a Docker cluster: its network, nodes, services, security rules and traffic.
 //!
-//! This crate validates a topology file and answers questions such as "can A connect to B?" and "what is lost if this
-//! node fails?". It does no I/O. The `rancher-gen` crate renders the model into configuration files.
-//!
-//! [`prelude`] has the types that most programs need.
-//!
-//! # From a file to answers
-//!
-//! The central types, in the order of use:
-//!
-//! 1. [`Topology`] is the cluster, with all names resolved and all defaults filled in. [`Topology::from_yaml`] creates
-//!    it from YAML or JSON. Its parts refer to each other by ids, which index the topology: `topology[node]`.
-//! 2. [`flow::FlowGraph`] has the flows, which are the declared connections between clients and servers.
-//! 3. [`policy::SecurityPolicy`] has the rules of the security groups. A pool of nodes without a group gets rules that
-//!    allow only its flows.
-//! 4. [`reach::Reach`] answers whether one endpoint can connect to another, and which rules decide it.
-//! 5. [`failure::Simulation`] finds the services that a failure takes down.
+//! Build a cluster in Rust or read it from a topology file, check it, and ask questions such as "can A connect to B?" and
+//! "what is lost if this node fails?". This crate does no I/O. The `rancher-gen` crate renders and deploys the model.
 //!
 //! ```
-//! use rancher_topology::Topology;
-//! use rancher_topology::failure::{Failure, Simulation};
-//! use rancher_topology::flow::FlowGraph;
-//! use rancher_topology::policy::{SecurityPolicy, Verdict};
-//! use rancher_topology::reach::Reach;
+//! use rancher_topology::prelude::*;
 //!
-//! let topology = Topology::from_yaml("
-//! name: shop
-//! network: {name: lab, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
-//! nodes:
-//!   front: {count: 2, first-address: 10.0.1.10, os: debian-13, engine: docker-29}
-//!   back: {first-address: 10.0.1.20, os: debian-13, engine: docker-29}
-//! services:
-//!   web: {image: nginx:1.27.2, placement: front, publish: [80:80], traffic-to: api}
-//!   api: {image: example.com/api:1.0, placement: back, publish: [8080:8080]}
-//! ")?;
-//! let back = topology.node_named("back").ok_or("no such node")?;
-//! assert_eq!(topology[back].address.to_string(), "10.0.1.20");
+//! fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let mut site = Builder::new("shop", Edition::E2027);
+//!     let front = site.pool("front", Os::Debian13, "docker-29").hosts([("front-1", "10.0.1.10".parse()?)]).handle();
+//!     let back = site.pool("back", Os::Debian13, "docker-29").hosts([("back-1", "10.0.1.20".parse()?)]).handle();
 //!
-//! let flows = FlowGraph::of(&topology);
-//! for flow in flows.flows() {
-//!     println!("{} -> {} on {}", flow.client.name(&topology), flow.server.name(&topology), flow.ports);
+//!     // Entries refer to each other by typed handles, so a wrong name does not compile.
+//!     let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+//!     site.service("web", "nginx:1.29.1").on(front).publish(80, 80).traffic_to(api).requires(api);
+//!
+//!     // The document is the topology file as values. `to_topology` runs all lints, and fails on errors.
+//!     let document: Document = site.finish()?;
+//!     let topology: Topology = document.to_topology()?;
+//!
+//!     // The firewalls allow only the declared connections: `web` can connect to `api`, but the internet cannot.
+//!     let flows = FlowGraph::of(&topology);
+//!     let policy = SecurityPolicy::of(&topology, &flows);
+//!     let reach = Reach::of(&topology, &flows, &policy);
+//!     let api = topology.endpoints_named("api")?;
+//!     assert_eq!(reach.ask(&topology.endpoints_named("web")?, &api, None).verdict(), Verdict::Yes);
+//!     assert_eq!(reach.ask(&topology.endpoints_named("internet")?, &api, None).verdict(), Verdict::No);
+//!
+//!     // `api` runs on a single node, and is lost with it.
+//!     let node = topology.node_named("back-1").ok_or("no such node")?;
+//!     assert!(!Simulation::of(&topology).outcome(&[Failure::Node(node)]).nothing_is_lost());
+//!     Ok(())
 //! }
-//!
-//! // `web` can connect to `api`, but the internet cannot.
-//! let policy = SecurityPolicy::of(&topology, &flows);
-//! let reach = Reach::of(&topology, &flows, &policy);
-//! let api = topology.endpoints_named("api")?;
-//! assert_eq!(reach.ask(&topology.endpoints_named("web")?, &api, None).verdict(), Verdict::Yes);
-//! assert_eq!(reach.ask(&topology.endpoints_named("internet")?, &api, None).verdict(), Verdict::No);
-//!
-//! // `api` runs on a single node, and is lost with it.
-//! let outcome = Simulation::of(&topology).outcome(&[Failure::Node(back)]);
-//! assert!(outcome.lost().count() > 0);
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # Findings
+//! # What most programs need
 //!
-//! [`Topology::from_yaml`] fails only if it cannot build the topology. [`validate()`] also runs the lints, and returns
-//! a [`lint::Report`]. Each finding is a [`Diagnostic`] with a lint id, a message and byte ranges in the text.
+//! [`prelude`] has the main types of these modules.
 //!
-//! ```
-//! let text = "
-//! name: shop
-//! network: {name: lab, cidr: 10.0.0.1/16, subnets: {}}
-//! ";
-//! let report = rancher_topology::validate(text);
-//! let finding = &report.findings[0];
-//! assert_eq!(finding.id, "host-bits");
-//! let span = finding.labels[0].span;
-//! assert_eq!(&text[span.start..span.end], "10.0.0.1/16");
-//! ```
+//! | Task | Module | Start with |
+//! | --- | --- | --- |
+//! | Build a cluster | [`builder`] | [`Builder`] |
+//! | Read, write or exchange a file as typed values | [`document`] | [`document::read`], [`Document::to_yaml`], serde |
+//! | Check a text or a document | [`mod@validate`] | [`Validator`], [`lint::Report`] |
+//! | Write a lint of your own | [`lint`] | [`lint::Lint`], [`Topology::workloads`] |
+//! | Inspect the cluster, with all names resolved and all defaults filled in | [`topology`] | [`Topology`], [`Topology::from_yaml`] |
+//! | Edit a file, and keep its comments | [`fix`] | [`fix::FileEditor`] |
+//! | Compare two versions | [`change`] | [`change::Changes`] |
 //!
-//! # Other tasks
+//! Many types exist twice: [`document::Service`] is what a file says, and [`topology::Service`] is what follows from it.
+//! [`scalar`] has the single values of both, such as names and ports. Each of those parses from its text in a file.
 //!
-//! | Task | Start with |
+//! # Analysis
+//!
+//! | Question | Start with |
 //! | --- | --- |
-//! | Inspect the file as written, with the location of each value | [`Document`] |
-//! | Build a topology from typed values, and write it as a file | [`Document::new`] |
-//! | Apply the fixes of findings, keeping comments and layout | [`fix::Editor`] |
-//! | Reduce the security rules to the minimum that the flows need | [`tighten()`] |
-//! | Compare two versions of a topology | [`change::Changes`] |
-//! | Find drift between a topology and the running cluster | [`audit`] |
-//! | Evaluate a host's iptables rules | [`netfilter::Filter`] |
+//! | Which connections are declared? | [`flow::FlowGraph`] |
+//! | Which rules do the security groups and firewalls have? | [`policy::SecurityPolicy`] |
+//! | Can A connect to B, and which rule decides it? | [`reach::Reach`] |
+//! | What does a failure take down? | [`failure::Simulation`] |
+//! | Which are the tightest rules for the declared connections? | [`tighten()`] |
+//! | Has the running cluster drifted? | [`audit`] |
+//! | What do a host's iptables rules allow? | [`netfilter::Filter`], with the sets of [`packet`] |
 //!
 //! # Stability
 //!
@@ -91,6 +70,7 @@
 use crate::collections::OrderByKey as _;
 
 pub mod audit;
+pub mod builder;
 pub mod change;
 #[doc(hidden)]
 pub mod collections;
@@ -117,18 +97,25 @@ pub mod reach;
 mod renamed;
 pub mod rollout;
 pub mod scalar;
+#[doc(hidden)]
+pub mod shown;
 pub mod tighten;
 pub mod topology;
 pub mod validate;
 #[doc(hidden)]
 pub mod wording;
 
+pub use builder::Builder;
 pub use diagnostic::{Applicability, Diagnostic, Edit, Fix, Label, Severity, Span};
 pub use document::Document;
+/// The crate of the ordered maps in this API.
+pub use indexmap;
+/// The crate of the networks in this API.
+pub use ipnet;
 pub use loader::LoadError;
 pub use tighten::tighten;
 pub use topology::Topology;
-pub use validate::validate;
+pub use validate::{Validator, validate};
 
 /// Parses and resolves the text of a topology file. Use [`validate()`] to run the lints as well.
 ///

@@ -2,8 +2,12 @@
 
 use std::fmt;
 
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, Severity};
+use crate::document::{Document, KeyPath};
+use crate::lint::Report;
 use crate::topology::Topology;
+use crate::validate::Validator;
+use crate::wording::count_of;
 
 impl Topology {
     /// Parses and resolves a topology file in YAML or JSON. Use [`validate`](crate::validate()) to run the lints as well.
@@ -31,27 +35,104 @@ impl Topology {
     /// # Errors
     /// Returns all errors, with their locations, if the text cannot be parsed or resolved.
     pub fn from_yaml_in(text: &str, environment: Option<&str>) -> Result<Self, LoadError> {
-        crate::load_in(text, environment)
-            .map_err(|diagnostics| LoadError { text: text.to_owned(), diagnostics })
+        crate::load_in(text, environment).map_err(|findings| {
+            LoadError::of(&Report { text: text.to_owned(), findings, ..Report::default() })
+        })
     }
 }
 
-/// The errors of a text that is not a valid topology. `Display` prints a line for each, with its line number.
+impl Document {
+    /// Runs all built-in lints, and returns the topology unless there is an error.
+    ///
+    /// For the warnings, for lints of your own and for `source` files, use [`Validator::document`].
+    ///
+    /// # Errors
+    /// Returns all errors, each with its path of keys.
+    ///
+    /// ```
+    /// use rancher_topology::prelude::*;
+    ///
+    /// let mut site = Builder::new("shop", Edition::E2027);
+    /// site.pool("app", Os::Debian13, "docker-29").hosts([("shop-1", "10.0.0.2".parse()?)]);
+    /// site.service("web", "nginx:1.29.1");
+    /// let mut file = site.finish()?;
+    /// assert_eq!(file.to_topology()?.instances.len(), 1);
+    ///
+    /// file.services["web"].traffic_to.push("cache".parse()?);
+    /// let error = file.to_topology().unwrap_err();
+    /// assert!(error.to_string().starts_with("services.web.traffic-to[0]: "));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn to_topology(&self) -> Result<Topology, LoadError> {
+        Validator::new().document(self).into_valid()
+    }
+}
+
+impl Report {
+    /// Returns the topology, unless a finding is an error. [`Report`] has an example.
+    ///
+    /// # Errors
+    /// Returns all errors that no `allow` accepts.
+    pub fn into_valid(mut self) -> Result<Topology, LoadError> {
+        match self.topology.take() {
+            Some(topology) if self.worst() != Some(Severity::Error) => Ok(topology),
+            _ => Err(LoadError::of(&self)),
+        }
+    }
+}
+
+/// The errors of a text, a [`Document`] or a [`Builder`](crate::Builder).
+///
+/// `Display` prints a line for each, with its line number in a text, or else with its path of keys. `Debug`, which a `main`
+/// prints after `?`, adds the reasons and the remedies.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let error = Topology::from_yaml("name: shop\nnodes: {}\ntitel: The shop\n").unwrap_err();
+/// assert_eq!(error.to_string(), "line 3: unknown key `titel`");
+/// assert_eq!(error.diagnostics()[0].id, "unknown-key");
+/// assert_eq!(error.paths()[0].to_string(), "titel");
+/// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct LoadError {
-    text: String,
     diagnostics: Vec<Diagnostic>,
+    paths: Vec<KeyPath>,
+    /// Only a text that a person can open has lines.
+    lines: Vec<Option<usize>>,
 }
 
 impl LoadError {
-    /// Returns the errors in file order, with their byte ranges and remedies.
+    /// Collects errors that have no text.
+    pub(crate) fn at_paths(errors: Vec<(KeyPath, Diagnostic)>) -> Self {
+        let lines = vec![None; errors.len()];
+        let (paths, diagnostics) = errors.into_iter().unzip();
+        Self { diagnostics, paths, lines }
+    }
+
+    fn of(report: &Report) -> Self {
+        let errors = report.findings.iter().filter(|finding| finding.severity == Severity::Error);
+        let mut error = Self::at_paths(errors.map(|error| (report.path_of(error), error.clone())).collect());
+        if report.lists_of_document.is_none() {
+            let line_ends: Vec<usize> = report.text.match_indices('\n').map(|(offset, _)| offset).collect();
+            for (line, diagnostic) in error.lines.iter_mut().zip(&error.diagnostics) {
+                let start = diagnostic.labels.first().map(|label| label.span.start);
+                *line = start.map(|start| 1 + line_ends.partition_point(|end| *end < start));
+            }
+        }
+        error
+    }
+
+    /// Returns the errors in file order, with their remedies. Those of a text have byte ranges in it.
     #[must_use]
     pub fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
     }
 
-    fn line_number(&self, offset: usize) -> usize {
-        1 + self.text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
+    /// Returns the path of each error, in the order of [`Self::diagnostics`].
+    #[must_use]
+    pub fn paths(&self) -> &[KeyPath] {
+        &self.paths
     }
 }
 
@@ -61,8 +142,10 @@ impl fmt::Display for LoadError {
             if index > 0 {
                 f.write_str("\n")?;
             }
-            if let Some(label) = diagnostic.labels.first() {
-                write!(f, "line {}: ", self.line_number(label.span.start))?;
+            match (self.lines[index], &self.paths[index]) {
+                (Some(line), _) => write!(f, "line {line}: ")?,
+                (None, path) if !path.steps().is_empty() => write!(f, "{path}: ")?,
+                (None, _) => {}
             }
             f.write_str(&diagnostic.message)?;
         }
@@ -70,10 +153,26 @@ impl fmt::Display for LoadError {
     }
 }
 
-/// A `main` that returns this error prints its `Debug` form, which therefore leaves out the text of the file.
 impl fmt::Debug for LoadError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("LoadError").field(&self.to_string()).finish()
+        write!(f, "the topology has {}", count_of(self.diagnostics.len(), "error"))?;
+        for (index, diagnostic) in self.diagnostics.iter().enumerate() {
+            write!(f, "\n\nerror[{}]: {}", diagnostic.id, diagnostic.message)?;
+            let path = &self.paths[index];
+            match (path.steps().is_empty(), self.lines[index]) {
+                (false, Some(line)) => write!(f, "\n  at: {path}, line {line}")?,
+                (false, None) => write!(f, "\n  at: {path}")?,
+                (true, Some(line)) => write!(f, "\n  at: line {line}")?,
+                (true, None) => {}
+            }
+            if let Some(why) = &diagnostic.why {
+                write!(f, "\n  why: {why}")?;
+            }
+            if let Some(help) = &diagnostic.help {
+                write!(f, "\n  help: {help}")?;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -5,13 +5,14 @@
 
 pub use crate::change::Changes;
 pub use crate::document::{
-    Database, Document, Environment, External, Health, HttpProbe, InboundRule, Layout, Listener,
-    LoadBalancer, Network, Pool, Probe, Restart, SecurityGroup, Service, Spanned, Subnet,
+    Database, Document, Edition, Environment, External, Health, HttpProbe, InboundRule, KeyPath, Layout,
+    Listener, LoadBalancer, Network, Pool, Probe, Restart, SecurityGroup, Service, Spanned, Subnet,
 };
 pub use crate::failure::{Failure, Simulation};
+pub use crate::fix::FileEditor;
 pub use crate::flow::FlowGraph;
-pub use crate::lint::Report;
+pub use crate::lint::{Lint, Report};
 pub use crate::policy::{SecurityPolicy, Verdict};
 pub use crate::reach::Reach;
 pub use crate::scalar::{Engine, Name, Os, Ports};
-pub use crate::{Diagnostic, LoadError, Severity, Topology, load, validate};
+pub use crate::{Builder, Diagnostic, LoadError, Severity, Topology, Validator, load, validate};

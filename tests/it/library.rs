@@ -53,7 +53,7 @@ fn the_example_prints_what_the_guide_shows() {
 fn the_example_renders_nothing_for_a_wrong_inventory() {
     for (lines, message) in [
         ("web-1,web", "`web-1,web` is not of the form NAME,ROLE,ADDRESS"),
-        ("web-1,web,10.0.1.11\nweb-1,web,10.0.1.12", "`web-1` is listed twice"),
+        ("web-1,web,10.0.1.11\nweb-1,web,10.0.1.12", "nodes.web.hosts: the name `web-1` is used twice"),
         ("web-1,web,10.0.1.11\nweb-2,web,10.0.1.11", "the cluster would not work"),
     ] {
         let folder = tempfile::tempdir().unwrap();
@@ -217,4 +217,63 @@ fn an_added_output_fails_with_its_own_error_or_for_a_taken_name() {
         let result = render_with(&shop(), &Templates::embedded(), &Selection::default(), &[&Failing(name)]);
         assert_eq!(result.unwrap_err().to_string(), message);
     }
+}
+
+#[test]
+fn the_debug_form_of_an_error_is_its_message_without_the_whole_file() {
+    let text = format!("# {}\n\n\n\n{}", "unrelated", SHOP.replace("publish", "publsh"));
+    let printed = format!("{:?}", Version::load(&text, None, None).err().unwrap());
+    assert!(printed.contains("unknown key `publsh`") && !printed.contains("unrelated"), "{printed}");
+}
+
+#[test]
+fn a_topology_is_serialised_as_show_prints_it() {
+    let ran = crate::support::cli::rancher_gen_fed(&top(), &["show", "-", "--format", "json"], SHOP);
+    let shown: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+    assert_eq!(shown["services"]["web"]["image"], "nginx:1.29.1");
+    assert_eq!(serde_json::to_value(shop()).unwrap(), shown);
+}
+
+#[test]
+fn no_change_of_a_topology_lets_render_panic() {
+    type Change = fn(&mut Topology, &Topology);
+    let other = Topology::from_yaml(crate::support::examples::AS_WRITTEN).unwrap();
+    let table: &[(Change, &str)] = &[
+        (|own, _| drop(own.nodes.pop()), "its field `nodes`"),
+        (|own, _| own.services.clear(), "its field `services`"),
+        (|own, _| own.instances.truncate(1), "its field `instances`"),
+        (|own, _| own.subnets.clear(), "its field `subnets`"),
+        (|own, other| own.databases.clone_from(&other.databases), "its field `databases`"),
+        (|own, _| own.services[0].placement.clear(), "its field `placement`"),
+        (|own, other| own.pools[0].nodes.clone_from(&other.pools[0].nodes), "its field `nodes`"),
+        // No check knows this one.
+        (
+            |own, other| own.services[0].traffic_to.clone_from(&other.services[1].traffic_to),
+            "an output failed",
+        ),
+    ];
+    for (change, cause) in table {
+        let mut changed = shop();
+        change(&mut changed, &other);
+        let error = render(&changed, &Templates::embedded(), &Selection::default()).unwrap_err();
+        assert!(matches!(&error, RenderError::Inconsistent(text) if text.starts_with(cause)), "{error}");
+    }
+
+    let foreign_node = Selection { node: other.node_ids().last(), ..Selection::default() };
+    assert!(matches!(
+        render(&shop(), &Templates::embedded(), &foreign_node),
+        Err(RenderError::Inconsistent(_))
+    ));
+    let mut mixed = validate(crate::support::examples::AS_WRITTEN);
+    mixed.topology = Some(shop());
+    assert!(matches!(
+        render_report(&mixed, &Templates::embedded(), &Selection::default()),
+        Err(RenderError::Inconsistent(_))
+    ));
+
+    // A plain value may still change.
+    let mut changed = shop();
+    changed.services[0].image = "nginx:1.29.2".to_owned();
+    let rendered = render(&changed, &Templates::embedded(), &Selection::only(["compose"])).unwrap();
+    assert!(rendered.tree.get("nodes/shop-1/compose.yaml").unwrap().contents.contains("1.29.2"));
 }

@@ -1,7 +1,7 @@
 //! Topologies that a program builds and writes.
 
 use proptest::prelude::*;
-use rancher_topology::document::{ConfigFile, Host, Named, read};
+use rancher_topology::document::{ConfigFile, Host, Named, Overrides, read, read_in};
 use rancher_topology::prelude::*;
 use rancher_topology::validate::lints;
 
@@ -30,13 +30,30 @@ fn check(document: &Document, layout: &Layout) {
     let written = document.to_yaml_with(layout);
     let again = read(&written);
     assert_eq!(again.diagnostics, [], "{written}");
-    assert_eq!(values(&again.document.unwrap()), values(document), "{written}");
+    let again = again.document.unwrap();
+    assert_eq!(values(&again), values(document), "{written}");
+    assert_eq!(again, *document);
+}
+
+/// Checks the ways through plain `serde_json`, and that the JSON is a topology file.
+#[track_caller]
+pub(crate) fn check_json(document: &Document) {
+    let json = serde_json::to_string(document).unwrap();
+    let from_text: Document = serde_json::from_str(&json).unwrap();
+    let from_value: Document = serde_json::from_value(serde_json::to_value(document).unwrap()).unwrap();
+    let as_file = read(&json);
+    assert_eq!(as_file.diagnostics, [], "{json}");
+    for again in [from_text, from_value, as_file.document.unwrap()] {
+        assert_eq!(values(&again), values(document), "{json}");
+        assert_eq!(again, *document);
+    }
 }
 
 fn check_text(text: &str) {
     let read = read(text);
     if let Some(document) = read.document.filter(|_| read.diagnostics.is_empty()) {
         check(&document, &Layout::default());
+        check_json(&document);
     }
 }
 
@@ -77,7 +94,66 @@ proptest! {
         }
         file.services.insert("web".parse().unwrap(), service.into());
         check(&file, &layout);
+        let json = serde_json::to_string(&file).unwrap();
+        prop_assert_eq!(values(&serde_json::from_str(&json).unwrap()), values(&file));
     }
+}
+
+#[test]
+fn documents_differ_in_a_value_and_in_the_order_of_hosts() {
+    let of = |hosts: &str| {
+        read(&format!("name: x\nnodes: {{a: {{os: debian-13, engine: none, hosts: {{{hosts}}}}}}}"))
+            .document
+            .unwrap()
+    };
+    assert_eq!(of("a1: 10.0.0.2, a2: 10.0.0.3"), of("a1:   {address: 10.0.0.2}, a2: '10.0.0.3'"));
+    assert_ne!(of("a1: 10.0.0.2, a2: 10.0.0.3"), of("a1: 10.0.0.2, a2: 10.0.0.4"));
+    assert_ne!(of("a1: 10.0.0.2, a2: 10.0.0.3"), of("a2: 10.0.0.3, a1: 10.0.0.2"));
+    assert_ne!(Service::new("a:1", "box".parse().unwrap()), Service::new("a:2", "box".parse().unwrap()));
+}
+
+#[test]
+fn the_json_of_a_document_has_the_findings_of_its_file() {
+    let on_a_lan = include_str!("../data/every-key/servers.yaml");
+    let balancers = include_str!("../data/every-key/balancers.yaml");
+    for text in [HARDENED, include_str!("../../examples/three-servers/topology.yaml"), on_a_lan, balancers] {
+        let document = read(text).document.unwrap();
+        let messages = |text: &str| {
+            let mut all: Vec<String> =
+                validate(text).findings.into_iter().map(|finding| finding.message).collect();
+            all.sort();
+            all
+        };
+        assert_eq!(messages(&serde_json::to_string(&document).unwrap()), messages(&document.to_yaml()));
+    }
+}
+
+#[test]
+fn the_environments_of_a_program_are_written_and_those_of_a_text_are_merged() {
+    let mut staging = Overrides::default();
+    staging.set(&["nodes", "box", "count"], 2);
+    staging.set(&["title"], serde_json::Value::Null);
+    let mut file = shop();
+    file.title = Some("The shop".parse().unwrap());
+    file.environments.insert("staging".parse().unwrap(), staging.into());
+    assert_eq!(serde_json::from_str::<Document>(&serde_json::to_string(&file).unwrap()).unwrap(), file);
+
+    let merged = read_in(&file.to_yaml(), Some("staging")).document.unwrap();
+    assert_eq!((merged.nodes["box"].count.as_deref(), &merged.title), (Some(&2), &None));
+    assert!(!merged.to_yaml().contains("environments"));
+}
+
+#[test]
+fn a_null_among_the_values_of_a_chart_is_written() {
+    let text = "name: x\nnodes: {a: {os: debian-13, engine: k3s, hosts: {a1: 10.0.0.2}}}\nkubernetes: {version: v1.35.7+k3s1, servers: a, address: b, server-config: {c: {d: ~}}}";
+    check(&read(text).document.unwrap(), &Layout::default());
+}
+
+#[test]
+fn a_key_of_a_derived_network_is_not_dropped() {
+    let mut file = Document::new("shop".parse().unwrap(), Network::derived());
+    file.network.provider = Some(rancher_topology::document::Provider::Aws.into());
+    assert_eq!(file.to_topology().unwrap_err().paths()[0].to_string(), "network");
 }
 
 #[test]

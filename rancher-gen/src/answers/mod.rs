@@ -5,21 +5,21 @@
 #![expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
 
 pub(crate) mod command;
-pub mod data;
 pub mod failure;
 pub mod flows;
 pub mod interruptions;
 pub mod matrix;
-pub mod names;
 pub mod reach;
 
 use std::sync::OnceLock;
 
+pub use rancher_topology::change::named::data;
 use rancher_topology::failure::Simulation;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::lint::Report;
 use rancher_topology::policy::SecurityPolicy;
 use rancher_topology::reach::Reach;
+pub use rancher_topology::reach::names;
 use rancher_topology::{Span, Topology};
 
 use crate::report::place::{Lines, Position};

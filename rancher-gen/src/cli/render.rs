@@ -110,7 +110,6 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if tree.is_empty() && selection.node.is_some() {
         return Err(Failure::said(Exit::Usage, "the selected outputs have no per-node files"));
     }
-    let folder = selection.node.map(|node| format!("nodes/{}/", topology[node].name));
     // Beside the files of other outputs, the READMEs stay as they are.
     let has_readmes = present.iter().all(|name| name == output::README_OUTPUT || selection.has(name));
     if has_readmes {
@@ -119,7 +118,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let scope = |path: &str, entry: &Entry| {
         let is_selected =
             if entry.output == output::README_OUTPUT { has_readmes } else { selection.has(&entry.output) };
-        is_selected && folder.as_ref().is_none_or(|folder| path.starts_with(folder))
+        is_selected && (args.node.is_none() || path.starts_with(&nodes))
     };
     if args.check {
         let differences = tree::check(&tree, &args.out, &scope)?;

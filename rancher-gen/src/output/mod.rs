@@ -13,6 +13,7 @@
 pub mod ansible;
 mod charts;
 pub mod compose;
+mod consistency;
 pub mod docs;
 pub(crate) mod guard;
 pub(crate) mod haproxy;
@@ -241,6 +242,12 @@ pub enum RenderError {
         /// The names of the built-in and the added outputs.
         known: Vec<&'static str>,
     },
+    /// The program has changed fields of the topology so that they contradict each other, or has mixed the parts of two
+    /// topologies. An output that panics for another reason ends here too.
+    #[error(
+        "the topology cannot be rendered: {0}. To change a topology, edit its `Document` and resolve that again"
+    )]
+    Inconsistent(String),
 }
 
 /// A rendered topology.
@@ -275,14 +282,16 @@ pub fn render_with(
     selection: &Selection,
     added: &[&dyn Output],
 ) -> Result<Rendered, RenderError> {
-    let flows = FlowGraph::of(topology);
-    let policy = SecurityPolicy::of(topology, &flows);
-    render_all(
-        &Inputs { topology, flows: &flows, policy: &policy, report: None },
-        templates,
-        selection,
-        added,
-    )
+    consistency::guarded(topology, selection, || {
+        let flows = FlowGraph::of(topology);
+        let policy = SecurityPolicy::of(topology, &flows);
+        render_all(
+            &Inputs { topology, flows: &flows, policy: &policy, report: None },
+            templates,
+            selection,
+            added,
+        )
+    })
 }
 
 /// Renders a validated topology. Unlike [`render`], it writes `docs/index.html`, and the documentation has the findings.
@@ -309,7 +318,9 @@ pub fn render_report_with(
     selection: &Selection,
     added: &[&dyn Output],
 ) -> Result<Option<Rendered>, RenderError> {
-    Inputs::of(report).map(|inputs| render_all(&inputs, templates, selection, added)).transpose()
+    let Some(inputs) = Inputs::of(report) else { return Ok(None) };
+    consistency::guarded(inputs.topology, selection, || render_all(&inputs, templates, selection, added))
+        .map(Some)
 }
 
 /// Renders the cluster's files and those of some nodes, for the page. An output that fails has no files.

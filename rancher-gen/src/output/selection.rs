@@ -28,6 +28,17 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// Selects some outputs, for all nodes.
+    ///
+    /// ```
+    /// let selection = rancher_gen::output::Selection::only(["iptables", "terraform"]);
+    /// assert!(selection.has("terraform") && !selection.has("docs"));
+    /// ```
+    #[must_use]
+    pub fn only(outputs: impl IntoIterator<Item = &'static str>) -> Self {
+        Self { only: outputs.into_iter().collect(), node: None }
+    }
+
     /// Returns whether an output is rendered.
     #[must_use]
     pub fn has(&self, output: &str) -> bool {

@@ -36,6 +36,9 @@ struct Finding {
     severity: Level,
     /// The problem, in one line.
     message: String,
+    /// The keys that lead to the primary location: `services.web.traffic-to[0]`. A key with a dot or another sign is in
+    /// brackets, as in `labels["com.example.team"]`. It is empty for the whole file, and for a text that is not YAML.
+    path: String,
     /// The consequence of the problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<String>,
@@ -125,7 +128,7 @@ struct Unchecked {
 /// # Errors
 /// Returns any error of the JSON serialiser.
 pub fn json(source: &Source, report: &Report) -> Result<String, serde_json::Error> {
-    let maker = Maker { lines: Lines::of(&source.text), editor: Editor::new(&source.text).ok() };
+    let maker = Maker { lines: Lines::of(&source.text), editor: Editor::new(&source.text).ok(), report };
     let findings = Findings {
         tool: env!("CARGO_PKG_NAME"),
         version: env!("CARGO_PKG_VERSION"),
@@ -160,6 +163,7 @@ pub fn schema() -> Schema {
 struct Maker<'s> {
     lines: Lines<'s>,
     editor: Option<Editor<'s>>,
+    report: &'s Report,
 }
 
 impl Maker<'_> {
@@ -172,6 +176,7 @@ impl Maker<'_> {
                 Severity::Note => Level::Note,
             },
             message: finding.message.clone(),
+            path: self.report.path_of(finding).to_string(),
             why: finding.why.clone(),
             help: finding.help.clone(),
             labels: finding.labels.iter().map(|label| self.label(label)).collect(),

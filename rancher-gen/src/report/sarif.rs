@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::fix::Editor;
 use rancher_topology::lint::{Lint, Report};
-use rancher_topology::validate::lints;
+use rancher_topology::validate::{self, lints};
 use rancher_topology::{Diagnostic, Severity, Span};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -165,6 +165,9 @@ impl Rules {
         for lint in lints() {
             rules.add(lint.id, || rule(lint, reported.contains(lint.id)));
         }
+        for lint in &report.added_lints {
+            rules.add(lint.id, || rule(lint, reported.contains(lint.id)));
+        }
         for finding in &report.findings {
             rules.add(finding.id, || json!({"id": finding.id}));
         }
@@ -186,14 +189,19 @@ impl Rules {
 /// Only a rule with results gets its examples, because each of them has to be validated.
 fn rule(lint: &Lint, has_results: bool) -> Value {
     let markdown = if has_results { explain::markdown(lint) } else { explain::description(lint) };
-    json!({
+    let mut rule = json!({
         "id": lint.id,
         "shortDescription": {"text": lint.summary},
-        "fullDescription": {"text": lint.reason},
+        "fullDescription": {"text": if lint.reason.is_empty() { lint.summary } else { lint.reason }},
         "help": {"text": explain::text(lint), "markdown": markdown},
-        "helpUri": explain::address(lint.id),
-        "defaultConfiguration": {"level": level(lint.severity)},
-    })
+    });
+    if validate::lint(lint.id).is_some() {
+        rule["helpUri"] = explain::address(lint.id).into();
+    } else if let Some(url) = lint.url {
+        rule["helpUri"] = url.into();
+    }
+    rule["defaultConfiguration"] = json!({"level": level(lint.severity)});
+    rule
 }
 
 fn level(severity: Severity) -> &'static str {

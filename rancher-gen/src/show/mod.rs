@@ -5,19 +5,30 @@
 //!
 //! **Not stable:** this module exists for `rancher-gen show`. See [Stability](crate#stability).
 
-mod databases;
-mod kubernetes;
-mod load_balancers;
-mod network;
-mod nodes;
-mod resolved;
-mod services;
-mod values;
 mod yaml;
 
+use rancher_topology::{Topology, shown};
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
 
-pub use resolved::resolved;
+/// Returns the resolved topology: the file's values, derived values, and every default with its reason.
+#[must_use]
+pub fn resolved(topology: &Topology) -> Shown {
+    of_model(shown::resolved(topology))
+}
+
+/// The model has the same type. This one is released, and has the printer for YAML.
+fn of_model(value: shown::Shown) -> Shown {
+    match value {
+        shown::Shown::Text(text) => Shown::Text(text),
+        shown::Shown::Number(number) => Shown::Number(number),
+        shown::Shown::Truth(truth) => Shown::Truth(truth),
+        shown::Shown::List(items) => Shown::List(items.into_iter().map(of_model).collect()),
+        shown::Shown::Map(entries) => {
+            Shown::Map(entries.into_iter().map(|(key, value)| (key, of_model(value))).collect())
+        }
+        shown::Shown::Assumed(value, reason) => Shown::Assumed(Box::new(of_model(*value)), reason),
+    }
+}
 
 /// A value of the resolved topology.
 #[derive(Debug, Clone, PartialEq, Eq)]

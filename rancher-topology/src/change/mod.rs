@@ -6,12 +6,18 @@
 mod data;
 mod ends;
 pub mod kubernetes;
+#[doc(hidden)]
+#[expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
+pub mod named;
 mod placement;
 pub mod resources;
 mod successors;
 mod traffic;
 mod values;
 
+use serde::{Serialize, Serializer};
+
+use self::named::{Comparison, NamedChanges};
 use crate::flow::FlowGraph;
 use crate::netfilter::Kind;
 use crate::policy::{SecurityPolicy, ServiceRange, Services};
@@ -21,6 +27,26 @@ use crate::rollout::{Fate, Folder};
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
 
 /// The differences between two topologies.
+///
+/// The fields have handles. `Display` and serde print names in their place, like `rancher-gen diff`.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let old = "
+/// name: shop
+/// nodes: {app: {os: debian-13, engine: docker-29, hosts: {shop-1: 10.0.0.2}}}
+/// services: {web: {image: 'example/shop:1.0.0'}}
+/// ";
+/// let new = old.replace("1.0.0", "1.1.0").replace("10.0.0.2", "10.0.0.2, shop-2: 10.0.0.3");
+/// let changes = Changes::between(&Topology::from_yaml(old)?, &Topology::from_yaml(&new)?);
+///
+/// let text = changes.to_string();
+/// assert!(text.starts_with("images:\n  web: example/shop:1.1.0, was example/shop:1.0.0\n"));
+/// assert!(text.contains("placement:\n  node added: shop-2\n  service grows: web: now on shop-2\n"));
+/// assert_eq!(serde_json::to_value(&changes)?["placement"][0]["name"], "shop-2");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Changes {
@@ -44,6 +70,22 @@ pub struct Changes {
     pub addresses: Vec<ValueChange>,
     /// Changes to the versions of Kubernetes, Rancher and cert-manager.
     pub versions: Vec<ValueChange>,
+    /// The services that get another image. [`Self::is_empty`] does not count them.
+    pub images: Vec<ValueChange>,
+    named: NamedChanges,
+}
+
+impl Serialize for Changes {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct WithImages<'a> {
+            #[serde(flatten)]
+            named: &'a NamedChanges,
+            images: &'a [ValueChange],
+        }
+
+        WithImages { named: &self.named, images: &self.images }.serialize(serializer)
+    }
 }
 
 /// Packets that the two topologies treat differently.
@@ -113,7 +155,7 @@ pub struct ListeningChange {
 }
 
 /// A changed value.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ValueChange {
     /// The item that has the value: "node mgmt-host-1".
@@ -272,7 +314,7 @@ impl Changes {
         let joint =
             before.zip(after).map(|(before, after)| traffic::Joint::of(old, new, &matched, before, after));
         let placement = placement::placement(old, new, &matched);
-        Self {
+        let mut changes = Self {
             data: data::data(old, new, &matched, &placement).0,
             listening: joint.as_ref().map(traffic::Joint::listening).unwrap_or_default(),
             traffic: joint.map(|joint| joint.traffic()),
@@ -282,7 +324,17 @@ impl Changes {
             quorum: placement::quorum(old, new, &matched),
             addresses: values::addresses(old, new, &matched),
             versions: values::versions(old, new),
-        }
+            images: values::images(old, new, &matched),
+            named: NamedChanges::default(),
+        };
+        changes.named = Comparison { old, new, changes: &changes }.named();
+        changes
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn named(&self) -> &NamedChanges {
+        &self.named
     }
 
     /// Returns whether nothing changes. Images count only if stored data depends on them. Health probes of services and
@@ -292,7 +344,7 @@ impl Changes {
         self.traffic.as_ref().is_some_and(Vec::is_empty) && self.is_only_traffic()
     }
 
-    /// Returns whether all fields other than `traffic` are empty.
+    /// Returns whether all fields other than `traffic` and `images` are empty.
     #[must_use]
     pub const fn is_only_traffic(&self) -> bool {
         self.over_v6.is_empty()

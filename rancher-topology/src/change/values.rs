@@ -13,6 +13,23 @@ fn mesh(topology: &Topology) -> Option<String> {
     topology.wireguard.as_ref().map(|mesh| format!("WireGuard, {} on {}/udp", *mesh.cidr, *mesh.port))
 }
 
+pub(super) fn images(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
+    let mut changes = Vec::new();
+    for (before, after) in super::kept(&matched.services) {
+        let (before, after) = (&old[before], &new[after]);
+        // A host process has no image, and a tunnel has that of its service.
+        if before.image != after.image && !after.kind.is_tunnel() {
+            let image = |image: &String| Some(image.clone()).filter(|image| !image.is_empty());
+            changes.push(ValueChange {
+                what: after.name.to_string(),
+                before: image(&before.image),
+                after: image(&after.image),
+            });
+        }
+    }
+    changes
+}
+
 pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
     let mut all = Values::of(old, new);
     let network = |topology: &Topology| Some(topology.network.extent());

@@ -7,7 +7,7 @@ use super::Spanned;
 use crate::scalar::Text;
 
 /// A certificate authority with the protocol ACME.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Acme {

@@ -7,7 +7,7 @@ use super::{Environment, OneOrMany, Spanned, TrafficTo};
 use crate::scalar::Name;
 
 /// The receivers of alerts, and the nodes that send them.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Alerts {

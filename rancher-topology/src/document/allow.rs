@@ -1,13 +1,24 @@
 //! The `allow` key: findings that the user has accepted, each with a reason.
 
 use indexmap::IndexMap;
+use serde::{Deserialize, Deserializer};
 
 use super::{Document, Named, Spanned};
 use crate::diagnostic::Span;
-use crate::scalar::{Name, Peer, Reason};
+use crate::scalar::{LintId, Name, Peer, Reason};
 
 /// Accepted findings, as a lint id and a reason. They apply to the mapping that contains the `allow` key.
+///
+/// [`Name::parse_lint_id`] creates an id with a prefix, such as `company/owner-label`.
 pub type Allow = IndexMap<Spanned<Name>, Spanned<Reason>>;
+
+pub(super) type WrittenAllow = IndexMap<Spanned<LintId>, Spanned<Reason>>;
+
+/// Deserializes an [`Allow`], whose ids can have a prefix.
+pub(super) fn entries<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Allow, D::Error> {
+    let written = WrittenAllow::deserialize(deserializer)?;
+    Ok(written.into_iter().map(|(id, reason)| (Spanned::new(id.value.0, id.span), reason)).collect())
+}
 
 /// One entry of an `allow` key.
 #[derive(Debug, Clone)]

@@ -7,7 +7,7 @@ use super::{OneOrMany, Spanned, TrafficTo};
 use crate::scalar::{Days, Name, Repository, Schedule, Text};
 
 /// The place where restic stores backups. The secret `BACKUP_PASSWORD` encrypts them.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Backups {
@@ -25,7 +25,7 @@ pub struct Backups {
 }
 
 /// The backups of a service.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Backup {

@@ -8,7 +8,7 @@ use super::{Environment, OneOrMany, Spanned};
 use crate::scalar::{FileMode, FileOwner, Key, Name, Text};
 
 /// The source of an image.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Build {

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Database, Spanned};
 use crate::diagnostic::Span;
-use crate::scalar::Name;
+use crate::scalar::{Key, Name};
 
 /// A user for an application, with all rights in one database.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DatabaseUser {
@@ -20,7 +20,7 @@ pub struct DatabaseUser {
 }
 
 /// The password of a database user or a cache.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct DatabasePassword {
@@ -50,5 +50,9 @@ impl Database {
     #[must_use]
     pub fn stated_port(&self) -> Option<u16> {
         (self.port.value != 0 || self.port.span != Span::default()).then_some(self.port.value)
+    }
+
+    pub(crate) fn label_list(&self) -> Vec<(Key, String)> {
+        self.labels.iter().map(|(key, value)| (key.value.clone(), value.clone())).collect()
     }
 }

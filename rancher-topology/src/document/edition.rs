@@ -7,6 +7,14 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// A set of defaults. A better default that would change a running node or resource comes only with a new edition.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let file = Builder::new("shop", Edition::E2027).finish()?;
+/// assert_eq!(file.edition.map(|edition| edition.year()), Some(2027));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Edition {

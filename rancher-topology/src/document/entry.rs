@@ -13,7 +13,21 @@ use crate::scalar::{
 };
 
 /// A load balancer.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut listener = Listener::new("80/tcp".parse()?);
+listener.forward = "8080/tcp".parse()?;
+let mut front = LoadBalancer::new("web".parse()?);
+front.listeners.push(listener.into());
+assert_eq!(front.targets[0], "web");
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct LoadBalancer {
     /// The kind of load balancer. A change of kind replaces it. Default: `classic`.
@@ -72,7 +86,8 @@ pub struct LoadBalancer {
     #[serde(default)]
     pub title: Option<Spanned<Text>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names, oldest first. Terraform keeps the load balancer, its public name and its former host names.
     #[serde(default)]
@@ -128,7 +143,19 @@ pub enum Scheme {
 }
 
 /// A load balancer port, and the target port that it forwards to.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut listener = Listener::new("80/http".parse()?);
+listener.redirect = Some("443/https".parse()?);
+assert_eq!(listener.stated_forward(), None);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Listener {
     /// The port and protocol on the load balancer: `443/ssl`.
@@ -189,7 +216,8 @@ pub struct Listener {
     #[serde(default)]
     pub zone: Option<Spanned<crate::scalar::DnsName>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
@@ -211,7 +239,7 @@ impl Listener {
 }
 
 /// A rule of a listener, for the requests with one of its hosts and one of its paths.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ListenerRule {
     /// Host names, with the wildcards `*` and `?`: `api.example.com`. Default: every host.
@@ -229,10 +257,10 @@ pub struct ListenerRule {
     #[serde(default)]
     pub health_check: Option<Spanned<HealthTarget>>,
     /// The only entries of `endpoints` that may send these requests: `clients: office`. Others get the status 403. Default: everyone.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub clients: OneOrMany<Spanned<String>>,
     /// The users that may send these requests, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
@@ -266,7 +294,19 @@ pub struct ListenerRule {
 }
 
 /// A database or cache; on AWS an RDS instance or an ElastiCache replication group. With `placement`, it runs on the nodes.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut database = Database::new("postgres-17".parse()?);
+database.standby = Some(true.into());
+assert_eq!(database.stated_port(), None);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Database {
     /// The engine and its version: `postgres-17`, `mysql-8.4`, `mariadb-11.4`, `redis-7.1` or `valkey-8.2`.
@@ -349,11 +389,16 @@ pub struct Database {
     /// its state. By default, a cache has none.
     #[serde(default)]
     pub password: Option<Spanned<super::DatabasePassword>>,
+    /// Labels for your own lints and tools: `labels: {owner: shop-team}`. They change nothing on the nodes or on AWS.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::labels")]
+    pub labels: IndexMap<Spanned<Key>, String>,
     /// A short description.
     #[serde(default)]
     pub title: Option<Spanned<Text>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names, oldest first. Terraform keeps the database and its former host names.
     #[serde(default)]

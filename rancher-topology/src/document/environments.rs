@@ -5,12 +5,7 @@
 //!
 //! Later stages see one ordinary document. Only `validate/environments` and `lint/environments/` know several.
 
-use std::borrow::Cow;
-
 use indexmap::IndexMap;
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::de::IgnoredAny;
-use serde::{Deserialize, Deserializer};
 
 use super::source::{self, Kind, NodeId, Tree};
 use super::{forms, shared_blocks};
@@ -21,30 +16,6 @@ const SECTION: &str = "environments";
 
 /// Each run of the lints checks all environments.
 const MOST_ENVIRONMENTS: usize = 50;
-
-/// The keys of one environment. They are decoded after the merge.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct Overrides;
-
-impl<'de> Deserialize<'de> for Overrides {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        IgnoredAny::deserialize(deserializer).map(|_| Self)
-    }
-}
-
-impl JsonSchema for Overrides {
-    fn schema_name() -> Cow<'static, str> {
-        "Overrides".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({
-            "type": "object",
-            "description": "Any keys of the top level. A mapping is merged by its keys, a list replaces the shared one, and `~` removes a key.",
-        })
-    }
-}
 
 /// The environment that a document was read for.
 #[derive(Debug, Clone)]

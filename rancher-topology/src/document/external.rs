@@ -7,7 +7,20 @@ use super::{Allow, OneOrMany, Spanned, TrafficTo};
 use crate::scalar::{AddressRange, DnsName, Text, Traffic};
 
 /// A client or server that is not part of the cluster, such as an office, a mail relay or another VPC.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut office = External::default();
+office.addresses.push("203.0.113.0/24".parse()?);
+office.traffic_to.push("app:22".parse()?);
+assert_eq!(office.traffic_to[0].to.to, "app");
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct External {
@@ -28,6 +41,7 @@ pub struct External {
     #[serde(default)]
     pub traffic_to: OneOrMany<Spanned<TrafficTo>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }

@@ -13,7 +13,7 @@ use crate::scalar::{Bucket, ChartVersion, DnsName, Duration, Key, KubernetesVers
 pub type Settings = IndexMap<Spanned<Key>, Spanned<serde_json::Value>>;
 
 /// A cluster of RKE2 or K3s. Its nodes are the pools with that `engine`.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Kubernetes {
@@ -70,12 +70,13 @@ pub struct Kubernetes {
     #[serde(default)]
     pub rancher: Option<Spanned<Rancher>>,
     /// Accepted findings for the cluster and its derived services, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
 /// Rancher 2 on the cluster. By default, it signs its certificate with its own authority.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Rancher {
@@ -99,7 +100,7 @@ pub struct Rancher {
 }
 
 /// The snapshots of etcd, which each server takes.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Snapshots {
@@ -115,7 +116,7 @@ pub struct Snapshots {
 }
 
 /// The sources of an installation without the internet.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct AirGap {

@@ -8,7 +8,7 @@ use crate::scalar::Text;
 
 /// The scripts for `sh` that let `deploy` and `status` manage the members of a host process. Each runs beside a running
 /// member, with its user and its variables. `$MEMBER` and `$ADDRESS` are the name and the address of the member in question.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductMembers {

@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashSet};
 use super::source::{Kind, NodeId, Tree};
 
 /// The key of YAML 1.1 that merges another mapping's entries.
-pub(super) const MERGE: &str = "<<";
+pub(crate) const MERGE: &str = "<<";
 
 type Entry = (NodeId, NodeId);
 
@@ -41,7 +41,7 @@ impl Tree {
     }
 
     /// Returns a node and all nodes below it, children first.
-    pub(super) fn subtree(&self, top: NodeId) -> Vec<NodeId> {
+    pub(crate) fn subtree(&self, top: NodeId) -> Vec<NodeId> {
         let mut found = BTreeSet::from([top]);
         let mut next = vec![top];
         while let Some(id) = next.pop() {
@@ -51,7 +51,7 @@ impl Tree {
     }
 
     /// Returns the items of a list, or the values of a mapping.
-    pub(super) fn values(&self, id: NodeId) -> Vec<NodeId> {
+    pub(crate) fn values(&self, id: NodeId) -> Vec<NodeId> {
         match &self.nodes[id].kind {
             Kind::Scalar { .. } => Vec::new(),
             Kind::Sequence(items) => items.clone(),
@@ -82,7 +82,7 @@ impl Tree {
         self.nodes[id].kind = Kind::Mapping(all);
     }
 
-    pub(super) fn value_of(&self, id: NodeId, wanted: &str) -> Option<NodeId> {
+    pub(crate) fn value_of(&self, id: NodeId, wanted: &str) -> Option<NodeId> {
         self.entries(id)?.iter().find(|(key, _)| self.scalar(*key) == Some(wanted)).map(|(_, value)| *value)
     }
 
@@ -90,7 +90,7 @@ impl Tree {
         if let Kind::Mapping(entries) = &self.nodes[id].kind { Some(entries) } else { None }
     }
 
-    pub(super) fn scalar(&self, id: NodeId) -> Option<&str> {
+    pub(crate) fn scalar(&self, id: NodeId) -> Option<&str> {
         if let Kind::Scalar { text, .. } = &self.nodes[id].kind { Some(text) } else { None }
     }
 }

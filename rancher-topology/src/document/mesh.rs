@@ -8,7 +8,7 @@ use super::Spanned;
 use super::network::Cidr;
 
 /// An encrypted network between all nodes.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct NodeMesh {

@@ -3,15 +3,21 @@
 //! This module resolves no names and fills in no defaults. A missing key is an `Option` or an empty list, and a name
 //! may be undefined. [`crate::topology`] interprets the document.
 //!
-//! [`read`] makes a [`Document`] from text. [`Document::new`] starts one in Rust, and [`Document::to_yaml`] writes it.
+//! [`read`] makes a [`Document`] from text, and [`Document::to_yaml`] writes it. In Rust, a [`Builder`](crate::Builder)
+//! fills in the everyday keys. Each type here also starts with `new` or `default`, and has a public field for each key.
+//!
+//! # serde
+//!
+//! A document goes to JSON and back with plain `serde_json`, and is equal afterwards. serde knows only the long form of
+//! each value, which it writes. For a file that a person wrote, with short forms such as `health: /up`, use [`read`].
 
 mod acme;
 mod alerts;
 mod allow;
 mod backups;
-mod build;
 mod certificate;
 pub mod compose;
+mod constructors;
 mod containers;
 pub(crate) mod conversion;
 mod database;
@@ -27,12 +33,14 @@ pub(crate) mod kamal;
 mod kubernetes;
 mod logging;
 mod members;
-mod merge;
+pub(crate) mod merge;
 mod mesh;
 mod needs;
 mod network;
 mod nodes;
 mod one_or_many;
+mod overrides;
+mod path;
 mod products;
 mod rancher;
 pub(crate) mod recognition;
@@ -50,7 +58,7 @@ pub(crate) mod templates;
 mod versions;
 mod vpc;
 pub(crate) mod words;
-mod write;
+pub(crate) mod write;
 mod written;
 
 use indexmap::IndexMap;
@@ -67,7 +75,7 @@ pub use database::{DatabasePassword, DatabaseReplication, DatabaseUser};
 pub use deploy::Deploy;
 pub use edition::Edition;
 pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind, Scheme};
-pub use environments::{ChosenEnvironment, Overrides, environments};
+pub use environments::{ChosenEnvironment, environments};
 pub use external::External;
 pub use files::ConfigFile;
 pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
@@ -81,6 +89,8 @@ pub use needs::{
 pub use network::{Bridge, Network, Overlay, Provider, Subnet};
 pub use nodes::{DataDisk, Host, Pool};
 pub use one_or_many::OneOrMany;
+pub use overrides::Overrides;
+pub use path::{KeyPath, PathStep};
 pub use products::{PortRisk, Product, ProductData, ProductPort, ProductSizes};
 pub use rancher::Rancher1;
 pub use renamed::RenamedFrom;
@@ -107,6 +117,22 @@ use crate::scalar::{Assertion, Key, Name, Text};
 pub type Named<T> = IndexMap<Spanned<Name>, Spanned<T>>;
 
 /// A topology file.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut site = Builder::new("shop", Edition::E2027);
+site.service("web", "example/shop:1.0.0").listen(3000);
+let file = site.finish()?;
+assert_eq!(file.services["web"].image.as_str(), "example/shop:1.0.0");
+
+let json = serde_json::to_string(&file)?;
+assert_eq!(serde_json::from_str::<Document>(&json)?, file);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Document {
@@ -198,11 +224,16 @@ pub struct Document {
     #[serde(default)]
     pub assert: Vec<Spanned<Assertion>>,
     /// Accepted findings for the whole topology, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "allow::entries")]
+    #[schemars(with = "allow::WrittenAllow")]
     pub allow: Allow,
     /// Variants of the cluster, each with the keys that differ: `staging: {nodes: {web: {count: 1}}}`. Commands choose one
     /// with `--environment`.
-    #[serde(default, skip_serializing)]
+    #[serde(
+        default,
+        skip_serializing_if = "overrides::are_from_text",
+        serialize_with = "overrides::of_program"
+    )]
     pub environments: Named<Overrides>,
     /// The environment whose keys are merged into this document.
     #[serde(skip)]

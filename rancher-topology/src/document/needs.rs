@@ -11,7 +11,7 @@ use crate::scalar::{Name, PortNumber, Text};
 
 /// A setting with the address that a member announces. Without it, a container announces its own address, which other
 /// nodes cannot reach.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductAnnounce {
@@ -39,7 +39,7 @@ pub struct ProductAnnounce {
 }
 
 /// The settings by which members find each other. Without them, each member forms a cluster of its own.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductPeers {
@@ -61,7 +61,7 @@ pub struct ProductPeers {
 }
 
 /// A setting without which a container does not start or vote in a cluster. Each row sees the settings that earlier rows add.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductSetting {
@@ -117,7 +117,7 @@ pub enum SettingPlace {
 }
 
 /// A kernel setting or a process limit that a product needs.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductLimit {
@@ -140,7 +140,7 @@ pub struct ProductLimit {
 }
 
 /// A file that the server must write, or that only the server may read.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductFile {
@@ -169,7 +169,7 @@ pub enum FileNeed {
 }
 
 /// The health checks that tell a ready member from one that only runs.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductReady {
@@ -189,7 +189,7 @@ pub struct ProductReady {
 }
 
 /// A health check of a product: `port` with `path`, or `command`.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductCheck {
@@ -218,7 +218,7 @@ pub struct ProductCheck {
 }
 
 /// The way in which a load balancer finds the one member that accepts writes.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductActive {

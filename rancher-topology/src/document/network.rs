@@ -10,7 +10,18 @@ use super::{Allow, AwsLog, Named, Nat, OneOrMany, Spanned, VpcEndpoint};
 use crate::scalar::{KmsKey, Name, ResourceId, Text};
 
 /// The cluster's network. On AWS, it is a VPC.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let network = Network::new("lan".parse()?, "10.0.0.0/16".parse()?);
+assert!(!network.is_derived() && Network::derived().is_derived());
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Network {
     /// The network's name: `lan`. Host names of databases and load balancers end in `NAME.internal`.
@@ -32,7 +43,8 @@ pub struct Network {
     #[schemars(with = "Option<Cidr>")]
     pub service_network: Option<Spanned<Ipv4Net>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names, oldest first. On AWS, the host names in their domains stay until the key is removed.
     #[serde(default)]
@@ -106,7 +118,19 @@ impl fmt::Display for Provider {
 }
 
 /// A subnet of the network.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut subnet = Subnet::new("10.0.1.0/24".parse()?);
+subnet.zone = Some("eu-west-1a".parse()?);
+assert_eq!(subnet.cidr.prefix_len(), 24);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Subnet {
     /// The address range, inside the network's range: `10.0.1.0/24`.
@@ -125,7 +149,8 @@ pub struct Subnet {
     #[serde(default)]
     pub assumed: Option<Spanned<Text>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names, oldest first. Terraform keeps the subnet and its nodes.
     #[serde(default)]
@@ -136,7 +161,7 @@ pub struct Subnet {
 }
 
 /// A network that connects containers on different nodes.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Overlay {
     /// The address range of its containers: `10.42.0.0/16`.
@@ -146,7 +171,8 @@ pub struct Overlay {
     #[serde(default)]
     pub carried_by: OneOrMany<Spanned<Name>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
@@ -157,7 +183,7 @@ pub struct Overlay {
 pub(crate) struct Cidr(#[schemars(regex(pattern = r"^[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}$"))] String);
 
 /// A Docker bridge network. It exists on each node that runs one of its services, and does not connect nodes.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a key of the file")]
 pub struct Bridge {

@@ -12,7 +12,19 @@ use super::{Access, Allow, Named, OneOrMany, RenamedFrom, Spanned, TrafficTo};
 use crate::scalar::{Engine, Key, Name, Os, Text};
 
 /// A pool of identical nodes.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut pool = Pool::new("a".parse()?, "10.0.1.10".parse()?, Os::Debian13, "docker-29".parse()?);
+pool.count = Some(3.into());
+assert!(pool.first_address.contains_key("a"));
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[schemars(extend("if" = {"not": {"required": ["hosts"]}}, "then" = {"required": ["first-address"]}))]
 pub struct Pool {
@@ -91,7 +103,8 @@ pub struct Pool {
     #[serde(default)]
     pub title: Option<Spanned<Text>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names of the pool, oldest first, or of single nodes: `{app-1: web-3}`. Terraform keeps the machines.
     #[serde(default)]
@@ -105,7 +118,7 @@ pub struct Pool {
 }
 
 /// A node that the file lists by name.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct Host {
@@ -136,7 +149,7 @@ pub struct Host {
 }
 
 /// An encrypted EBS volume for each node of a pool.
-#[derive(Debug, Clone, Deserialize, serde::Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, serde::Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct DataDisk {

@@ -34,6 +34,18 @@ impl<T> FromIterator<T> for OneOrMany<T> {
     }
 }
 
+impl<T> From<Vec<T>> for OneOrMany<T> {
+    fn from(items: Vec<T>) -> Self {
+        Self(items)
+    }
+}
+
+impl<T> Extend<T> for OneOrMany<T> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
+        self.0.extend(items);
+    }
+}
+
 impl<T> Deref for OneOrMany<T> {
     type Target = [T];
 
@@ -59,7 +71,12 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
             type Value = OneOrMany<T>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("one value or a list")
+                f.write_str("a list")
+            }
+
+            // Other formats have only the long form.
+            fn visit_newtype_struct<D: Deserializer<'de>>(self, list: D) -> Result<OneOrMany<T>, D::Error> {
+                list.deserialize_seq(self)
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<OneOrMany<T>, A::Error> {

@@ -17,6 +17,9 @@ use crate::scalar::{Duration, FileOwner, Name, Ports, Text, Traffic};
 pub struct Product {
     /// The product's name in messages: `title: Docker Swarm`.
     pub title: Text,
+    /// If `true`, it is a database or a cache. Your own lints can ask for that.
+    #[serde(default)]
+    pub database: bool,
     /// The kinds of members, if they differ: `roles: [manager, worker]`. A service chooses with `product-role`.
     #[serde(default)]
     pub roles: OneOrMany<Spanned<Name>>,
@@ -116,7 +119,7 @@ pub struct Product {
 }
 
 /// A port of a product, or an IP protocol between its members.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductPort {
@@ -161,7 +164,7 @@ pub enum PortRisk {
 }
 
 /// The sensible numbers of members of a product.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductSizes {
@@ -177,7 +180,7 @@ pub struct ProductSizes {
 }
 
 /// A folder in which the members of a product store data.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductData {

@@ -7,7 +7,7 @@ use super::{Allow, Spanned};
 use crate::scalar::{HttpsUrl, Name};
 
 /// The settings of a Rancher 1.0 or 1.1 installation.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Rancher1 {
     /// The service that runs the cluster manager: `cluster-manager`. An administrator starts it.
@@ -26,6 +26,7 @@ pub struct Rancher1 {
     #[serde(default)]
     pub database_user: Option<Spanned<Name>>,
     /// Accepted findings for this section, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }

@@ -11,7 +11,7 @@ use super::{OneOrMany, Spanned};
 use crate::scalar::Name;
 
 /// Former names of a pool, or a mapping from nodes to their former names.
-#[derive(Debug, Clone, serde::Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, JsonSchema)]
 #[serde(untagged)]
 pub enum RenamedFrom {
     /// Former names of the pool, oldest first. For a pool without `count`, each can also be the name of a node.

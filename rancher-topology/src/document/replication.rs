@@ -10,7 +10,7 @@ use crate::scalar::{Name, Text};
 ///
 /// A word of the form `NAME=VALUE` matches the setting in any syntax. `on` and `yes` count as `true`, and `off` and `no`
 /// as `false`.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductReplication {

@@ -7,7 +7,19 @@ use super::{Allow, OneOrMany, Spanned};
 use crate::scalar::{Name, Peer, ResourceId, Text, Traffic};
 
 /// A security group: the inbound and outbound rules for its members.
-#[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut group = SecurityGroup::default();
+group.inbound.push(InboundRule::new("22/tcp".parse()?, "203.0.113.0/24".parse()?).into());
+assert_eq!(group.outbound, None);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SecurityGroup {
     /// A short description.
@@ -21,7 +33,8 @@ pub struct SecurityGroup {
     #[serde(default)]
     pub outbound: Option<Vec<Spanned<OutboundRule>>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
     /// Former names, oldest first. Terraform keeps the group and its rules.
     #[serde(default)]
@@ -32,7 +45,19 @@ pub struct SecurityGroup {
 }
 
 /// A rule that allows inbound connections.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut rule = InboundRule::new("443/tcp".parse()?, "internet".parse()?);
+rule.purpose = Some("visitors".parse()?);
+assert!(!rule.optional);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct InboundRule {
     /// The rule's type in the AWS console: `SSH`, `HTTP`. The default follows from the port.
@@ -51,12 +76,13 @@ pub struct InboundRule {
     #[serde(default)]
     pub optional: bool,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
 /// A rule that allows outbound connections.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct OutboundRule {
     /// The ports to open: `443/tcp`, `8000-8010/tcp`, or a protocol such as `vrrp`.
@@ -69,6 +95,7 @@ pub struct OutboundRule {
     #[serde(default)]
     pub purpose: Option<Spanned<Text>>,
     /// Accepted findings, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }

@@ -16,6 +16,19 @@ use crate::scalar::{
 };
 
 /// A service: its image, the nodes that run it, its ports and its connections.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut web = Service::new("example/shop:1.0.0", "app".parse()?);
+web.publish.push("80:3000".parse()?);
+web.environment.insert("LOG_LEVEL".parse()?, "info".parse()?);
+assert!(web.is_container());
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[schemars(extend(
@@ -141,10 +154,10 @@ pub struct Service {
     #[serde(default)]
     pub https: Option<Spanned<bool>>,
     /// The only entries of `endpoints` that get the site: `clients: office`. Others get the status 403. Default: everyone.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub clients: OneOrMany<Spanned<String>>,
     /// The users that may see the site, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
@@ -254,7 +267,7 @@ pub struct Service {
     /// Folders to mount as tmpfs, in memory: `tmpfs: ["/run:size=64m"]`.
     #[serde(default)]
     pub tmpfs: OneOrMany<Spanned<String>>,
-    /// Container labels: `labels: {com.example.team: shop}`.
+    /// Labels for your own lints and tools: `labels: {com.example.team: shop}`. Containers get them as Docker labels.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::labels")]
     pub labels: IndexMap<Spanned<Key>, String>,
@@ -395,7 +408,8 @@ pub struct Service {
     #[serde(default)]
     pub stated: Stated,
     /// Accepted findings for this service, each with a reason: `allow: {single-instance: only used for tests}`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
@@ -461,6 +475,18 @@ pub enum Quorum {
 }
 
 /// Docker's restart policy for a container that exits.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut site = Builder::new("shop", Edition::E2027);
+site.service("web", "example/shop:1.0.0").document_mut().restart = Some(Restart::UnlessStopped);
+assert!(site.finish()?.to_yaml().contains("restart: unless-stopped"));
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Restart {
@@ -573,6 +599,18 @@ impl JsonSchema for TrafficTo {
 }
 
 /// The health check of a service.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut health = Health::new(Probe::Tcp(6379));
+health.interval = Some("10s".parse()?);
+assert_eq!(health.timeout, None);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Health {
@@ -598,6 +636,18 @@ pub struct Health {
 }
 
 /// The test that a health check runs.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut site = Builder::new("shop", Edition::E2027);
+site.service("db", "postgres:17.6").probe(Probe::Command(vec!["pg_isready".to_owned()]));
+assert!(site.finish()?.to_yaml().contains("health: {probe: {command: [pg_isready]}}"));
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Probe {
@@ -622,6 +672,18 @@ impl Health {
 }
 
 /// The HTTP request of a health check.
+#[cfg_attr(
+    doc,
+    doc = r#"
+```
+use rancher_topology::prelude::*;
+
+let mut request = HttpProbe::new(3000, "/login".parse()?);
+request.status.push(302);
+assert!(!request.tls);
+# Ok::<(), Box<dyn std::error::Error>>(())
+```"#
+)]
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -646,6 +708,15 @@ pub struct HttpProbe {
 }
 
 /// The value of an environment variable: literal text, or a value derived from the topology.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// assert_eq!(Environment::from("info"), Environment::Literal("info".to_owned()));
+/// let password = Environment::secret("DB_PASSWORD".parse()?);
+/// assert_eq!(serde_json::to_string(&password)?, r#"{"secret":"DB_PASSWORD"}"#);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Environment {
@@ -754,7 +825,7 @@ pub struct Stated {
 }
 
 /// A service that starts other containers, such as a cluster manager.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Starter {
     /// The service or role that starts the containers: `manager`.
@@ -765,7 +836,8 @@ pub struct Starter {
     /// The reason for the value of `replaceable`: `it passes tokens to its containers`.
     pub because: Spanned<Text>,
     /// Accepted findings for this starter, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }
 
@@ -774,7 +846,7 @@ pub struct Starter {
 /// On node number i, the service listens on `port + i - 1`. The outbound tunnel to node j listens on
 /// `127.0.0.1:port + j - 1` and forwards to that node's published port. Each node also has an inbound tunnel, which
 /// forwards from `entry` to the service.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Tunnel {
     /// The service whose port is forwarded: `redis`.
@@ -811,6 +883,7 @@ pub struct Tunnel {
     #[serde(default)]
     pub stated: Stated,
     /// Accepted findings for this mesh, as `LINT: REASON`.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "super::allow::entries")]
+    #[schemars(with = "super::allow::WrittenAllow")]
     pub allow: Allow,
 }

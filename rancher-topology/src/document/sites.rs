@@ -11,7 +11,7 @@ use super::decode::truth;
 use crate::scalar::{InvalidName, Key, Name};
 
 /// The password of a user in `basic-auth`.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct SitePassword {

@@ -1,6 +1,6 @@
 //! A value with its location in the topology file.
 
-use std::borrow::Cow;
+use std::borrow::{Borrow, Cow};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
@@ -8,16 +8,29 @@ use std::ops::{Deref, DerefMut};
 use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::de::value::StrDeserializer;
 use serde::de::{self, Deserialize, Deserializer, SeqAccess, Visitor};
 
 use super::OneOrMany;
 use crate::diagnostic::Span;
-use crate::scalar::{DnsName, DomainName, PortNumber};
+use crate::scalar::{DnsName, DomainName, Key, Name, PortNumber};
 
 /// The newtype name that identifies a [`Spanned`] to this crate's deserializer.
 pub(crate) const SPANNED: &str = "$rancher_topology::Spanned";
 
 /// A value with its location in the topology file. Equality and hashing ignore the location.
+///
+/// It dereferences to its value, and `parse` or `into` creates one. serde leaves the location out.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let text = "name: shop\nnodes: {}\n";
+/// let file = rancher_topology::document::read(text).document.ok_or("the file is invalid")?;
+/// assert_eq!(&text[file.name.span.start..file.name.span.end], "shop");
+/// assert_eq!(file.name, "shop".parse::<Spanned<Name>>()?);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Default)]
 pub struct Spanned<T> {
     /// The value.
@@ -70,6 +83,38 @@ impl<T: PartialEq> PartialEq for Spanned<T> {
 
 impl<T: Eq> Eq for Spanned<T> {}
 
+impl PartialEq<&str> for Spanned<Name> {
+    fn eq(&self, other: &&str) -> bool {
+        self.value == *other
+    }
+}
+
+impl PartialEq<str> for Spanned<Name> {
+    fn eq(&self, other: &str) -> bool {
+        self.value == *other
+    }
+}
+
+/// Lets a text look up an entry: `file.services["web"]`.
+impl Borrow<str> for Spanned<Name> {
+    fn borrow(&self) -> &str {
+        &self.value
+    }
+}
+
+/// Lets a text look up an entry: `service.labels["owner"]`.
+impl Borrow<str> for Spanned<Key> {
+    fn borrow(&self) -> &str {
+        &self.value
+    }
+}
+
+impl<T: fmt::Display> fmt::Display for Spanned<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
+}
+
 impl<T: Hash> Hash for Spanned<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.value.hash(state);
@@ -93,6 +138,11 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
                 f.write_str("a value with its location")
             }
 
+            // Other formats have no locations.
+            fn visit_newtype_struct<D: Deserializer<'de>>(self, value: D) -> Result<Spanned<T>, D::Error> {
+                T::deserialize(value).map(Spanned::from)
+            }
+
             fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Spanned<T>, A::Error> {
                 let missing = || de::Error::custom("the deserializer provides no locations");
                 let start = parts.next_element()?.ok_or_else(missing)?;
@@ -106,17 +156,54 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
     }
 }
 
+/// A port that can be a number or a text. JSON tells the two apart.
+struct AnyPort(PortNumber);
+
+impl<'de> Deserialize<'de> for AnyPort {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct NumberOrText;
+
+        impl Visitor<'_> for NumberOrText {
+            type Value = AnyPort;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a TCP port from 1 to 65535")
+            }
+
+            fn visit_str<E: de::Error>(self, port: &str) -> Result<AnyPort, E> {
+                PortNumber::deserialize(StrDeserializer::new(port)).map(AnyPort)
+            }
+
+            fn visit_u64<E: de::Error>(self, port: u64) -> Result<AnyPort, E> {
+                self.visit_str(&port.to_string())
+            }
+
+            fn visit_i64<E: de::Error>(self, port: i64) -> Result<AnyPort, E> {
+                self.visit_str(&port.to_string())
+            }
+
+            fn visit_bool<E: de::Error>(self, word: bool) -> Result<AnyPort, E> {
+                self.visit_str(&word.to_string())
+            }
+        }
+
+        deserializer.deserialize_any(NumberOrText)
+    }
+}
+
 /// Deserializes a port into a `u16` or a `Spanned<u16>`.
 pub(super) fn port<'de, D: Deserializer<'de>, T: From<Spanned<PortNumber>>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    Spanned::<PortNumber>::deserialize(deserializer).map(T::from)
+    let port = Spanned::<AnyPort>::deserialize(deserializer)?;
+    Ok(Spanned::new(port.value.0, port.span).into())
 }
 
 pub(super) fn optional_port<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<Spanned<u16>>, D::Error> {
-    Ok(Option::<Spanned<PortNumber>>::deserialize(deserializer)?.map(Spanned::from))
+    let port = Option::<Spanned<AnyPort>>::deserialize(deserializer)?;
+    Ok(port.map(|port| Spanned::new(port.value.0.get(), port.span)))
 }
 
 /// Deserializes host names that can start with a wildcard.
@@ -154,6 +241,10 @@ impl<T: JsonSchema> JsonSchema for Spanned<T> {
 
     fn schema_name() -> Cow<'static, str> {
         T::schema_name()
+    }
+
+    fn schema_id() -> Cow<'static, str> {
+        T::schema_id()
     }
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {

@@ -7,7 +7,7 @@ use super::OneOrMany;
 use crate::scalar::{ChartVersion, Name, Os, Text};
 
 /// The versions of a product that lose data, and the ways to learn the version of a host process.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductVersions {
@@ -27,7 +27,7 @@ pub struct ProductVersions {
 }
 
 /// A range of versions that lose data.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductFault {
@@ -43,7 +43,7 @@ pub struct ProductFault {
 }
 
 /// The version of a package in an operating system.
-#[derive(Debug, Clone, Deserialize, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct PackagedVersion {

@@ -15,6 +15,8 @@ pub struct WrittenKey {
     pub(crate) span: Span,
     /// Its value, or the items of its list, as far as they are texts.
     pub(crate) texts: Vec<Spanned<String>>,
+    /// True if its value is null, `[]` or `{}`.
+    pub(crate) is_empty: bool,
 }
 
 impl WrittenKey {
@@ -61,7 +63,9 @@ fn add_keys(tree: &Tree, mapping: NodeId, parents: &[Arc<str>], keys: &mut Vec<W
             texts
                 .extend(tree.scalar(*item).map(|text| Spanned::new(text.to_owned(), tree.nodes[*item].span)));
         }
-        keys.push(WrittenKey { path: path.clone(), span, texts });
+        let is_empty = tree.nodes[*value].kind.is_null()
+            || tree.scalar(*value).is_none() && tree.values(*value).is_empty();
+        keys.push(WrittenKey { path: path.clone(), span, texts, is_empty });
         for item in items {
             add_keys(tree, item, &path, keys);
         }

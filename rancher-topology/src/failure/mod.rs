@@ -62,6 +62,22 @@ pub struct ZoneId(usize);
 pub struct EntryId(usize);
 
 /// A unit that can fail.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// let back = topology.node_named("back").ok_or("no such node")?;
+/// assert!(!Simulation::of(&topology).outcome(&[Failure::Node(back)]).nothing_is_lost());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Failure {
     /// A node, with everything on it.
@@ -123,6 +139,23 @@ pub enum NotNamed {
 }
 
 /// A topology prepared for failure simulation.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// // `web` needs `api`, and is lost with it.
+/// let api = topology.service_named("api").ok_or("no such service")?;
+/// assert_eq!(Simulation::of(&topology).outcome(&[Failure::Service(api)]).lost().count(), 2);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug)]
 pub struct Simulation<'t> {
     topology: &'t Topology,

@@ -69,7 +69,7 @@ impl Editor<'_> {
         Some(Replacement { span: Span { start: at, end: at }, text: format!("{before}{new}{after}") })
     }
 
-    fn line_break(&self) -> &'static str {
+    pub(super) fn line_break(&self) -> &'static str {
         if self.text.contains("\r\n") { "\r\n" } else { "\n" }
     }
 }

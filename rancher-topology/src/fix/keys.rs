@@ -112,15 +112,16 @@ impl Editor<'_> {
         self.at_the_end(mapping, &[entry])
     }
 
-    /// Inserts after the last item that is not an alias.
-    fn at_the_end(&self, collection: NodeId, items: &[String]) -> Option<Vec<Replacement>> {
+    /// Inserts after the last item. In a list, an alias has no location, and does not count.
+    pub(super) fn at_the_end(&self, collection: NodeId, items: &[String]) -> Option<Vec<Replacement>> {
+        let is_mapping = self.tree.entries(collection).is_some();
         let positions = (0..self.tree.len(collection)).rev();
-        let mut own = positions.filter(|position| !self.tree.is_alias(collection, *position));
+        let mut own = positions.filter(|position| is_mapping || !self.tree.is_alias(collection, *position));
         own.find_map(|position| self.behind(collection, position, items))
     }
 
     /// Replaces the value `id` with YAML text.
-    fn instead(&self, id: NodeId, value: &str) -> Option<Vec<Replacement>> {
+    pub(super) fn instead(&self, id: NodeId, value: &str) -> Option<Vec<Replacement>> {
         let node = &self.tree.nodes[id];
         let old = self.at(node.span);
         let start = match &node.kind {
@@ -198,7 +199,7 @@ mod tests {
         assert_eq!(set(text, "a/b", "2"), None);
         assert_eq!(set(text, "c/b", "2"), None);
         assert_eq!(append(text, "d", "2"), None);
-        assert_eq!(set(text, "e/i", "2").unwrap(), text.replace("{g: 1}, ", "{g: 1}, i: 2, "));
+        assert_eq!(set(text, "e/i", "2").unwrap(), text.replace("h: *x", "h: *x, i: 2"));
         assert_eq!(set("a: |\n  b\n", "a", "c"), None);
         assert_eq!(set("a:\n  - b\n", "a", "c"), None);
         assert_eq!(set("a:\n", "a/b", "c"), None);

@@ -1,10 +1,15 @@
-//! Applies fixes to the text of a topology file, preserving comments and layout.
+//! Edits the text of a topology file, and keeps its comments and layout.
 //!
-//! An edit is rejected if it would break the YAML or also change another value.
+//! [`FileEditor`] changes typed values by their paths, and checks each result. [`Editor`] is the layer below it: it applies
+//! the [`Fix`] of a finding, whose values are already YAML.
 
+mod by_path;
+mod comments;
+mod file_editor;
 mod insertion;
 mod keys;
 mod removal;
+mod rewrite;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -14,6 +19,8 @@ use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Edit, Fix, Span};
 use crate::document::source::{Kind, NodeId, Tree, parse};
 use crate::document::words;
+pub use by_path::{EditError, EditErrorKind};
+pub use file_editor::FileEditor;
 use removal::Removal;
 pub(crate) use words::{list, word};
 
@@ -26,7 +33,7 @@ pub struct Replacement {
     pub text: String,
 }
 
-/// Applies fixes to a YAML text.
+/// Applies fixes to a YAML text. It rejects an edit that would also change another value.
 #[derive(Debug)]
 pub struct Editor<'t> {
     text: &'t str,
@@ -168,6 +175,10 @@ impl<'t> Editor<'t> {
             }
         }
         for (collection, position) in removed {
+            // An inherited value could take the place of a removed one.
+            if self.tree.inherits(collection) {
+                return None;
+            }
             plan.removed.entry(collection).or_default().push(position);
         }
         for edit in &fix.edits {
@@ -223,12 +234,14 @@ impl<'t> Editor<'t> {
     /// Converts a plan into replacements that do not overlap. `None` if that is impossible.
     fn text_of(&self, plan: Plan) -> Option<Vec<Replacement>> {
         let Plan { replaced: mut all, removed, extended, .. } = plan;
+        let comments: Vec<Replacement> =
+            all.iter().filter_map(|change| self.comments_above(change)).collect();
+        all.extend(comments);
         let mut gone = Vec::new();
         for (collection, mut positions) in removed {
             positions.sort_unstable();
             positions.dedup();
-            // An inherited value could take the place of a removed one.
-            if self.aliased.contains(&collection) || self.tree.inherits(collection) {
+            if self.aliased.contains(&collection) {
                 return None;
             }
             let removal = Removal { editor: self, collection, positions: &positions };

@@ -19,7 +19,17 @@ impl Removal<'_, '_> {
         // The colon of a key without a value is a part of the entry.
         let blanks = text[span.end..].len() - text[span.end..].trim_start_matches(' ').len();
         let colon = text[span.end + blanks..].starts_with(':');
-        span.start..if colon { span.end + blanks + 1 } else { span.end }
+        if !colon {
+            return span.start..span.end;
+        }
+        // So is an alias, whose own location is that of its anchor.
+        let mut rest = &text[span.end + blanks + 1..];
+        if self.editor.tree.is_alias(self.collection, position) {
+            rest = rest
+                .trim_start()
+                .trim_start_matches(|sign: char| !sign.is_whitespace() && !",]}".contains(sign));
+        }
+        span.start..text.len() - rest.len()
     }
 
     /// Removes items from a flow collection, each with a comma. Lines that become empty are removed too.

@@ -156,6 +156,23 @@ pub struct Wire {
 }
 
 /// All flows of a topology.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// let flows = FlowGraph::of(&topology);
+/// let to_api = flows.flows().find(|flow| flow.server.name(&topology) == "api").ok_or("no flow")?;
+/// assert_eq!(to_api.client.name(&topology), "web");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone)]
 pub struct FlowGraph {
     graph: DiGraph<FlowEndpoint, Flow>,

@@ -14,10 +14,12 @@ use super::Lint;
 ///
 /// Items have the same index in the document and in the topology. `document.services[id.position()]` is the declaration
 /// of `topology[id]`, with the span of every value. Tunnel services come after the declared ones.
+///
+/// [`Lint`] has an example. For "can A connect to B?", pass the fields to [`Reach::of`](crate::reach::Reach::of).
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Context<'a> {
-    /// The topology file as written.
+    /// The topology file, with the entries that follow from short forms such as `domain`.
     pub document: &'a Document,
     /// The resolved topology.
     pub topology: &'a Topology,

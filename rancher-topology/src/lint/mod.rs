@@ -1,5 +1,7 @@
 //! Lints: checks for problems in a cluster, even if it could be built as declared.
 //!
+//! To write a lint of your own, start at [`Lint`]. The rest of this page is about the built-in ones.
+//!
 //! Each lint is one file with its id, description, source, a bad and a good example, and its check function. A lint
 //! analyses the [topology](crate::Topology) and takes spans from the [document](crate::Document). It leaves
 //! calculations with addresses and packets to [`crate::policy`].
@@ -17,7 +19,9 @@
 
 mod context;
 pub(crate) mod edit;
+pub(crate) mod inputs;
 mod mentions;
+mod report;
 
 pub mod addressing;
 pub mod allow;
@@ -42,23 +46,58 @@ mod text;
 pub mod tunnels;
 
 pub use context::{Context, Findings, Unchecked};
+pub(crate) use inputs::Input;
+pub use report::{Allowed, Report};
 
-use serde::Serialize;
-
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::document::Document;
-use crate::flow::FlowGraph;
-use crate::policy::SecurityPolicy;
 use crate::provider;
-use crate::topology::Topology;
+use crate::scalar::Name;
 pub(crate) use crate::wording::{count_of, words};
 
 /// The sections that turn an example into a complete topology file, by key.
 pub(crate) type Rest = &'static [(&'static str, &'static str)];
 
 /// A check for one kind of problem, with its documentation.
-#[derive(Debug)]
+///
+/// A lint of your own is a constant. [`Validator::lint`](crate::Validator::lint) runs it with the built-in ones, and `allow`
+/// accepts its findings. Its id has a prefix, so the command `rancher-gen` leaves such an `allow` alone.
+///
+/// ```
+/// use rancher_topology::lint::{Context, Findings};
+/// use rancher_topology::prelude::*;
+///
+/// const OWNER: Lint = Lint::new("company/owner-label", Severity::Error, "A service or database has no owner.", check)
+///     .with_reason("Nobody is called when it fails.")
+///     .with_source("The platform handbook, chapter 3.")
+///     .with_url("https://wiki.example.com/owners")
+///     .with_examples(
+///         "services: {web: {image: 'nginx:1.29.1', placement: node}}\n",
+///         "services: {web: {image: 'nginx:1.29.1', placement: node, labels: {owner: shop}}}\n",
+///     );
+///
+/// fn check(cx: &Context<'_>, findings: &mut Findings) {
+///     for workload in cx.topology.workloads() {
+///         if workload.derived_from.is_none() && workload.label("owner").is_none() {
+///             let message = format!("`{}` has no owner", workload.name);
+///             findings.push(OWNER.finding(message, workload.span).help("add `labels: {owner: TEAM}`"));
+///         }
+///     }
+/// }
+///
+/// let report = Validator::new().lint(&OWNER).text("
+/// name: shop
+/// nodes: {app: {os: debian-13, engine: docker-29, hosts: {shop-1: 10.0.0.2}}}
+/// services:
+///   web: {image: example/shop:1.0.0}
+///   legacy: {image: example/legacy:0.9.0, allow: {company/owner-label: It leaves in March}}
+/// ");
+/// let finding = report.findings.iter().find(|finding| finding.id == OWNER.id).ok_or("no finding")?;
+/// assert_eq!(report.path_of(finding).to_string(), "services.web");
+/// assert_eq!(report.allowed[0].reason, "It leaves in March");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Lint {
     /// A stable name in kebab case, which `allow` and programs use.
@@ -81,6 +120,10 @@ pub struct Lint {
     pub instead_of: &'static [&'static str],
     /// The stage or function that produces the findings.
     pub found: Found,
+    /// The address of its page, for a lint of another tool. SARIF links to it.
+    pub url: Option<&'static str>,
+    /// The parts of the file that the check reads. While one of them has a wrong value, its findings are held back.
+    pub(crate) inputs: &'static [Input],
 }
 
 /// The stage or function that produces a lint's findings.
@@ -101,6 +144,69 @@ pub enum Found {
 }
 
 impl Lint {
+    /// The values of the fields that a lint does not state.
+    pub(crate) const DEFAULTS: Self = Self {
+        id: "",
+        severity: Severity::Error,
+        summary: "",
+        reason: "",
+        source: "",
+        bad: "",
+        good: "",
+        instead_of: &[],
+        found: Found::Refused,
+        url: None,
+        inputs: inputs::USUAL,
+    };
+
+    /// Creates a lint of your own. [`Lint`] has an example.
+    ///
+    /// `check` runs once the file resolves. Until then, the report lists the lint as unchecked.
+    ///
+    /// # Panics
+    /// If `id` is not of the form `PREFIX/NAME`, with letters, digits, `-` and `_`. In a constant, that is a compile error:
+    ///
+    /// ```compile_fail,E0080
+    /// use rancher_topology::prelude::*;
+    ///
+    /// const OWNER: Lint = Lint::new("owner-label", Severity::Error, "A service has no owner.", |_, _| {});
+    /// Validator::new().lint(&OWNER);
+    /// ```
+    #[must_use]
+    pub const fn new(
+        id: &'static str,
+        severity: Severity,
+        summary: &'static str,
+        check: fn(&Context<'_>, &mut Findings),
+    ) -> Self {
+        assert!(is_prefixed_id(id), "the id of a lint needs a prefix, as in `company/owner-label`");
+        Self { id, severity, summary, found: Found::Whole(check), ..Self::DEFAULTS }
+    }
+
+    /// Sets the reason why the problem matters.
+    #[must_use]
+    pub const fn with_reason(self, reason: &'static str) -> Self {
+        Self { reason, ..self }
+    }
+
+    /// Sets the reference for the reason.
+    #[must_use]
+    pub const fn with_source(self, source: &'static str) -> Self {
+        Self { source, ..self }
+    }
+
+    /// Sets the address of its page.
+    #[must_use]
+    pub const fn with_url(self, url: &'static str) -> Self {
+        Self { url: Some(url), ..self }
+    }
+
+    /// Sets an example with the finding, and the corrected one. Both can use the pool `node`, and end with a line break.
+    #[must_use]
+    pub const fn with_examples(self, bad: &'static str, good: &'static str) -> Self {
+        Self { bad, good, ..self }
+    }
+
     /// Returns whether `allow` can accept the findings. Of the errors that prevent rendering, only `literal-secret` is
     /// a guess.
     #[must_use]
@@ -113,6 +219,24 @@ impl Lint {
     pub fn finding(&self, message: impl Into<String>, span: Span) -> Diagnostic {
         Diagnostic::new(self.id, self.severity, message, span)
     }
+}
+
+/// Returns whether an id has two words around a slash, which a file can have under `allow`.
+const fn is_prefixed_id(id: &str) -> bool {
+    let (mut rest, mut words, mut length) = (id.as_bytes(), 1, 0);
+    while let [byte, later @ ..] = rest {
+        match byte {
+            b'/' if length > 0 => (words, length) = (words + 1, 0),
+            b'-' | b'_' if length > 0 => length += 1,
+            _ if byte.is_ascii_alphanumeric() => length += 1,
+            _ => return false,
+        }
+        if length > Name::MOST {
+            return false;
+        }
+        rest = later;
+    }
+    words == 2 && length > 0
 }
 
 /// The lints for one kind of cluster.
@@ -135,59 +259,6 @@ pub struct Family {
     pub name: &'static str,
     /// The lints.
     pub lints: &'static [&'static Lint],
-}
-
-/// A finding that an `allow` entry accepts.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Allowed {
-    /// The finding.
-    pub finding: Diagnostic,
-    /// The reason given in the `allow` entry.
-    pub reason: String,
-}
-
-/// The result of validating a topology file.
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Report {
-    /// The findings that no `allow` entry accepts, in file order.
-    pub findings: Vec<Diagnostic>,
-    /// The accepted findings, with their reasons.
-    pub allowed: Vec<Allowed>,
-    /// The checks that could not be done, with their reasons.
-    pub unchecked: Vec<Unchecked>,
-    /// The topology; `None` when it could not be read or resolved.
-    pub topology: Option<Topology>,
-    /// The flows between endpoints; `None` without a topology.
-    pub flows: Option<FlowGraph>,
-    /// The traffic that the security groups allow; `None` without a topology.
-    pub policy: Option<SecurityPolicy>,
-    /// The text that all locations refer to; empty without a topology.
-    pub text: String,
-    /// The location of each pool, service, database, load balancer, endpoint, mesh and security group in `text`, from
-    /// its name to its end. They are in file order.
-    pub definitions: Vec<Span>,
-}
-
-impl Report {
-    /// Reads the configuration files that the document refers to, like [`Topology::read_sources`]. If that fails, the
-    /// errors become findings and the topology is dropped.
-    pub fn read_sources(&mut self, read: impl FnMut(&str) -> std::io::Result<Vec<u8>>) {
-        let Some(topology) = &mut self.topology else { return };
-        let errors = topology.read_sources(read);
-        if !errors.is_empty() {
-            self.findings.extend(errors);
-            self.findings.order_by_key(|finding| finding.labels.first().map(|label| label.span));
-            (self.topology, self.flows, self.policy) = (None, None, None);
-        }
-    }
-
-    /// Returns the severity of the worst finding, or `None` without findings.
-    #[must_use]
-    pub fn worst(&self) -> Option<Severity> {
-        self.findings.iter().map(|finding| finding.severity).min()
-    }
 }
 
 /// The lint sets for all clusters and for clusters on AWS.

@@ -15,6 +15,23 @@ use crate::topology::{
 const FROM_FLOWS: &str = "the topology file sets no such rules, so only the declared flows are allowed";
 
 /// All security groups of a topology. Groups from the file come before default groups.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// // The pool is in no security group, so it gets one with the rules that its flows need.
+/// let policy = SecurityPolicy::of(&topology, &FlowGraph::of(&topology));
+/// assert_eq!(policy.group_refs().count(), 1);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct SecurityPolicy {

@@ -60,7 +60,7 @@ impl MismatchKind {
 impl ImageMismatch {
     /// Compares the server that has written some data with the server that is to open it.
     pub(crate) fn between(old: &Server<'_>, new: &Server<'_>) -> Option<Self> {
-        if !old.is_database() || !new.is_database() {
+        if !old.has_single_writer() || !new.has_single_writer() {
             return None;
         }
         if old.product.title != new.product.title {

@@ -78,7 +78,7 @@ impl Product {
     }
 
     /// Returns whether a data folder allows only one writer. Applications such as WordPress can share a folder.
-    pub(crate) fn is_database(&self) -> bool {
+    pub(crate) fn has_single_writer(&self) -> bool {
         self.ports.iter().any(|port| port.private.is_some_and(|risk| risk != PortRisk::Management))
     }
 }

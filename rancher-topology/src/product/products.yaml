@@ -696,6 +696,7 @@ marathon:
 # -------------------------------------------------------------------------------------------------------- SQL databases
 postgresql:
   title: PostgreSQL
+  database: true
   ports:
     - {port: 5432, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 8008, from: [members, operators], feature: patroni, private: management, title: Patroni}
@@ -897,6 +898,7 @@ postgresql:
 
 patroni:
   title: Patroni
+  database: true
   ports:
     - {port: 5432, from: [clients, members], private: database, purpose: SQL and replication, idle-timeout: 8h}
     - {port: 8008, from: [members, operators], private: management, purpose: "Patroni REST API; health: /primary, /replica"}
@@ -983,6 +985,7 @@ patroni:
 # Tags have the Citus version, unless they have a suffix as in `13.0.2-pg16`. `14.1.0` has PostgreSQL 18.
 citus:
   title: Citus
+  database: true
   ports:
     - {port: 5432, from: [clients, members], private: database, title: PostgreSQL, idle-timeout: 8h}
   data: {folder: /var/lib/postgresql}
@@ -1026,6 +1029,7 @@ citus:
 
 mysql:
   title: MySQL
+  database: true
   ports:
     - {port: 3306, from: clients, private: database, purpose: SQL, idle-timeout: 8h}
     - {port: 33060, from: clients, feature: x-protocol, private: database, title: MySQL's X protocol, idle-timeout: 8h}
@@ -1162,6 +1166,7 @@ mysql:
 
 mariadb-galera:
   title: Galera Cluster
+  database: true
   ports:
     - {port: 3306, from: clients, private: database, purpose: SQL, idle-timeout: 8h}
     - {port: 4567, from: members, private: database, title: Galera's replication, purpose: replication}
@@ -1220,6 +1225,7 @@ mariadb-galera:
 
 cockroachdb:
   title: CockroachDB
+  database: true
   ports:
     - {port: 26257, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 8080, from: operators, private: database, title: CockroachDB's console, purpose: DB Console}
@@ -1261,6 +1267,7 @@ cockroachdb:
 
 sql-server:
   title: SQL Server
+  database: true
   ports:
     - {port: 1433, from: clients, private: database, idle-timeout: 8h}
   data: {folder: /var/opt/mssql}
@@ -1285,6 +1292,7 @@ sql-server:
 
 oracle:
   title: Oracle Database
+  database: true
   ports:
     - {port: 1521, from: clients, private: database, title: Oracle, idle-timeout: 8h}
     - {port: 2484, from: clients, feature: tls, private: database, title: Oracle, purpose: listener with TLS, idle-timeout: 8h}
@@ -1311,6 +1319,7 @@ oracle:
 # ------------------------------------------------------------------------------------------------------ other databases
 redis:
   title: Redis
+  database: true
   ports:
     - {port: 6379, from: [clients, members], private: database, idle-timeout: 8h}
     - {port: 16379, from: members, feature: cluster, private: database, title: Redis Cluster's bus}
@@ -1446,6 +1455,7 @@ redis:
 
 redis-cluster:
   title: Redis Cluster
+  database: true
   ports:
     - {port: 6379, from: [clients, members], private: database, purpose: data; resharding between members, idle-timeout: 8h}
     - {port: 16379, from: members, private: database, purpose: cluster bus (data port + 10000)}
@@ -1477,6 +1487,7 @@ redis-cluster:
 
 mongodb:
   title: MongoDB
+  database: true
   roles: [mongod, shard, config, router]
   ports:
     - {port: 27017, role: [mongod, router], from: [clients, members], private: database, purpose: database and replication; also routers (mongos), idle-timeout: 8h}
@@ -1592,6 +1603,7 @@ mongodb:
 
 cassandra:
   title: Cassandra
+  database: true
   ports:
     - {port: 7000, from: members, private: coordination, title: Cassandra's gossip}
     - {port: 7199, from: local, private: management, title: Cassandra's management port}
@@ -1632,6 +1644,7 @@ cassandra:
 
 couchdb:
   title: CouchDB
+  database: true
   ports:
     - {port: 5984, from: [clients, members], private: database, purpose: API and cluster setup}
     - {port: 4369, from: members, feature: cluster, private: management, title: Erlang's port mapper, purpose: peer discovery (epmd)}
@@ -1660,6 +1673,7 @@ couchdb:
 
 couchbase:
   title: Couchbase
+  database: true
   ports:
     - {port: 8091, from: clients, private: management, title: Couchbase's administration}
     - {port: 11210, from: clients, private: database}
@@ -1681,6 +1695,7 @@ couchbase:
 
 neo4j:
   title: Neo4j
+  database: true
   ports:
     - {port: 7687, from: clients, private: database, idle-timeout: 1h}
     - {port: 7474, from: clients, private: database, purpose: HTTP API and Browser}
@@ -1708,6 +1723,7 @@ neo4j:
 
 arangodb:
   title: ArangoDB
+  database: true
   ports:
     - {port: 8529, from: clients, private: database}
   data: [{folder: /var/lib/arangodb3}, {folder: /var/lib/arangodb3-apps}]
@@ -1730,6 +1746,7 @@ arangodb:
 
 rethinkdb:
   title: RethinkDB
+  database: true
   ports:
     - {port: 28015, from: clients, private: database, idle-timeout: 8h}
     - {port: 29015, from: members, private: database, title: RethinkDB's nodes, purpose: between members}
@@ -1752,6 +1769,7 @@ rethinkdb:
 
 influxdb:
   title: InfluxDB
+  database: true
   ports:
     - {port: 8086, from: clients, private: database}
     - {port: 8181, from: clients, feature: v3, private: database, purpose: API of version 3}
@@ -1786,6 +1804,7 @@ influxdb:
 
 clickhouse:
   title: ClickHouse
+  database: true
   ports:
     - {port: 8123, from: clients, private: database}
     - {port: 9000, from: [clients, members], private: database, purpose: native protocol; distributed queries, idle-timeout: 1h}
@@ -1819,6 +1838,7 @@ clickhouse:
 
 elasticsearch:
   title: Elasticsearch
+  database: true
   ports:
     - {port: 9200, from: clients, private: database, purpose: REST API; next free port up to 9300}
     - {port: 9300, from: members, private: coordination, title: Elasticsearch's nodes, purpose: transport; next free port up to 9400}
@@ -1899,6 +1919,7 @@ elasticsearch:
 
 opensearch:
   title: OpenSearch
+  database: true
   roles: [node, dashboards]
   ports:
     - {port: 9200, role: node, from: [clients, dashboards], private: database, purpose: REST API}
@@ -1944,6 +1965,7 @@ opensearch:
 
 solr:
   title: Solr
+  database: true
   ports:
     - {port: 8983, from: clients, private: database}
   data: {folder: /var/solr}
@@ -1968,6 +1990,7 @@ solr:
 
 memcached:
   title: memcached
+  database: true
   ports:
     - {port: 11211, from: clients, private: database, idle-timeout: 8h}
     - {port: 11211/udp, from: clients, feature: udp, private: database}

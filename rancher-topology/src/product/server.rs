@@ -62,8 +62,8 @@ impl<'t> Server<'t> {
     }
 
     /// Returns whether a data folder allows only one writer. Applications such as WordPress can share a folder.
-    pub(crate) fn is_database(&self) -> bool {
-        self.product.is_database()
+    pub(crate) fn has_single_writer(&self) -> bool {
+        self.product.has_single_writer()
     }
 
     /// Returns the product's data folders that apply with this server's settings.

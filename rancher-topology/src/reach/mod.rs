@@ -16,6 +16,9 @@ mod domain;
 mod external;
 mod isolation;
 mod matrix;
+#[doc(hidden)]
+#[expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
+pub mod names;
 mod path;
 mod public;
 mod ways;
@@ -54,6 +57,25 @@ enum Role {
 }
 
 /// A topology prepared for reachability queries.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// let flows = FlowGraph::of(&topology);
+/// let policy = SecurityPolicy::of(&topology, &flows);
+/// let reach = Reach::of(&topology, &flows, &policy);
+/// let api = topology.endpoints_named("api")?;
+/// assert_eq!(reach.ask(&topology.endpoints_named("web")?, &api, None).verdict(), Verdict::Yes);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug)]
 pub struct Reach<'t> {
     topology: &'t Topology,

@@ -38,8 +38,9 @@ pub fn data_need(topology: &Topology, service: ServiceId) -> DataNeed {
         .filter(|id| replicates(topology, *id) && !stored_data(topology, *id).is_empty())
         .map(|id| topology[id].placement.len())
         .sum();
-    let is_database = product.is_some_and(|own| own.facts.is_database() && !own.facts.data.is_empty())
-        || Server::of(topology, service).is_some_and(|server| server.is_database() && server.stores_data());
+    let is_database = product.is_some_and(|own| own.facts.has_single_writer() && !own.facts.data.is_empty())
+        || Server::of(topology, service)
+            .is_some_and(|server| server.has_single_writer() && server.stores_data());
     if copies > 1 && replicates(topology, service) {
         DataNeed::AnyMember
     } else if is_database || topology[service].placement.len() == 1 {

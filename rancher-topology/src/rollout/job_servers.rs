@@ -30,7 +30,7 @@ pub struct AwaitedServer {
 pub fn awaited_servers(topology: &Topology, flows: &FlowGraph, job: ServiceId) -> Vec<AwaitedServer> {
     let mut servers = Vec::new();
     for service in servers_of_job(topology, job) {
-        let is_database = named_or_recognised(topology, service).is_some_and(Product::is_database);
+        let is_database = named_or_recognised(topology, service).is_some_and(Product::has_single_writer);
         // The standby of another program can have no listener.
         if (*topology[service].active_passive && !is_database) || topology.is_of_kubernetes(service) {
             continue;
@@ -57,7 +57,8 @@ fn ports_for_job(topology: &Topology, flows: &FlowGraph, job: ServiceId, server:
     if !topology[server].listen.is_empty() {
         return tcp_ports(topology[server].listen.iter().copied());
     }
-    let Some(product) = named_or_recognised(topology, server).filter(|product| product.is_database()) else {
+    let Some(product) = named_or_recognised(topology, server).filter(|product| product.has_single_writer())
+    else {
         return BTreeSet::new();
     };
     tcp_ports(product.ports.iter().filter_map(|row| match row.port.value {

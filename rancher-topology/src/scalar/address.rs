@@ -109,6 +109,24 @@ impl DnsName {
         self.0.starts_with('*')
     }
 
+    /// Parses a value for the key `domain`. It can start with a wildcard, and in a service it can end with a path.
+    ///
+    /// # Errors
+    /// Fails if the host or the path is invalid.
+    ///
+    /// ```
+    /// use rancher_topology::document::Service;
+    /// use rancher_topology::scalar::DnsName;
+    ///
+    /// let mut api = Service::new("example/api:1.0.0", "app".parse()?);
+    /// api.domain.push(DnsName::parse_domain("*.example.com/api")?.into());
+    /// assert!(api.domain[0].is_wildcard());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn parse_domain(domain: &str) -> Result<Self, InvalidAddress> {
+        Ok(domain.parse::<SiteAddress>()?.0)
+    }
+
     pub(crate) fn as_str(&self) -> &str {
         &self.0
     }

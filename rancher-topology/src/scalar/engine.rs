@@ -9,6 +9,14 @@ use super::Distribution;
 use super::software::{InvalidSoftware, Version, version, version_of};
 
 /// A container engine: `docker-29.4.0`, `rke2`, `k3s`, or `none`.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let engine: Engine = "docker-29.4.0".parse()?;
+/// assert!(engine.is_docker() && engine.version.at_least(28, 0));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Engine {
     /// The engine's version. It is 0 unless the engine is Docker.
@@ -73,6 +81,10 @@ const fn line(major: u32, first: u32, last: u32, supported_until: Option<&'stati
 }
 
 impl Engine {
+    pub(crate) fn none() -> Self {
+        Self { version: Version::zero(), product: EngineProduct::None }
+    }
+
     /// The day on which the table of release lines was last compared with its sources.
     pub const CHECKED: &'static str = "2026-12-18";
 

@@ -46,6 +46,7 @@ pub use kubernetes::{ChartVersion, Distribution, KubernetesVersion};
 pub use limit::{Cpus, InvalidLimit, Memory, Ulimit};
 pub(crate) use listener::Listener;
 pub(crate) use log_driver::LOG_DRIVERS;
+pub(crate) use name::LintId;
 pub use name::{InvalidName, InvalidText, Name, Reason, Text};
 pub use platform::{MachineImage, Platform};
 pub(crate) use port::PortNumber;

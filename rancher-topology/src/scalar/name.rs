@@ -12,6 +12,15 @@ use super::Refusal;
 /// A name starts with a letter or digit, followed by letters, digits, `.`, `_` and `-`. It has at most [`Name::MOST`]
 /// characters. Docker allows the same characters in container names (`[a-zA-Z0-9][a-zA-Z0-9_.-]*`, Docker Engine's
 /// `RestrictedNameChars`). File names, Terraform labels and systemd unit names need no escaping for them.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let name: Name = "web-1".parse()?;
+/// assert!(name == "web-1");
+/// assert!("web 1".parse::<Name>().is_err());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name(String);
 
@@ -30,6 +39,25 @@ impl Name {
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// Parses the id of a lint, for the key `allow`. Unlike other names, it can have the prefix of another tool.
+    ///
+    /// # Errors
+    /// Fails if the id, or either side of its slash, is not a name.
+    ///
+    /// ```
+    /// use rancher_topology::scalar::Name;
+    ///
+    /// assert_eq!(Name::parse_lint_id("company/owner-label")?, "company/owner-label");
+    /// assert!("company/owner-label".parse::<Name>().is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn parse_lint_id(id: &str) -> Result<Self, InvalidName> {
+        for part in id.splitn(2, '/') {
+            part.parse::<Self>()?;
+        }
+        Ok(Self(id.to_owned()))
     }
 
     /// Appends a number to the name: `mgmt-host` and 2 give `mgmt-host-2`.
@@ -126,6 +154,43 @@ super::one_word!(
     "string",
     "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$",
     "a name: letters, digits, `.`, `_` and `-`, starting with a letter or digit"
+);
+
+impl PartialEq<str> for Name {
+    fn eq(&self, other: &str) -> bool {
+        self.0 == other
+    }
+}
+
+impl PartialEq<&str> for Name {
+    fn eq(&self, other: &&str) -> bool {
+        self.0 == *other
+    }
+}
+
+/// A [`Name`], or two of them around a slash.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct LintId(pub(crate) Name);
+
+impl FromStr for LintId {
+    type Err = InvalidName;
+
+    fn from_str(id: &str) -> Result<Self, InvalidName> {
+        Name::parse_lint_id(id).map(Self)
+    }
+}
+
+impl fmt::Display for LintId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+super::one_word!(
+    LintId,
+    "string",
+    "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}(/[A-Za-z0-9][A-Za-z0-9._-]{0,62})?$",
+    "the id of a lint: `world-open`, or `company/owner-label` for the lint of another tool"
 );
 
 /// A line of free text: a purpose, a title, a reason.

@@ -207,6 +207,15 @@ impl fmt::Display for PortRange {
 }
 
 /// Ports of one protocol: `22`, `22/tcp`, `8000-8100/udp`.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let ports: Ports = "8000-8100".parse()?;
+/// assert_eq!(ports.to_string(), "8000-8100/tcp");
+/// assert!(ports.range.contains(8080));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ports {
     /// The protocol.

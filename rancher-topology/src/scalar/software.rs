@@ -17,6 +17,10 @@ pub struct Version {
 }
 
 impl Version {
+    pub(super) fn zero() -> Self {
+        Self { text: "0".to_owned(), parts: [0; 3] }
+    }
+
     /// Returns whether only the major version was written.
     #[must_use]
     pub fn is_major_only(&self) -> bool {
@@ -95,6 +99,11 @@ pub struct DatabaseEngine {
 }
 
 impl DatabaseEngine {
+    /// Stands for an engine that was reported as invalid.
+    pub(crate) fn placeholder() -> Self {
+        Self { product: "postgres", version: Version::zero() }
+    }
+
     /// Returns true for Redis and Valkey, which run on ElastiCache instead of RDS.
     #[must_use]
     pub fn is_cache(&self) -> bool {

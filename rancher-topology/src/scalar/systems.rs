@@ -19,6 +19,10 @@ macro_rules! platforms {
         }
     )*) => {
         /// A node's operating system.
+        #[cfg_attr(doc, doc = r#"
+```
+assert_eq!(rancher_topology::scalar::Os::Debian13.as_str(), "debian-13");
+```"#)]
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
         pub enum Os {
             $(

@@ -3,7 +3,7 @@
 use super::{DatabaseUser, Known, LoadBalancerId, ServiceId, Topology};
 use crate::diagnostic::Span;
 use crate::document::DatabaseReplication;
-use crate::scalar::{Name, Os, Text};
+use crate::scalar::{Key, Name, Os, Text};
 
 /// The systems with a safe Patroni, and the major version of their PostgreSQL.
 const SYSTEMS: [(Os, u32); 2] = [(Os::Debian13, 17), (Os::Ubuntu2604, 18)];
@@ -32,6 +32,8 @@ pub struct DatabaseCluster {
     pub setup: ServiceId,
     /// The load balancers that lead to the leader. Each node with data or a client has one of them.
     pub proxies: Vec<LoadBalancerId>,
+    /// Labels, in file order.
+    pub labels: Vec<(Key, String)>,
     /// A short description.
     pub title: Option<Text>,
     pub(crate) engine_span: Span,

@@ -27,6 +27,7 @@ mod existing;
 pub(crate) mod external;
 pub(crate) mod files;
 mod fronts;
+mod handles;
 mod haproxy;
 mod host_names;
 mod instances;
@@ -53,6 +54,7 @@ mod target_group;
 mod unique_names;
 mod vpc;
 mod wireguard;
+mod workloads;
 
 use std::ops::Index;
 
@@ -106,6 +108,7 @@ pub(crate) use stop_first::StopFirstReason;
 pub use target_group::{ListenerRule, TargetGroup};
 pub(crate) use vpc::one_per_zone;
 pub use wireguard::Wireguard;
+pub use workloads::Workload;
 
 use crate::document::Scheme;
 pub use crate::provider::arn::partition;
@@ -172,6 +175,23 @@ handles! {
 }
 
 /// A cluster: its network, nodes, services and declared connections.
+///
+/// Its parts refer to each other by ids, which index it. So read it, and make changes in a [`Document`](crate::Document).
+/// serde writes what `rancher-gen show --format json` prints, with names in place of ids.
+///
+/// ```
+/// use rancher_topology::Topology;
+///
+/// let topology = Topology::from_yaml("
+/// name: shop
+/// nodes: {app: {os: debian-13, engine: docker-29, hosts: {shop-1: 10.0.0.2}}}
+/// services: {web: {image: 'example/shop:1.0.0'}}
+/// ")?;
+/// let web = topology.service_named("web").ok_or("no such service")?;
+/// assert_eq!(topology[topology[web].placement[0]].name, "shop-1");
+/// assert_eq!(serde_json::to_value(&topology)?["services"]["web"]["placement"][0], "app");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Topology {
@@ -235,6 +255,7 @@ pub struct Topology {
     pub assertions: Vec<Assertion>,
     instances_of_nodes: Vec<Vec<InstanceId>>,
     first_instances: Vec<usize>,
+    resolved_lengths: handles::Lengths,
     /// The entries that follow from short forms.
     derived: Vec<derived::DerivedEntry>,
     /// The services by name and by role.

@@ -280,6 +280,8 @@ pub struct Listener {
 pub struct Database {
     /// The name.
     pub name: Name,
+    /// Labels, in file order.
+    pub labels: Vec<(crate::scalar::Key, String)>,
     /// The engine and version, as written in the file.
     pub engine: DatabaseEngine,
     /// The TCP port that it listens on.

@@ -2,13 +2,12 @@
 
 use indexmap::IndexMap;
 
-use super::{checked, place};
+use super::{Validator, checked, place};
 use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Applicability, Diagnostic, Edit, Span};
 use crate::document::{self, read_in};
 use crate::lint::allow::unused_allow;
 use crate::lint::{Report, environments};
-use crate::topology::Sources;
 
 /// The names of the environments that have each finding.
 type Occurrences<'n> = IndexMap<Key, Vec<&'n str>>;
@@ -18,20 +17,20 @@ fn key(finding: &Diagnostic) -> Key {
     (finding.id, finding.message.clone(), place(finding))
 }
 
-pub(super) fn one(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>) -> Report {
+pub(super) fn one(text: &str, environment: Option<&str>, validator: &Validator<'_>) -> Report {
     let names = environment.map(|_| document::environments(text)).unwrap_or_default();
     match names.iter().position(|name| Some(name.as_str()) == environment) {
-        Some(position) => each(text, &names, sources).swap_remove(position),
-        None => checked(text, environment, sources, &[]),
+        Some(position) => each(text, &names, validator).swap_remove(position),
+        None => checked(text, environment, validator, &[]),
     }
 }
 
-pub(super) fn all(text: &str, sources: Option<&dyn Sources>) -> Report {
+pub(super) fn all(text: &str, validator: &Validator<'_>) -> Report {
     let names = document::environments(text);
     if names.is_empty() {
-        return checked(text, None, sources, &[]);
+        return checked(text, None, validator, &[]);
     }
-    let mut reports = each(text, &names, sources);
+    let mut reports = each(text, &names, validator);
     let mut occurrences = occurrences(&names, &reports);
     let mut all = reports.remove(0);
     for report in reports {
@@ -69,10 +68,10 @@ fn occurrences<'n>(names: &'n [String], reports: &[Report]) -> Occurrences<'n> {
 }
 
 /// Returns the report of each environment. None of them proposes to change shared lines that another environment needs.
-fn each(text: &str, names: &[String], sources: Option<&dyn Sources>) -> Vec<Report> {
+fn each(text: &str, names: &[String], validator: &Validator<'_>) -> Vec<Report> {
     let topologies: Vec<_> = names.iter().filter_map(|name| crate::load_in(text, Some(name)).ok()).collect();
     let mut reports: Vec<Report> =
-        names.iter().map(|name| checked(text, Some(name), sources, &topologies)).collect();
+        names.iter().map(|name| checked(text, Some(name), validator, &topologies)).collect();
     let occurrences = occurrences(names, &reports);
     for (name, report) in names.iter().zip(&mut reports) {
         let section = read_in(text, Some(name)).document.and_then(|document| document.chosen);

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{lint, validate, validate_with};
+use super::{Validator, lint};
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Applicability, Diagnostic, Fix, Severity};
 use crate::fix::Editor;
@@ -40,16 +40,16 @@ pub struct Mended {
 /// ```
 #[must_use]
 pub fn mend(text: &str) -> Mended {
-    mend_by(text, validate)
+    Validator::new().mend(text)
 }
 
 /// Like [`mend`], and also reads and checks the configuration files that have a `source`.
 #[must_use]
 pub fn mend_with(text: &str, sources: &dyn Sources) -> Mended {
-    mend_by(text, |text| validate_with(text, sources))
+    Validator::new().sources(sources).mend(text)
 }
 
-fn mend_by(text: &str, check: impl Fn(&str) -> Report) -> Mended {
+pub(super) fn mend_by(text: &str, check: impl Fn(&str) -> Report) -> Mended {
     let mut mended = Mended {
         text: text.to_owned(),
         report: check(text),

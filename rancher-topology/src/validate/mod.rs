@@ -1,24 +1,28 @@
 //! Reports all problems of a topology file in one run: read errors, resolve errors and lint findings.
 //!
 //! Start with [`validate()`]. It runs the general and product-specific lint sets, and applies the `allow` entries.
+//! A [`Validator`] also runs your own lints, and takes a [`Document`].
 
 mod environments;
 mod example;
 mod mend;
 mod port_lists;
 mod remainder;
+mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use example::complete;
 pub(crate) use mend::largest;
 pub use mend::{Mended, mend, mend_with};
+pub use validator::Validator;
 
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
-use crate::document::{Allowance, Document, Kubernetes, LoadBalancer};
+use crate::document::{Allowance, Document, Kubernetes, LoadBalancer, Spanned};
 use crate::lint::allow::{unknown_lint, unused_allow};
 use crate::lint::{Allowed, Context, Findings, Found, Lint, Report, Rest, SETS, Set};
+use crate::scalar::Name;
 use crate::topology::{Sources, Topology, references};
 use crate::{Resolved, rancher, resolved};
 
@@ -59,61 +63,74 @@ pub fn lint(id: &str) -> Option<&'static Lint> {
 /// ```
 #[must_use]
 pub fn validate(text: &str) -> Report {
-    environments::all(text, None)
+    Validator::new().text(text)
 }
 
 /// Like [`validate()`], and also reads and checks the configuration files that have a `source`.
 #[must_use]
 pub fn validate_with(text: &str, sources: &dyn Sources) -> Report {
-    environments::all(text, Some(sources))
+    Validator::new().sources(sources).text(text)
 }
 
 /// Returns the findings and the topology of one environment. A file that has `environments` needs the choice.
 #[must_use]
 pub fn validate_in(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>) -> Report {
-    environments::one(text, environment, sources)
+    environments::one(text, environment, &Validator { sources, ..Validator::new() })
 }
 
 /// Checks one environment. `all` has the topologies of all environments.
-fn checked(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>, all: &[Topology]) -> Report {
+fn checked(text: &str, environment: Option<&str>, validator: &Validator<'_>, all: &[Topology]) -> Report {
+    let report = findings_in(text, environment, validator, all);
+    Report { text: text.to_owned(), added_lints: validator.lints.clone(), ..report }
+}
+
+fn findings_in(text: &str, environment: Option<&str>, validator: &Validator<'_>, all: &[Topology]) -> Report {
+    let Validator { lints: added, sources, .. } = validator;
     let Resolved { document, mut topology, mut refused, accepted, .. } = resolved(text, environment);
     let Some(document) = document else {
         refused.extend(once_for_each_cause(&refused, remainder::findings(text, environment, &refused)));
         refused.order_by_key(place);
-        return unreadable(refused);
+        return unreadable(refused, added);
     };
-    if let Some((topology, sources)) = topology.as_mut().zip(sources).filter(|_| refused.is_empty()) {
+    if let Some((topology, sources)) = topology.as_mut().zip(*sources).filter(|_| refused.is_empty()) {
         refused = topology.read_from(sources);
     }
+    let lints = with_added(lints_for(&document), added);
     let mut findings = Findings { found: accepted, ..Findings::default() };
     let known = if let Some(topology) = &mut topology {
         topology.without_outside_texts(|topology| {
             let context = Context::new(&document, topology);
-            run(lints_for(&document), &document, Some(&context), &mut findings);
+            run(&lints, &document, Some(&context), &mut findings);
             topology.explain_derived_names(&mut findings.found);
             refused.is_empty().then_some((context.flows, context.policy))
         })
     } else {
-        run(lints_for(&document), &document, None, &mut findings);
+        run(&lints, &document, None, &mut findings);
         // Nearly every first file lacks this rule, so it should not wait for another round.
         crate::lint::rules::check_administrators(&document, &mut findings);
         findings.found.extend(remainder::findings(text, environment, &refused));
-        mark_unchecked(&mut findings, lints_for(&document), false);
+        mark_unchecked(&mut findings, &lints, false);
         None
     };
     findings.found.extend(crate::lint::environments::overlaps(&document, all));
     references::locate(text, &mut findings.found);
     let topology = topology.filter(|_| refused.is_empty());
-    let mut report = report(&document, topology, refused, findings);
+    let mut report = report(&document, topology, refused, findings, added);
     (report.flows, report.policy) = known.unzip();
     if report.topology.is_some() {
-        (report.text, report.definitions) = (text.to_owned(), definitions(&document));
+        report.definitions = definitions(&document);
     }
     report
 }
 
 fn lints_for(document: &Document) -> impl Iterator<Item = &'static Lint> {
     lints_of(sets().filter(move |set| (set.applies)(document)))
+}
+
+fn with_added(built_in: impl Iterator<Item = &'static Lint>, added: &[Lint]) -> Vec<&Lint> {
+    let mut lints: Vec<&Lint> = built_in.collect();
+    lints.extend(added);
+    lints
 }
 
 fn definitions(document: &Document) -> Vec<Span> {
@@ -135,12 +152,7 @@ fn definitions(document: &Document) -> Vec<Span> {
     all
 }
 
-fn run(
-    lints: impl Iterator<Item = &'static Lint>,
-    document: &Document,
-    context: Option<&Context<'_>>,
-    findings: &mut Findings,
-) {
+fn run(lints: &[&Lint], document: &Document, context: Option<&Context<'_>>, findings: &mut Findings) {
     for lint in lints {
         match (lint.found, context) {
             (Found::Whole(check) | Found::WholeOrParts(check, _), Some(context)) => check(context, findings),
@@ -150,14 +162,14 @@ fn run(
     }
 }
 
-fn unreadable(refused: Vec<Diagnostic>) -> Report {
+fn unreadable(refused: Vec<Diagnostic>, added: &[Lint]) -> Report {
     let mut findings = Findings::default();
-    mark_unchecked(&mut findings, lints(), true);
+    mark_unchecked(&mut findings, &with_added(lints(), added), true);
     Report { findings: refused, unchecked: findings.unchecked, ..Report::default() }
 }
 
 /// Records the lints that cannot run because the file could not be read or resolved.
-fn mark_unchecked(findings: &mut Findings, lints: impl Iterator<Item = &'static Lint>, is_unreadable: bool) {
+fn mark_unchecked(findings: &mut Findings, lints: &[&Lint], is_unreadable: bool) {
     for lint in lints {
         let is_skipped = match lint.found {
             Found::Whole(_) => true,
@@ -175,6 +187,7 @@ fn report(
     topology: Option<Topology>,
     refused: Vec<Diagnostic>,
     findings: Findings,
+    added: &[Lint],
 ) -> Report {
     let Findings { found, mut unchecked } = findings;
     let mut found = once_for_each_cause(&refused, found);
@@ -202,7 +215,11 @@ fn report(
         .map(|file| file.span)
         .collect();
     report.findings.extend(unused.filter_map(|allow| {
-        check_unused_allow(allow, topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)))
+        check_unused_allow(
+            allow,
+            added,
+            topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)),
+        )
     }));
     report.findings.order_by_key(place);
     report.allowed.order_by_key(|allowed| place(&allowed.finding));
@@ -290,20 +307,12 @@ fn silences(allow: &Allowance, finding: &Diagnostic) -> bool {
 }
 
 /// Returns the finding for an `allow` entry that suppressed nothing.
-fn check_unused_allow(allow: &Allowance, all_lints_ran: bool) -> Option<Diagnostic> {
+fn check_unused_allow(allow: &Allowance, added: &[Lint], all_lints_ran: bool) -> Option<Diagnostic> {
     let id = &allow.id;
     let entry = id.span.to(allow.reason.span);
-    let Some(lint) = lint(id) else {
-        let allowable = lints().filter(|lint| lint.can_be_allowed());
-        let near = nearest(id, allowable.map(|lint| lint.id));
-        let near = near.or_else(|| nearest(id, lints().map(|lint| lint.id)));
-        let finding = unknown_lint::LINT.finding(format!("there is no lint called `{}`", id.value), id.span);
-        return Some(match near {
-            Some(near) => {
-                finding.help(format!("did you mean `{near}`?")).suggest(vec![Edit::replace(id.span, near)])
-            }
-            None => finding.help("run `rancher-gen explain` to list all lints"),
-        });
+    let Some(lint) = added.iter().find(|lint| *id == lint.id).or(lint(id)) else {
+        // Only the tool that owns a prefix knows its lints.
+        return (!id.contains('/')).then(|| unknown_id(id, added));
     };
     if !lint.can_be_allowed() {
         let message = format!("`{}` cannot be allowed", id.value);
@@ -321,4 +330,22 @@ fn check_unused_allow(allow: &Allowance, all_lints_ran: bool) -> Option<Diagnost
             .help("remove the entry, or move it to the item that it is meant for")
             .fix(vec![Edit::Remove { span: entry }])
     })
+}
+
+fn unknown_id(id: &Spanned<Name>, added: &[Lint]) -> Diagnostic {
+    let known = with_added(lints(), added);
+    let without_prefix =
+        added.iter().find(|lint| lint.id.split_once('/').is_some_and(|(_, name)| *id == name));
+    let allowable = known.iter().filter(|lint| lint.can_be_allowed());
+    let near = without_prefix
+        .map(|lint| lint.id)
+        .or_else(|| nearest(id, allowable.map(|lint| lint.id)))
+        .or_else(|| nearest(id, known.iter().map(|lint| lint.id)));
+    let finding = unknown_lint::LINT.finding(format!("there is no lint called `{id}`"), id.span);
+    match near {
+        Some(near) => finding.help(format!("did you mean `{near}`?")).suggest(vec![Edit::replace(id.span, near)]),
+        None => finding.help(
+            "run `rancher-gen explain` to list all lints. The lint of another tool has a prefix: `company/owner-label`",
+        ),
+    }
 }

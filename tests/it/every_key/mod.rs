@@ -165,6 +165,7 @@ impl Walk {
                 continue;
             }
             is_tried = true;
+            crate::written::check_json(&read(&file.to_string()).document.unwrap());
             is_reported |= base.has_new_finding(&report);
             if report.topology.is_none() {
                 continue;

@@ -312,7 +312,7 @@ fn foreign_word(message: &str) -> Option<Mistaken> {
 }
 
 /// Returns the part of the topology file's JSON Schema that describes a type.
-fn definition(type_name: &str) -> &'static serde_json::Value {
+pub(in crate::document) fn definition(type_name: &str) -> &'static serde_json::Value {
     static SCHEMA: OnceLock<serde_json::Value> = OnceLock::new();
     let schema = SCHEMA.get_or_init(|| crate::document::schema().to_value());
     if schema["title"] == type_name { schema } else { &schema["$defs"][type_name] }

@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 
 use serde::de;
 
-pub(super) use self::mistake::needed_keys;
 use self::mistake::{Key, Mistaken};
+pub(super) use self::mistake::{definition, needed_keys};
 pub(crate) use self::mistake::{read_as, stands_for};
 use self::reader::Reader;
 pub(super) use self::reader::truth;

@@ -10,6 +10,7 @@ use super::Cut;
 use super::mistake::{Mistake, Mistaken, list, needed_keys, stands_for};
 use crate::document::merge::MERGE;
 use crate::document::one_or_many::ONE_OR_MANY;
+use crate::document::overrides::OVERRIDES;
 use crate::document::source::{Kind, NodeId, Tree};
 use crate::document::spanned::SPANNED;
 
@@ -229,6 +230,7 @@ impl<'t> Deserializer<'t> for Reader<'t> {
     ) -> Result<V::Value, Mistake> {
         match (name, self.kind()) {
             (SPANNED, _) => visitor.visit_seq(Place { reader: self, step: 0 }),
+            (OVERRIDES, _) => visitor.visit_unit(),
             (ONE_OR_MANY, _) => return self.deserialize_seq(visitor),
             _ => visitor.visit_newtype_struct(self),
         }

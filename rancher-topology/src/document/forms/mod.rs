@@ -77,6 +77,7 @@ pub(super) fn unfold(tree: &mut Tree, client_port: super::ClientPort) -> Unfolde
     for database in forms.values("databases") {
         forms.each(database, &["backup", "backups"], Forms::backup);
         forms.each(database, &["settings"], |forms, value| forms.pairs(value, false));
+        forms.each(database, &["labels"], |forms, value| forms.pairs(value, false));
     }
     for registry in forms.values("registries") {
         forms.each(registry, &["user", "username"], |forms, value| {

@@ -2,18 +2,28 @@
 //!
 //! It works through `Serialize`, so a new key needs no code here. The comments come from a `Layout`.
 
-mod print;
-mod value;
+pub(crate) mod print;
+pub(crate) mod value;
 
 use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 
 use self::value::Value;
-use super::Document;
 use super::merge::MERGE;
+use super::{Document, KeyPath, Product, Service};
 
 /// The comments and anchors of a written file. They do not change the topology.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// let mut layout = Layout::default();
+/// layout.comment(&[], "Generated from the inventory.");
+/// let file = Document::new("shop".parse()?, Network::derived());
+/// assert_eq!(file.to_yaml_with(&layout), "# Generated from the inventory.\n\nname: shop\n");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Default)]
 pub struct Layout {
     comments: Comments,
@@ -63,6 +73,34 @@ impl Document {
     /// Like [`Self::to_yaml`], with comments and anchors.
     #[must_use]
     pub fn to_yaml_with(&self, layout: &Layout) -> String {
+        let mut file = self.written();
+        share(&mut file, &layout.shared);
+        print::file(&file, &layout.comments)
+    }
+
+    /// Returns the paths of the lists that [`Self::to_yaml`] writes as a single value.
+    pub(crate) fn lists_without_brackets(&self) -> HashSet<KeyPath> {
+        let mut paths = HashSet::new();
+        let file = self.written();
+        let mut open = vec![(KeyPath::default(), &file)];
+        while let Some((path, value)) = open.pop() {
+            match value {
+                Value::OnlyItem(_) => drop(paths.insert(path)),
+                Value::List(items) => {
+                    open.extend(
+                        items.iter().enumerate().map(|(index, item)| (path.clone().index(index), item)),
+                    );
+                }
+                Value::Map(entries) => {
+                    open.extend(entries.iter().map(|(key, value)| (path.clone().key(key), value)));
+                }
+                Value::Word(_) | Value::Text(_) | Value::Anchor(..) => {}
+            }
+        }
+        paths
+    }
+
+    fn written(&self) -> Value {
         let mut file = value::of(self);
         let mut subnets =
             self.network.subnets.keys().chain(self.network.is_derived().then_some(&self.network.name));
@@ -70,10 +108,36 @@ impl Document {
         if self.network.is_derived() {
             omit_network(&mut file);
         }
-        share(&mut file, &layout.shared);
-        print::file(&file, &layout.comments)
+        file
     }
 }
+
+/// Two documents are equal if they write the same file. So the order of entries counts, and locations do not.
+impl PartialEq for Document {
+    fn eq(&self, other: &Self) -> bool {
+        self.to_yaml() == other.to_yaml()
+    }
+}
+
+impl Eq for Document {}
+
+/// Compares the keys. Locations do not count.
+impl PartialEq for Service {
+    fn eq(&self, other: &Self) -> bool {
+        value::of(self) == value::of(other)
+    }
+}
+
+impl Eq for Service {}
+
+/// Compares the keys. Locations do not count.
+impl PartialEq for Product {
+    fn eq(&self, other: &Self) -> bool {
+        value::of(self) == value::of(other)
+    }
+}
+
+impl Eq for Product {}
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
@@ -82,7 +146,7 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 /// Removes the placeholders of a derived network.
 fn omit_network(file: &mut Value) {
     let Some(network) = file.at(&["network"]).and_then(Value::entries) else { return };
-    network.retain(|key, _| key == "service-network");
+    network.retain(|key, _| !matches!(key.as_str(), "name" | "cidr" | "subnets"));
     if network.is_empty()
         && let Some(sections) = file.entries()
     {
@@ -111,7 +175,7 @@ fn shorten(file: &mut Value, only_subnet: Option<&str>) {
     }
     for endpoint in file.values_at("endpoints") {
         if let Some(addresses) = endpoint.at(&["addresses"]).filter(|own| own.text() == "0.0.0.0/0") {
-            *addresses = Value::Text("internet".to_owned());
+            *addresses = Value::OnlyItem("internet".to_owned());
         }
     }
     for service in file.values_at("services") {

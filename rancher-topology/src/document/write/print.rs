@@ -19,7 +19,7 @@ pub(super) fn file(file: &Value, comments: &Comments) -> String {
     let Value::Map(sections) = file else { return printer.out };
     let mut is_apart = !comments.lines.is_empty();
     for (key, value) in sections {
-        let is_section = !matches!(value, Value::Text(_));
+        let is_section = !matches!(value, Value::Text(_) | Value::OnlyItem(_));
         if is_apart || is_section {
             printer.out.push('\n');
         }
@@ -33,6 +33,33 @@ pub(super) fn file(file: &Value, comments: &Comments) -> String {
         printer.entry(key, value, comments.below.get(key), 0, open);
     }
     printer.out
+}
+
+/// Prints a key with its value for a block mapping, from the key to the end of the value.
+///
+/// With `is_open`, a collection gets its own lines even if it fits into brackets.
+pub(crate) fn entry(key: &str, value: &Value, indent: usize, is_open: bool) -> String {
+    let mut printer = Printer::default();
+    printer.entry(key, value, None, indent, usize::from(is_open));
+    printer.out.trim_start_matches(' ').trim_end_matches('\n').to_owned()
+}
+
+/// Prints a value of any size in one line, so that it can stand in brackets.
+pub(crate) fn one_line(value: &Value) -> String {
+    match value {
+        Value::Word(word) => word.clone(),
+        Value::Text(text) | Value::OnlyItem(text) => scalar(text),
+        Value::List(items) => format!("[{}]", items.iter().map(one_line).collect::<Vec<_>>().join(", ")),
+        Value::Map(entries) | Value::Anchor(_, entries) => {
+            let entries: Vec<String> =
+                entries.iter().map(|(key, value)| one_line_entry(key, value)).collect();
+            format!("{{{}}}", entries.join(", "))
+        }
+    }
+}
+
+pub(crate) fn one_line_entry(key: &str, value: &Value) -> String {
+    format!("{}: {}", scalar(key), one_line(value))
 }
 
 #[derive(Default)]
@@ -129,7 +156,7 @@ impl Printer {
                     }
                 }
             }
-            Value::Text(text) | Value::Word(text) => {
+            Value::Text(text) | Value::OnlyItem(text) | Value::Word(text) => {
                 self.out.push_str(if text.ends_with('\n') { " |\n" } else { " |-\n" });
                 for line in text.lines() {
                     let _ = writeln!(self.out, "{:1$}{line}", "", if line.is_empty() { 0 } else { indent });
@@ -146,7 +173,7 @@ type Part<'v> = (Option<&'v String>, &'v Value);
 fn inline(value: &Value, room: usize) -> Option<String> {
     let (parts, open, close): (Box<dyn Iterator<Item = Part<'_>>>, _, _) = match value {
         Value::Word(word) => return Some(word.clone()),
-        Value::Text(text) => return (!suits_a_block(text)).then(|| scalar(text)),
+        Value::Text(text) | Value::OnlyItem(text) => return (!suits_a_block(text)).then(|| scalar(text)),
         Value::Anchor(..) => return None,
         Value::List(items) => (Box::new(items.iter().map(|item| (None, item))), "[", "]"),
         Value::Map(all) => (Box::new(all.iter().map(|(key, value)| (Some(key), value))), "{", "}"),

@@ -10,10 +10,12 @@ use serde::ser::{self, Impossible, Serialize};
 use crate::document::decode::needed_keys;
 
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Value {
+pub(crate) enum Value {
     /// A number, a boolean or an alias: it never gets quotes.
     Word(String),
     Text(String),
+    /// The only item of a list, which needs no brackets.
+    OnlyItem(String),
     List(Vec<Self>),
     Map(IndexMap<String, Self>),
     /// A mapping with its anchor.
@@ -22,7 +24,7 @@ pub(super) enum Value {
 
 impl Value {
     pub(super) fn text(&self) -> &str {
-        if let Self::Text(text) = self { text } else { "" }
+        if let Self::Text(text) | Self::OnlyItem(text) = self { text } else { "" }
     }
 
     pub(super) fn entries(&mut self) -> Option<&mut IndexMap<String, Self>> {
@@ -40,7 +42,12 @@ impl Value {
 
 /// Converts a part of a document. No type of a document uses the parts of serde that fail here.
 pub(super) fn of(document: &impl Serialize) -> Value {
-    document.serialize(Writer).map_or_else(|Error| Value::Map(IndexMap::new()), |field| field.value)
+    try_of(document).unwrap_or_else(|| Value::Map(IndexMap::new()))
+}
+
+/// Converts any value. `None` if a topology file has no form for it, as for bytes.
+pub(crate) fn try_of(value: &impl Serialize) -> Option<Value> {
+    Some(value.serialize(Writer).ok()?.value)
 }
 
 /// A value, with the facts that its key needs.
@@ -89,7 +96,7 @@ impl ser::Serializer for Writer {
     type SerializeSeq = Items;
     type SerializeMap = Entries;
     type SerializeStruct = Entries;
-    type SerializeTuple = Never;
+    type SerializeTuple = Items;
     type SerializeTupleStruct = Never;
     type SerializeTupleVariant = Never;
     type SerializeStructVariant = Never;
@@ -100,9 +107,7 @@ impl ser::Serializer for Writer {
     unused! {
         serialize_char(char) -> Field;
         serialize_bytes(&[u8]) -> Field;
-        serialize_unit() -> Field;
         serialize_unit_struct(Label) -> Field;
-        serialize_tuple(usize) -> Never;
         serialize_tuple_struct(Label, usize) -> Never;
         serialize_tuple_variant(Label, u32, Label, usize) -> Never;
         serialize_struct_variant(Label, u32, Label, usize) -> Never;
@@ -118,6 +123,10 @@ impl ser::Serializer for Writer {
 
     fn serialize_none(self) -> Result<Field, Error> {
         Ok(Field { is_set: false, ..Value::Word("null".to_owned()).into() })
+    }
+
+    fn serialize_unit(self) -> Result<Field, Error> {
+        self.serialize_none()
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<Field, Error> {
@@ -146,6 +155,11 @@ impl ser::Serializer for Writer {
         Ok(Items(Vec::new()))
     }
 
+    // serde takes an array for a tuple.
+    fn serialize_tuple(self, _: usize) -> Result<Items, Error> {
+        self.serialize_seq(None)
+    }
+
     fn serialize_map(self, _: Option<usize>) -> Result<Entries, Error> {
         Ok(Entries::default())
     }
@@ -170,6 +184,19 @@ impl ser::SerializeSeq for Items {
     }
 }
 
+impl ser::SerializeTuple for Items {
+    type Ok = Field;
+    type Error = Error;
+
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, item: &T) -> Result<(), Error> {
+        ser::SerializeSeq::serialize_element(self, item)
+    }
+
+    fn end(self) -> Result<Field, Error> {
+        ser::SerializeSeq::end(self)
+    }
+}
+
 #[derive(Default)]
 struct Entries {
     all: IndexMap<String, Value>,
@@ -177,6 +204,20 @@ struct Entries {
     key: String,
     /// The keys that are written even if they are empty.
     needed: Vec<String>,
+}
+
+impl Entries {
+    fn add_field(&mut self, key: Label, Field { mut value, is_set, is_one_or_many }: Field) {
+        // The reader splits a command that has no brackets.
+        if let (Value::List(items), true) = (&value, is_one_or_many && !matches!(key, "command" | "run"))
+            && let [Value::Text(only)] = &items[..]
+        {
+            value = Value::OnlyItem(only.clone());
+        }
+        if is_set || self.needed.iter().any(|needed| needed == key) {
+            self.all.insert(key.to_owned(), value);
+        }
+    }
 }
 
 impl ser::SerializeMap for Entries {
@@ -204,16 +245,7 @@ impl ser::SerializeStruct for Entries {
     type Error = Error;
 
     fn serialize_field<T: Serialize + ?Sized>(&mut self, key: Label, value: &T) -> Result<(), Error> {
-        let Field { mut value, is_set, is_one_or_many } = value.serialize(Writer)?;
-        // The reader splits a command that has no brackets.
-        if let (Value::List(items), true) = (&value, is_one_or_many && !matches!(key, "command" | "run"))
-            && let [only @ Value::Text(_)] = &items[..]
-        {
-            value = only.clone();
-        }
-        if is_set || self.needed.iter().any(|needed| needed == key) {
-            self.all.insert(key.to_owned(), value);
-        }
+        self.add_field(key, value.serialize(Writer)?);
         Ok(())
     }
 

@@ -42,6 +42,7 @@ nodes:
 ",
     instead_of: &["peer-outside-network"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Addresses that a container network must not overlap.

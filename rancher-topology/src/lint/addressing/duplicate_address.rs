@@ -30,6 +30,6 @@ nodes:
     groups: nodes
   runner: {first-address: {a: 10.0.1.20}, os: debian-13, engine: docker-29, groups: nodes}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -28,6 +28,6 @@ network:
     b: {cidr: 10.0.2.0/24, zone: b}
     c: {cidr: 10.0.3.0/24, zone: c}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

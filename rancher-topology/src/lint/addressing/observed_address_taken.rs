@@ -32,8 +32,8 @@ security-groups:
   nodes: {inbound: []}
   store: {inbound: [{port: 3306/tcp, from: nodes, purpose: database}], outbound: []}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

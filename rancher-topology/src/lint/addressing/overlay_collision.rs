@@ -22,8 +22,8 @@ overlays:
 overlays:
   managed: {cidr: 10.42.0.0/16}
 ",
-    instead_of: &[],
     found: Found::Parts(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(document: &Document, findings: &mut Findings) {

@@ -46,8 +46,8 @@ nodes:
     engine: docker-29
     groups: nodes
 ",
-    instead_of: &[],
     found: Found::Parts(check),
+    ..Lint::DEFAULTS
 };
 
 /// The ranges that are not routed on the internet: private (RFC 1918) and shared address space (RFC 6598).

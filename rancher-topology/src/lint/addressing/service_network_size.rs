@@ -33,8 +33,8 @@ services:
   web: {image: web:1.4.2, placement: node, listen: []}
   worker: {image: worker:2.1.0, placement: node, listen: []}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The first and last addresses of a range, and the node's address.

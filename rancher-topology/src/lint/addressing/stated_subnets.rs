@@ -30,8 +30,8 @@ network:
     b: {cidr: 10.0.2.0/24, zone: b}
     c: {cidr: 10.0.3.0/24, zone: c}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -29,6 +29,6 @@ network:
     c: {cidr: 10.0.3.0/24, zone: c}
     d: {cidr: 10.0.4.0/24, zone: a}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

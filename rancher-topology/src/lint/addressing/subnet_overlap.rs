@@ -30,6 +30,6 @@ network:
     c: {cidr: 10.0.3.0/24, zone: c}
     d: {cidr: 10.0.4.128/25, zone: c}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -35,8 +35,8 @@ load-balancers:
 endpoints:
   users: {addresses: 10.0.9.0/24, traffic-to: [front, \"node:22\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -29,6 +29,6 @@ pub(super) const LINT: Lint = Lint {
     source: "wg(8), `AllowedIPs`.",
     bad: with_mesh!("mesh: {kind: wireguard, cidr: 172.17.0.0/16}\n"),
     good: with_mesh!("mesh: wireguard\n"),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

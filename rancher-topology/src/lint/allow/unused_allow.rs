@@ -14,6 +14,6 @@ pub(crate) const LINT: Lint = Lint {
 allow: {unused-allow: The monitoring is not part of this topology}
 ",
     good: "",
-    instead_of: &[],
     found: Found::Afterwards,
+    ..Lint::DEFAULTS
 };

@@ -1,7 +1,7 @@
 //! A dump that needs a password which the container has only as a hash.
 
 use crate::diagnostic::Severity;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Lint, inputs};
 use crate::topology::BackupMethod;
 
 macro_rules! with_variable {
@@ -33,8 +33,9 @@ pub(super) const LINT: Lint = Lint {
     source: "MariaDB/mariadb-docker, docker-entrypoint.sh.",
     bad: with_variable!("MARIADB_ROOT_PASSWORD_HASH"),
     good: with_variable!("MARIADB_ROOT_PASSWORD"),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: inputs::OF_BACKUPS,
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

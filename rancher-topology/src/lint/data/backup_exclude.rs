@@ -1,7 +1,7 @@
 //! A pattern in `exclude` that restic refuses, or that misses the files that it is meant for.
 
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Lint, inputs};
 use crate::product::{contains, written_volumes};
 use crate::topology::{Backup, Service};
 
@@ -32,8 +32,9 @@ pub(super) const LINT: Lint = Lint {
     source: "The patterns that `restic backup --exclude` accepts in version 0.14.",
     bad: with_pattern!("/app/media/thumbs"),
     good: with_pattern!("/thumbs"),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: inputs::OF_BACKUPS,
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

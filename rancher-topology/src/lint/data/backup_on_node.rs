@@ -1,7 +1,7 @@
 //! Backups on the machine that has the data.
 
 use crate::diagnostic::Severity;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Lint, inputs};
 
 macro_rules! with_place {
     ($to:literal) => {
@@ -24,8 +24,9 @@ pub(super) const LINT: Lint = Lint {
     source: "US-CERT, \"Data Backup Options\", the 3-2-1 rule.",
     bad: with_place!("/srv/backups"),
     good: with_place!("s3://shop-backups"),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: inputs::OF_BACKUPS,
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -34,8 +34,8 @@ pub(super) const LINT: Lint = Lint {
     source: "Docker documentation, \"Volumes\": share data between machines; The Twelve-Factor App, \"Processes\".",
     bad: placed_on!("node"),
     good: placed_on!("node-1"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
@@ -141,7 +141,7 @@ fn may_be_cluster(topology: &Topology, id: ServiceId) -> bool {
     let service = &topology[id];
     *service.active_passive
         || *service.quorum == Quorum::Majority
-        || named_or_recognised(topology, id).is_some_and(Product::is_database)
+        || named_or_recognised(topology, id).is_some_and(Product::has_single_writer)
 }
 
 #[cfg(test)]

@@ -26,14 +26,14 @@ services:
   shop-db: {image: mysql:8.4.3, placement: node-1, volumes: \"/srv/shop-db:/var/lib/mysql\"}
   blog-db: {image: mysql:8.4.3, placement: node-1, volumes: \"/srv/blog-db:/var/lib/mysql\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let mut writers: BTreeMap<String, Vec<(ServiceId, Span)>> = BTreeMap::new();
     for id in cx.topology.service_ids().take(cx.document.services.len()) {
-        if !Server::of(cx.topology, id).is_some_and(|server| server.is_database()) {
+        if !Server::of(cx.topology, id).is_some_and(|server| server.has_single_writer()) {
             continue;
         }
         let Some((_, written)) = cx.document.services.get_index(id.position()) else { continue };

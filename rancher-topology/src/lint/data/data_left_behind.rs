@@ -21,8 +21,8 @@ services:
 services:
   db: {image: mysql:8.4.3, placement: node-1, scale: 1, volumes: \"/srv/db:/var/lib/mysql\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

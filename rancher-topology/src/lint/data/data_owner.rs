@@ -24,8 +24,8 @@ services:
 services:
   boards: {image: grafana/grafana:11.4.0, placement: node-1, volumes: \"/srv/boards:/var/lib/grafana\", volume-owner: \"472:0\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -23,8 +23,8 @@ services:
   upload: {image: upload:1.2.0, placement: node-1, user: \"1000\", volumes: \"/srv/media:/media\"}
   resize: {image: resize:3.0.1, placement: node-1, user: \"2000\", volumes: \"/srv/media:/in:ro\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -24,8 +24,8 @@ services:
     placement: node-1
     volumes: [\"/srv/registry:/data\", \"/srv/registry-datalog:/datalog\"]
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

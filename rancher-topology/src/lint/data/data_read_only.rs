@@ -26,6 +26,7 @@ services:
 ",
     instead_of: &["mounted-file"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -30,8 +30,8 @@ services:
     volumes: \"/srv/queue:/var/lib/rabbitmq\"
     environment: {RABBITMQ_NODENAME: rabbit@localhost}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

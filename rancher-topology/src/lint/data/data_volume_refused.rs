@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{Edit, Severity};
 use crate::lint::edit::take_out;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::product::{Server, data_folders};
 
 pub(super) const LINT: Lint = Lint {
@@ -22,8 +22,9 @@ services:
 services:
   db: {image: postgres:18.1, placement: node-1, volumes: \"/srv/db:/var/lib/postgresql\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Machines, Input::OwnKeys("allow command entrypoint env-file environment")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

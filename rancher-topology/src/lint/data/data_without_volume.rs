@@ -2,7 +2,7 @@
 
 use super::missing_volumes;
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::product::{DataFolder, Kept, Server, data_folders, named_or_recognised, written_volumes};
 use crate::topology::ServiceId;
 
@@ -27,8 +27,9 @@ services:
 services:
   db: {image: mysql:8.4.3, placement: node-1, volumes: \"/srv/db:/var/lib/mysql\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Machines, Input::OwnService],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -34,8 +34,8 @@ services:
     command: [sh, -c, \"cp -R /app/static/. /shared && exec serve\"]
   front: {image: shop/front:1.0.0, placement: node-1, volumes: \"static:/www/static:ro\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

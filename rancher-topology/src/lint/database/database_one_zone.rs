@@ -38,8 +38,8 @@ security-groups:
   nodes:
     inbound: []
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -25,8 +25,8 @@ nodes:
 databases:
   store: {engine: postgres-17, placement: data}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

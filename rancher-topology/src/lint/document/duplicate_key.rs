@@ -18,6 +18,6 @@ services:
 services:
   worker: {image: worker:2.2.0, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

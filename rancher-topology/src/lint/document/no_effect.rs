@@ -23,8 +23,8 @@ nodes:
 nodes:
   node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Keys that need a condition.
@@ -166,7 +166,7 @@ fn is_at(key: &WrittenKey, row: &Row) -> bool {
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     // An alias can repeat a key at several places, and one effect is enough.
     let mut keys: BTreeMap<Span, (&WrittenKey, &Row, bool)> = BTreeMap::new();
-    for key in cx.document.written_keys.iter() {
+    for key in cx.document.written_keys.iter().filter(|key| !is_unset(key)) {
         let Some(row) = ROWS.iter().find(|row| is_at(key, row)) else { continue };
         keys.entry(key.span).or_insert((key, row, false)).2 |= (row.has_effect)(cx, key);
     }
@@ -184,6 +184,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 .help("use the names of an `x-` block at the top of the file, or remove it"),
         );
     }
+}
+
+/// A serialiser writes each key, also those that ask for nothing.
+fn is_unset(key: &WrittenKey) -> bool {
+    let is_off_by_default = ["terraform-module", "unique-names", "ipv6"].contains(&key.name());
+    key.is_empty || is_off_by_default && key.texts.iter().all(|text| text.value == "false")
 }
 
 fn logs_without_source(cx: &Context<'_>, findings: &mut Findings) {

@@ -19,6 +19,6 @@ title: The same cluster, continued
 name: example
 title: The same cluster, continued
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

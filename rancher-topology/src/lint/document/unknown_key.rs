@@ -17,6 +17,6 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, restart: on-failure}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

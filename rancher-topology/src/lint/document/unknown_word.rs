@@ -18,6 +18,6 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, restart: always}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

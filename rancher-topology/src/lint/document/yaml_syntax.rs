@@ -16,6 +16,6 @@ title: Lab: the first floor
     good: "\
 title: \"Lab: the first floor\"
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -53,6 +53,6 @@ load-balancers:
 endpoints:
   users: {addresses: 10.0.9.0/24, traffic-to: front}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

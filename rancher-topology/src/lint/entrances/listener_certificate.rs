@@ -38,6 +38,6 @@ security-groups:
   nodes: {inbound: [{port: 80/tcp, from: front, purpose: web}]}
   front: {inbound: [{port: 443/tcp, from: 203.0.113.0/24, purpose: administrators}]}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

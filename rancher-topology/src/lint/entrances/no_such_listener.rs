@@ -41,6 +41,6 @@ security-groups:
   nodes: {inbound: [{port: 80/tcp, from: front, purpose: web}]}
   front: {inbound: [{port: 80/tcp, from: nodes, purpose: web}]}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -21,6 +21,6 @@ title: The shop
 environments:
   staging: {title: ~}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -34,8 +34,8 @@ environments:
   production: {}
   staging: {nodes: {node: {access: {write-buckets: staging-uploads}}}}
 ",
-    instead_of: &[],
     found: Found::Afterwards,
+    ..Lint::DEFAULTS
 };
 
 /// The buckets of a topology, each with a pool that uses it, and with true if a pool writes to it.

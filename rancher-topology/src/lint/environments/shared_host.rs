@@ -30,8 +30,8 @@ environments:
   production: {}
   staging: {nodes: {node: {first-address: {a: 10.0.1.50}}}}
 ",
-    instead_of: &[],
     found: Found::Afterwards,
+    ..Lint::DEFAULTS
 };
 
 /// The addresses of each pool and each virtual address, with the location of its item and the key that sets it.

@@ -38,8 +38,8 @@ services:
   web: {image: web:1.4.2, placement: node, environment: {SEARCH_URL: \"http://search:7700\"}}
   search: {image: search:1.9.0, placement: node, listen: [7700]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 const DESKTOP_HOST: &str = "host.docker.internal";

@@ -10,7 +10,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::FlowEndpoint;
 use crate::lint::ports::{address_help, is_elsewhere};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
@@ -40,8 +40,9 @@ services:
   web: {image: web:1.4.2, placement: app, environment: {SEARCH_URL: \"http://10.0.1.20:7700\"}, traffic-to: search}
   search: {image: search:1.9.0, placement: data, publish: [\"7700:7700\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

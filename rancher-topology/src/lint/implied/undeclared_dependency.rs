@@ -8,7 +8,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::fix::{list, word};
 use crate::flow::FlowEndpoint;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::product::Server;
 use crate::scalar::Ports;
 use crate::topology::ServiceId;
@@ -37,8 +37,9 @@ nodes:
   node: {hosts: {node-1: 10.0.1.10}, os: debian-13, engine: docker-29}
 security-groups: {}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -46,8 +46,8 @@ services:
   web: {image: web:1.4.2, placement: app, logging: {driver: gelf, options: {gelf-address: \"udp://10.0.1.20:12201\"}}}
   collector: {image: collector:1.9.0, placement: logs, publish: [\"12201:12201/udp\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The ends of the names of logging options that have a collector as their value. Plugins follow the same pattern.

@@ -35,8 +35,8 @@ kubernetes:
   rancher: {version: 2.14.3, hostname: rancher.example.com}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -28,6 +28,6 @@ kubernetes:
   snapshots: {bucket: example-snapshots}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -33,8 +33,8 @@ kubernetes:
   server-config: {node-taint: ['tier=control:PreferNoSchedule']}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

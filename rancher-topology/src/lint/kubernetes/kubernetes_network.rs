@@ -30,6 +30,6 @@ kubernetes:
   pod-network: 10.44.0.0/14
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

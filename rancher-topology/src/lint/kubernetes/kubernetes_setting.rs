@@ -30,6 +30,6 @@ kubernetes:
   server-config: {node-label: [tier=control]}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

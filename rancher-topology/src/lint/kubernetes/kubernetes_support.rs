@@ -29,8 +29,8 @@ kubernetes:
   snapshots: {bucket: example-snapshots}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -30,6 +30,6 @@ kubernetes:
   rancher: {version: 2.15.0, hostname: rancher.example.com}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

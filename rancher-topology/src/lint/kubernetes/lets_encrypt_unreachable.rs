@@ -34,8 +34,8 @@ endpoints:
   public: {addresses: internet, traffic-to: rancher}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

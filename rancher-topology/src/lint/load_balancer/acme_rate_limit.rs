@@ -34,8 +34,8 @@ pub(super) const LINT: Lint = Lint {
     source: "letsencrypt.org/docs/rate-limits, the limit for an exact set of identifiers.",
     bad: with_nodes!("4"),
     good: with_nodes!("3"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -33,8 +33,8 @@ pub(super) const LINT: Lint = Lint {
     source: "RFC 7239, section 5.2: the forwarded address is the one of the proxy's client.",
     bad: behind_a_cdn!(", clients: cdn", "trusted-proxies: 192.0.2.0/24"),
     good: behind_a_cdn!("", "behind: cdn"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

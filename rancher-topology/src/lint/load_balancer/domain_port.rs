@@ -29,6 +29,7 @@ security-groups: {}
 ",
     instead_of: &["unreachable-listener"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The ports of FTP, SSH, mail, DNS, LDAP, MQTT and RTMP, which applications often have beside their site.

@@ -26,8 +26,8 @@ nodes:
   node: {hosts: {node-1: 10.0.1.10}, os: debian-13, engine: docker-29}
 security-groups: {}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

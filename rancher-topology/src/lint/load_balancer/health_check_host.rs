@@ -50,8 +50,8 @@ security-groups:
     inbound:
       - {port: 8080/tcp, from: balancer, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -58,6 +58,7 @@ security-groups:
     // The health check would fail even if a rule allowed it.
     instead_of: &["flow-not-admitted"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 const SPEAK_NO_HTTP: [(u16, &str); 9] = [

@@ -52,8 +52,8 @@ security-groups:
     inbound:
       - {port: 8080/tcp, from: balancer, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Paths that pass only on members with one role. Source: Patroni, "REST API", health check endpoints.

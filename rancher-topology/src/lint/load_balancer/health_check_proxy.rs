@@ -44,8 +44,8 @@ security-groups:
     inbound:
       - {port: 8080-8081/tcp, from: balancer, purpose: requests and health check}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -36,8 +36,8 @@ load-balancers:
       - {listen: 80/http, forward: 8080/http}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Returns true for a TCP check of port 22. Unless a service uses that port, it reaches the node's SSH server.

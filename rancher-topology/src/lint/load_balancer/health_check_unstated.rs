@@ -35,8 +35,8 @@ load-balancers:
       - {listen: 80/http, forward: 8080/http}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

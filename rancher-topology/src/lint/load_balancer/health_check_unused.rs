@@ -34,8 +34,8 @@ pub(super) const LINT: Lint = Lint {
     source: "HAProxy Configuration Manual, `option httpchk`: a check belongs to one backend.",
     bad: with_check!("TCP:8080"),
     good: with_check!("TCP:3000"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

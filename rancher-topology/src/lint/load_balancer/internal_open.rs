@@ -62,6 +62,7 @@ security-groups:
 ",
     instead_of: &["world-open", "unused-rule", "rule-wider-than-flows"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -55,8 +55,8 @@ load-balancers:
 endpoints:
   users: {addresses: 10.0.9.0/24, traffic-to: front}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -54,6 +54,7 @@ load-balancers:
     ),
     instead_of: &["container-port-in-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -33,6 +33,6 @@ load-balancers:
       - {listen: 80/http, forward: 8080/http}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

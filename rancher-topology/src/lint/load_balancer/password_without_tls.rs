@@ -39,8 +39,8 @@ pub(super) const LINT: Lint = Lint {
     source: "RFC 7617, section 4: the Basic scheme sends the password in clear text.",
     bad: with_password!("    https: false\n"),
     good: with_password!(""),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

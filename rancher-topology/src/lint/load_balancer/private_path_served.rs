@@ -35,8 +35,8 @@ pub(super) const LINT: Lint = Lint {
     source: "CWE-551, Incorrect Behavior Order: Authorization Before Parsing and Canonicalization.",
     bad: with_admin!("shop:1.4.2"),
     good: with_admin!("panel:2.0.1"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Images that contain no application. Their mounts and their command decide what they serve.

@@ -3,7 +3,7 @@
 use super::site_is_public::rules_to_port;
 use crate::diagnostic::Severity;
 use crate::flow::{Flow, FlowEndpoint};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::topology::{Listener, ListenerRule, Service, Topology};
 
 macro_rules! with_office {
@@ -33,8 +33,9 @@ pub(super) const LINT: Lint = Lint {
     source: "The rules that this program derives from `traffic-to`.",
     bad: with_office!("[node:22, admin]"),
     good: with_office!("node:22"),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

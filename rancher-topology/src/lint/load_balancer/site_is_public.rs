@@ -3,7 +3,7 @@
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::Scheme;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::Protocol;
 use crate::topology::{
     External, Listener, ListenerRule, LoadBalancer, LoadBalancerId, Service, ServiceId, Topology,
@@ -40,8 +40,9 @@ pub(super) const LINT: Lint = Lint {
     source: "RFC 9110, section 7.2: one server tells its sites apart by the `Host` header.",
     bad: with_office!("", ", admin"),
     good: with_office!(", clients: office", ""),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::AllKeys("allow basic-auth clients")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -44,8 +44,8 @@ pub(super) const LINT: Lint = Lint {
              that no rule allows is dropped.",
     bad: with_balancer!(""),
     good: with_balancer!("endpoints:\n  users: {addresses: 10.0.9.0/24, traffic-to: front}\n"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

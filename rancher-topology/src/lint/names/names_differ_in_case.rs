@@ -31,8 +31,8 @@ security-groups:
     inbound:
       - {port: 11211-11212/tcp, from: self, purpose: cache}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -37,8 +37,8 @@ security-groups:
     inbound:
       - {port: 8080-8082/tcp, from: self, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The minimum word length. Shorter words resemble too many others.

@@ -25,8 +25,9 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, environment: {SELF: '${{ address }}'}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -30,6 +30,7 @@ services:
 ",
     instead_of: &["even-quorum"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

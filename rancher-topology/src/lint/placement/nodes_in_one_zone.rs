@@ -35,8 +35,8 @@ nodes:
     engine: docker-29
     groups: nodes
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

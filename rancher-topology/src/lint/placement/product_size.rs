@@ -24,8 +24,8 @@ products:
 services:
   store: {image: ring:1.2.0, product: ring, placement: [node-1, node-2]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -38,8 +38,8 @@ nodes:
 services:
   store: {image: store:3.6.4, placement: node, quorum: majority}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

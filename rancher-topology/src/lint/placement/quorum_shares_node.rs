@@ -21,6 +21,7 @@ services:
 ",
     instead_of: &["replicas-share-node"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -25,8 +25,8 @@ services:
 services:
   registry: {image: zookeeper:3.9.2, placement: node, quorum: majority, volumes: [\"/srv/zk:/data\", \"/srv/zk-log:/datalog\"], env-file: /etc/zookeeper.env}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

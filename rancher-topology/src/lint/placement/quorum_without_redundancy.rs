@@ -22,6 +22,7 @@ services:
 ",
     instead_of: &["single-instance"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

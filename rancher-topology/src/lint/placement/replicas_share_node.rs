@@ -22,8 +22,8 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, scale: 2, observed-on: [1, 2], naming: numbered}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
-use crate::lint::{Context, Findings, Found, Lint, edit};
+use crate::lint::{Context, Findings, Found, Input, Lint, edit};
 
 pub(super) const LINT: Lint = Lint {
     id: "starts-after-absent",
@@ -23,8 +23,9 @@ services:
   store: {image: store:3.6.4, placement: [node-1, node-2]}
   loader: {image: loader:0.9.1, placement: node-2, after: store}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

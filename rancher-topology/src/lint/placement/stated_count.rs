@@ -22,8 +22,8 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, stated: {heading: 3 x worker}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

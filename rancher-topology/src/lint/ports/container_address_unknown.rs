@@ -7,7 +7,7 @@ use super::socket::names;
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::{FlowEndpoint, Route, resolves};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::{Ports, Protocol};
 use crate::topology::{ServiceId, ServiceNetwork, Traffic};
 
@@ -34,8 +34,9 @@ services:
 security-groups:
   nodes: {inbound: [{port: 8080/tcp, from: 203.0.113.0/24}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

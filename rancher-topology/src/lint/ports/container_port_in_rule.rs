@@ -38,6 +38,7 @@ services:
 ",
     instead_of: &["unused-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// A port range inside a network namespace, and the host ports that lead to it.

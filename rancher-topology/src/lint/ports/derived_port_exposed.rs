@@ -37,6 +37,7 @@ pub(super) const LINT: Lint = Lint {
     good: with_client!("sites"),
     instead_of: &["site-bypassed"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn is_open(cx: &Context<'_>, pool: PoolId, ports: Ports) -> bool {

@@ -3,7 +3,7 @@
 use super::socket::{Socket, SocketSource, published, stated_listens};
 use crate::diagnostic::{MOST_PLACES, Severity};
 use crate::document::ProductPort;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::product::named_or_recognised;
 use crate::scalar::{PortRange, Publish};
 use crate::topology::{ServiceId, ServiceNetwork};
@@ -35,8 +35,9 @@ security-groups:
 services:
   web: {image: nginx:1.27.2, placement: node, publish: [\"30080:80\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

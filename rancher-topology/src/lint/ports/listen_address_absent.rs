@@ -36,8 +36,8 @@ services:
     placement: node-1
     volumes: \"/srv/cache:/data\"
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -34,8 +34,8 @@ services:
     publish: [\"127.0.0.1:3000:3000\"]
     command: [gunicorn, --bind, \"0.0.0.0:3000\", shop.wsgi]
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Names that can also have the address of a server to connect to. In a network of its own, that server is the service.

@@ -25,8 +25,8 @@ security-groups:
 services:
   git: {image: gitea/gitea:1.22.3, placement: node, publish: [\"2222:2222\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

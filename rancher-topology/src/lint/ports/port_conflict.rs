@@ -6,7 +6,7 @@ use super::socket::{Socket, SocketSource, mesh_sockets, names, nodes, published,
 use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::flow::declared_of_nodes;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::{PortRange, Ports, Protocol, Publish};
 use crate::topology::derived::ShortForm;
 use crate::topology::{MeshId, NodeId, ServiceId, ServiceKind, ServiceNetwork, Topology};
@@ -39,6 +39,8 @@ services:
 ",
     instead_of: &["replicas-share-node"],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 /// Nodes, grouped by their services and the container count of each service. Nodes of one class have the same

@@ -33,8 +33,8 @@ services:
     health: {probe: {http: {port: 80, path: /}}}
   peer: {image: busybox:1.36.1, placement: node, network-of: web, listen: [], traffic-to: \"web:80\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

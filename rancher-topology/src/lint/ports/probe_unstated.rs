@@ -38,8 +38,8 @@ services:
 security-groups:
   nodes: {inbound: [{port: 8080/tcp, from: self}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

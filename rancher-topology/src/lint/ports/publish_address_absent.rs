@@ -30,8 +30,8 @@ security-groups:
 services:
   web: {image: nginx:1.27.2, placement: node, publish: [\"8080:80\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

@@ -4,7 +4,7 @@ use super::socket::SocketSource;
 use crate::diagnostic::Severity;
 use crate::flow::{Flow, FlowEndpoint, Route};
 use crate::lint::implied::blocked_servers;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::policy::{Direction, Gates, Member, private};
 use crate::scalar::{Ports, Protocol};
 use crate::topology::ServiceId;
@@ -35,8 +35,9 @@ endpoints:
 services:
   web: {image: nginx:1.27.2, placement: node, publish: [\"80:80\", \"443:443\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

@@ -23,8 +23,8 @@ services:
 security-groups:
   nodes: {inbound: [{port: 10000-20000/udp, from: self, purpose: calls}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 const MOST_PORTS: u32 = 500;

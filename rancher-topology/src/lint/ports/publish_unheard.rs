@@ -32,6 +32,7 @@ services:
 ",
     instead_of: &["unreachable-listener"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

@@ -29,8 +29,8 @@ nodes:
 services:
   names: {image: \"coredns/coredns:1.11.3\", placement: node, publish: [\"10.0.1.10:53:53/udp\"]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

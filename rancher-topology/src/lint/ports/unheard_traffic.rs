@@ -9,7 +9,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::document::Scope;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::reach::Reach;
 use crate::scalar::{Name, PortRange, Ports, Protocol, Publish};
 use crate::topology::{LoadBalancerId, NodeId, ServiceId, Topology, Traffic, TrafficTarget};
@@ -38,6 +38,9 @@ services:
 ",
     instead_of: &["publish-unheard"],
     found: Found::Whole(check),
+    // A command can set the port of a product.
+    inputs: &[Input::Cluster, Input::Connections, Input::AllKeys("command entrypoint")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

@@ -25,8 +25,8 @@ services:
   web: {image: nginx:1.27.2, placement: node, listen: [80]}
   peer: {image: busybox:1.36.1, placement: node, network-of: web, listen: [], traffic-to: \"web:80\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context, findings: &mut Findings) {

@@ -43,8 +43,8 @@ services:
 security-groups:
   nodes: {inbound: [{port: 9094/tcp, from: self}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

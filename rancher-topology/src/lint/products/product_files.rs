@@ -37,8 +37,8 @@ services:
     command: [mongod, --keyFile, /run/secrets/KEY]
     secrets: [{source: KEY, mode: \"0600\", owner: \"999:999\"}]
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

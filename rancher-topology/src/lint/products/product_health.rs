@@ -32,8 +32,8 @@ services:
     volumes: \"metrics:/prometheus\"
     health: {probe: {http: {port: 9090, path: /-/ready}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -34,8 +34,8 @@ security-groups:
   balancer: {inbound: [{port: 3306/tcp, from: 10.0.1.0/24, purpose: applications}]}
   nodes: {inbound: [{port: 3306/tcp, from: balancer, purpose: queries}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// A time that every load balancer of AWS accepts.

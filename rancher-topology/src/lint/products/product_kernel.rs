@@ -27,8 +27,8 @@ pub(super) const LINT: Lint = Lint {
     source: "docker-library/mongo, issue 765; bluewave-labs/Checkmate, issue 3842; google/tcmalloc, issue 292.",
     bad: on_system!("ubuntu-26.04"),
     good: on_system!("debian-13"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -26,8 +26,8 @@ services:
 nodes:
   node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes, sysctls: {vm.max_map_count: 1048576}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -35,8 +35,8 @@ services:
 security-groups:
   nodes: {inbound: [{port: 7000/tcp, from: self}]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -29,8 +29,8 @@ services:
     volumes: \"search:/usr/share/elasticsearch/data\"
     environment: {discovery.type: single-node}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -30,8 +30,8 @@ products:
 services:
   jobs: {unit: queue, product: queue, placement: node, environment: {COPIES: 2}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -29,8 +29,8 @@ products:
 services:
   store: {image: ring:1.2.0, product: ring, placement: node, environment: {RING_ID: \"${{ index }}\"}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -41,6 +41,7 @@ security-groups:
 ",
     instead_of: &["health-check-unstated"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -23,8 +23,8 @@ services:
 services:
   store: {image: \"quay.io/coreos/etcd:v3.5.21\", placement: node-1, volumes: \"store:/var/lib/etcd\", command: [etcd, --data-dir, /var/lib/etcd]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -20,6 +20,6 @@ services:
   worker: {image: worker:2.1.0, placement: node, naming: numbered}
   relay: {image: relay:1.3.0, placement: node-2}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

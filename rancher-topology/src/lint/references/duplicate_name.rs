@@ -23,6 +23,6 @@ services:
 databases:
   store: {engine: mysql-8.4, port: 3306, standby: true}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

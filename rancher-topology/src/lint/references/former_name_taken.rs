@@ -20,6 +20,6 @@ databases:
   orders: {engine: mysql-8.4, port: 3306, standby: true, renamed-from: store}
   stock: {engine: mysql-8.4, port: 3306, standby: true}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -28,6 +28,6 @@ nodes:
     engine: docker-29
     groups: nodes
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

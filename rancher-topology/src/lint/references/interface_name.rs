@@ -30,6 +30,6 @@ nodes:
     groups: nodes
     interfaces: management0
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

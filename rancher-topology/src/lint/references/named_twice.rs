@@ -31,8 +31,8 @@ security-groups:
     inbound:
       - {port: 8080/tcp, from: self, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Parts(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(document: &Document, findings: &mut Findings) {

@@ -18,6 +18,6 @@ services:
 services:
   uplink: {image: worker:2.1.0, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -25,6 +25,6 @@ services:
   manager: {image: manager:1.0.3, placement: node}
   worker: {image: worker:2.1.0, placement: node, started-by: scheduler}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -18,6 +18,6 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, environment: {PEERS: '${{ members web \"{address}\" }}'}}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

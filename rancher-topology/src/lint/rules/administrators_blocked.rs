@@ -47,8 +47,8 @@ security-groups:
 services:
   web: {image: nginx:1.27.2, placement: node, publish: [80:80]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Stands for the addresses of the administrators, which only the user knows. RFC 5737 reserves it for documentation.

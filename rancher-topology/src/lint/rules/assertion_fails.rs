@@ -39,8 +39,8 @@ assert:
   - 198.51.100.0/24 can reach web on 8443/tcp
   - 203.0.113.0/24 cannot reach web
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -40,8 +40,8 @@ security-groups:
     outbound:
       - {port: 443/tcp, to: internet, purpose: images}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -56,8 +56,8 @@ pub(super) const LINT: Lint = Lint {
     source: "CWE-319, Cleartext Transmission of Sensitive Information.",
     bad: with_probe!(""),
     good: with_probe!(", tls: true"),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The protection of a connection according to the topology file, from the worst to the best.

@@ -44,6 +44,7 @@ security-groups:
         "group-without-members",
     ],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

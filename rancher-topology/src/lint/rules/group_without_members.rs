@@ -38,8 +38,8 @@ databases:
 services:
   api: {image: api:1.4.2, placement: node, listen: [], traffic-to: store}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

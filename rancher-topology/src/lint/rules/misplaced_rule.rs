@@ -38,6 +38,7 @@ security-groups:
 ",
     instead_of: &["unused-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -31,6 +31,7 @@ security-groups:
 ",
     instead_of: &["unused-rule", "rule-wider-than-flows"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::diagnostic::Severity;
 use crate::document::Scope;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::topology::{NodeId, PUBLIC_TRAFFIC, Topology};
 
 macro_rules! with_hosts {
@@ -44,6 +44,9 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["unheard-traffic"],
     found: Found::Whole(check),
+    // A wrong value can remove a connection, but only these keys can lead it to other nodes.
+    inputs: &[Input::Machines, Input::AllKeys("allow placement scale")],
+    ..Lint::DEFAULTS
 };
 
 fn nodes(topology: &Topology, endpoint: FlowEndpoint) -> &[NodeId] {

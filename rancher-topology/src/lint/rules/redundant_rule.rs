@@ -29,8 +29,8 @@ security-groups:
     inbound:
       - {port: 7000/tcp, from: self}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

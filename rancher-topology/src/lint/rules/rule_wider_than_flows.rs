@@ -34,8 +34,8 @@ security-groups:
     inbound:
       - {port: 7000/tcp, from: self}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The maximum number of peers in a help. `tighten` writes longer lists, and knows the provider's quota.

@@ -35,8 +35,8 @@ security-groups:
   nodes:
     inbound: []
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 type Users = BTreeMap<ServiceId, BTreeSet<ServiceId>>;

@@ -7,7 +7,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity, Span};
 use crate::document::{Document, LoadBalancer, Scheme, Spanned};
 use crate::flow::{FlowEndpoint, Reason};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::policy::private;
 use crate::policy::{Exposure, Extent, Member, RuleId, ServiceRange, Usage};
 use crate::scalar::{Peer, Protocol, Traffic};
@@ -39,6 +39,8 @@ security-groups:
 ",
     instead_of: &["rule-wider-than-flows", "unused-rule"],
     found: Found::WholeOrParts(check, check_parts),
+    inputs: &[Input::Cluster],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -28,8 +28,8 @@ services:
   shop-db: {image: store:1.2.0, placement: node, network: shop, aliases: db}
   wiki-db: {image: store:1.2.0, placement: node, network: wiki, aliases: db}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -22,6 +22,6 @@ bridges:
 services:
   resolver: {image: resolver:1.2.0, placement: node, network: mail, address: 172.22.1.254}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

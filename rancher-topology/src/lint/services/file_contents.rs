@@ -21,4 +21,5 @@ services:
 ",
     instead_of: &["source-outside"],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -25,6 +25,6 @@ services:
     placement: node
     files: [{path: /etc/nginx/nginx.conf, source: nginx.conf}]
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

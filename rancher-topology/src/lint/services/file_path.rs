@@ -18,6 +18,6 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, files: [{path: /etc/nginx/nginx.conf, source: nginx.conf}]}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -27,8 +27,9 @@ services:
     files: {/etc/cache.conf: \"maxmemory 1gb\\n\"}
     environment: {CACHE_PASSWORD: {secret: CACHE_PASSWORD}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

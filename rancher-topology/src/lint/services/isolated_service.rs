@@ -23,8 +23,8 @@ bridges:
 services:
   worker: {image: worker:2.1.0, placement: node, network: [back, default], traffic-to: \"internet:443\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -18,6 +18,6 @@ services:
 services:
   report: {image: report:2.1.0, placement: node-1, schedule: '0 3 * * *'}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -19,8 +19,8 @@ services:
 services:
   invoices: {image: \"shop:1.4.2\", placement: node, command: [send-invoices], schedule: daily, scale: 1}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -26,6 +26,7 @@ services:
 ",
     instead_of: &["starts-after-absent"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The starts of words in the usual names of jobs.

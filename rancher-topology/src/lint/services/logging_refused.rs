@@ -22,8 +22,8 @@ services:
 services:
   web: {image: web:1.2.3, placement: node, logging: {driver: json-file, options: {max-size: 10m, max-file: 3}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

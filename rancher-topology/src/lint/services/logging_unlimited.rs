@@ -20,8 +20,8 @@ services:
 services:
   web: {image: web:1.2.3, placement: node, logging: {driver: json-file, options: {max-size: 100m}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

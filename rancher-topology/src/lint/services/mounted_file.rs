@@ -1,7 +1,7 @@
 //! A file or folder that must be copied to each node by hand.
 
 use crate::diagnostic::Severity;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::topology::as_config_file;
 
 pub(super) const LINT: Lint = Lint {
@@ -21,8 +21,9 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, files: {/etc/nginx/nginx.conf: {source: nginx.conf}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::Cluster, Input::Connections, Input::OwnService, Input::AllKeys("files volumes")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -20,6 +20,6 @@ services:
   web: {image: nginx:1.27.2, placement: node}
   meter: {image: meter:0.9.1, placement: node, network-of: web}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -22,6 +22,6 @@ services:
   meter: {image: meter:0.9.1, placement: node, network-of: web}
   probe: {image: probe:3.0.1, placement: node, network-of: web}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

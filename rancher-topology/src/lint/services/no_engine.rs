@@ -31,6 +31,6 @@ nodes:
 services:
   worker: {image: worker:2.1.0, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

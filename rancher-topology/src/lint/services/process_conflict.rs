@@ -19,6 +19,6 @@ services:
   worker: {unit: worker, placement: node}
   mailer: {unit: mailer, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -28,6 +28,6 @@ security-groups:
     inbound:
       - {port: 80/tcp, from: self, purpose: web}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -30,6 +30,6 @@ security-groups:
     inbound:
       - {port: 9113/tcp, from: self, purpose: meter}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -19,6 +19,6 @@ services:
   worker: {image: worker:2.1.0, placement: node, requires: store}
   store: {image: store:4.0.2, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

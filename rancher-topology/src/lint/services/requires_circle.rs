@@ -24,8 +24,8 @@ services:
   api: {image: api:1.4.2, placement: node}
   worker: {image: worker:2.1.0, placement: node, requires: api}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The services that each service requires, with the span of each requirement.

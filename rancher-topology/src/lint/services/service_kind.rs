@@ -18,6 +18,6 @@ services:
 services:
   worker: {unit: worker, placement: node}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -21,8 +21,8 @@ services:
 services:
   web: {image: nginx:1.29.1, placement: node, files: {/etc/nginx/nginx.conf: {source: nginx.conf}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -20,6 +20,6 @@ services:
   api: {image: api:1.4.2, placement: node}
   worker: {image: worker:2.1.0, placement: node, after: api}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

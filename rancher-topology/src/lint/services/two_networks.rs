@@ -19,6 +19,6 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, network: host}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -21,8 +21,9 @@ services:
 services:
   vpn: {image: vpn:1.4.2, placement: node, cap-add: [NET_ADMIN]}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -22,8 +22,9 @@ services:
 services:
   agent: {image: agent:1.4.2, placement: node, volumes: \"/var/lib/agent:/var/lib/agent\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 const SOCKETS: [&str; 2] = ["/run/docker.sock", "/var/run/docker.sock"];

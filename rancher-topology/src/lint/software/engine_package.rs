@@ -33,8 +33,8 @@ nodes:
     engine: docker-29
     groups: nodes
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Returns whether the installer would look in vain for a package. It does not install engines that predate the Compose plugin.

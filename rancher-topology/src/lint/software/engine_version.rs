@@ -31,6 +31,7 @@ nodes:
 ",
     instead_of: &["engine-package", "unsupported-software"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

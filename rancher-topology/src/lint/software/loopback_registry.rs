@@ -1,7 +1,7 @@
 //! A build that goes to a registry on the machine that deploys.
 
 use crate::diagnostic::{Edit, Severity};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::{Image, is_loopback};
 
 pub(super) const LINT: Lint = Lint {
@@ -20,8 +20,9 @@ services:
 services:
   worker: {build: ., placement: node}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::OwnKeys("allow build")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

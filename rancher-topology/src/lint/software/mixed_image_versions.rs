@@ -34,8 +34,8 @@ security-groups:
     inbound:
       - {port: 8080-8081/tcp, from: self, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The tags of one image that have the same format, each with its spans.

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 
 use crate::diagnostic::{MOST_PLACES, Severity, Span};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::Image;
 
 pub(super) const LINT: Lint = Lint {
@@ -30,8 +30,9 @@ security-groups:
     inbound:
       - {port: 8080/tcp, from: self, purpose: requests}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[Input::OwnKeys("allow build")],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -37,8 +37,8 @@ nodes:
     engine: docker-29
     groups: nodes
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// An unsupported version, with the places in the topology file that name it.

@@ -21,8 +21,9 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, command: [sh, -c, 'exec worker --name \"$HOSTNAME\"']}
 ",
-    instead_of: &[],
     found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn look(place: &Place<'_>) -> Option<Diagnostic> {

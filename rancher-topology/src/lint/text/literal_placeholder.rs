@@ -6,7 +6,7 @@ use super::places::{Kind, Place, check_places};
 use super::shell::{Quoting, Reader, quoting};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::{Environment, WrittenKey, templates};
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::interpolation::{Part, misspelt, parts};
 use crate::topology::secret;
 
@@ -27,8 +27,10 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, environment: {DB_PASSWORD: {secret: DB_PASSWORD}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    // A program can expand a variable that a wrong value was meant to define.
+    inputs: &[Input::OwnKeysOutsideEnvironment("command entrypoint env-file environment")],
+    ..Lint::DEFAULTS
 };
 
 /// Topics of MQTT and subjects of NATS that start with `$`.

@@ -21,8 +21,9 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, files: {/etc/worker.conf: {source: ./worker.conf}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

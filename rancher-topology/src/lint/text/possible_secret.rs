@@ -23,8 +23,9 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, environment: {ENCRYPTION_KEY: {secret: ENCRYPTION_KEY}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 const WHY: &str = "many people can read the topology file and the rendered files";

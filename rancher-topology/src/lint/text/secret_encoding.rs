@@ -29,8 +29,9 @@ services:
     placement: node
     environment: {MAIL: 'smtps://shop:${{ secret MAIL_PASSWORD url }}@mail.example.com'}
 ",
-    instead_of: &[],
     found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn look(place: &Place<'_>) -> Vec<Diagnostic> {

@@ -26,8 +26,8 @@ services:
     placement: node
     files: {/etc/cache.conf: {text: 'requirepass ${{ secret CACHE_PASSWORD }}', owner: 999}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -19,8 +19,9 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, command: work, environment: {QUEUE_TOKEN: {secret: QUEUE_TOKEN}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -27,8 +27,9 @@ services:
     placement: node
     files: {/start.sh: {text: \"#!/bin/sh\\nexport TOKEN=${{ secret TOKEN shell }}\\n\", owner: root}}
 ",
-    instead_of: &[],
     found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    inputs: &[],
+    ..Lint::DEFAULTS
 };
 
 fn look(place: &Place<'_>) -> Option<Diagnostic> {

@@ -20,8 +20,8 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, environment: {ADMIN_PASSWORD: {secret: ADMIN_PASSWORD}}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Keys and certificates are often files. These values rarely are.

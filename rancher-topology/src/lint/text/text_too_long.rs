@@ -21,8 +21,8 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, files: {/etc/rules: (128 KiB of text)}}
 ",
-    instead_of: &[],
     found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
+    ..Lint::DEFAULTS
 };
 
 /// The size of the longest string that execve(2) takes, with its final NUL.

@@ -24,8 +24,8 @@ services:
 services:
   worker: {image: worker:2.1.0, placement: node, environment: {DB_URL: {secret: DB_URL}}}
 ",
-    instead_of: &[],
     found: Found::Parts(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(document: &Document, findings: &mut Findings) {

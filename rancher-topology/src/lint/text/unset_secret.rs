@@ -36,8 +36,8 @@ services:
     command: [sh, -c, 'exec worker --password \"$PASSWORD\"']
     environment: {PASSWORD: {secret: PASSWORD}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -34,6 +34,6 @@ security-groups:
     inbound:
       - {port: 6379/tcp, from: self, purpose: cache}
 ",
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

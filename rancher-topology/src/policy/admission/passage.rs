@@ -105,6 +105,25 @@ impl<'s> Met<'s> {
 }
 
 /// The answer about a connection. Variants sort from allowed to blocked.
+///
+/// ```
+/// use rancher_topology::prelude::*;
+///
+/// # let mut site = Builder::new("shop", Edition::E2027);
+/// # let pool = site.pool("app", Os::Debian13, "docker-29");
+/// # let front = pool.host("front", rancher_topology::document::Host::new("10.0.0.2".parse()?));
+/// # let back = pool.host("back", rancher_topology::document::Host::new("10.0.0.3".parse()?));
+/// let api = site.service("api", "example/api:1.0.0").on(back).publish(8080, 8080).handle();
+/// site.service("web", "example/web:1.0.0").on(front).traffic_to(api).requires(api);
+/// let topology = site.finish()?.to_topology()?;
+///
+/// let flows = FlowGraph::of(&topology);
+/// let policy = SecurityPolicy::of(&topology, &flows);
+/// let reach = Reach::of(&topology, &flows, &policy);
+/// let api = topology.endpoints_named("api")?;
+/// assert_eq!(reach.ask(&topology.endpoints_named("internet")?, &api, None).verdict(), Verdict::No);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Verdict {
     /// Allowed.

@@ -83,7 +83,9 @@ impl Topology {
         self.services_named(name).iter().flat_map(|id| &self[*id].placement).copied().collect_btree()
     }
 
-    pub(crate) fn service_named(&self, name: &str) -> Option<ServiceId> {
+    /// Finds a service by name. [`Topology`] has an example.
+    #[must_use]
+    pub fn service_named(&self, name: &str) -> Option<ServiceId> {
         self.services_named(name).iter().copied().find(|id| self[*id].name.as_str() == name)
     }
 

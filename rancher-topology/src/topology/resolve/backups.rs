@@ -343,7 +343,7 @@ fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Resul
             "has several instances, and a backup restores only one",
             "place it on one node, or write a job with a `schedule`; of the built-in products, only `patroni` has backups with replicas",
         ),
-        (Some(FolderCopy::Running), ..) if product.is_some_and(document::Product::is_database) => {
+        (Some(FolderCopy::Running), ..) if product.is_some_and(document::Product::has_single_writer) => {
             refuse("is a database, so a copy of its open files can be damaged", STOPPED)
         }
         (Some(copy), ..) => Ok(BackupMethod::Copy(copy)),

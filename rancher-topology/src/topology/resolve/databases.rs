@@ -35,6 +35,7 @@ impl Resolver<'_> {
             };
             all.push(Database {
                 name: name.value.clone(),
+                labels: spec.label_list(),
                 engine: spec.engine.value.clone(),
                 port: port.value,
                 port_origin: port.origin,

@@ -213,6 +213,7 @@ impl<'d> Resolver<'d> {
             derived: self.derived.to_vec(),
             instances_of_nodes: Vec::new(),
             first_instances: Vec::new(),
+            resolved_lengths: Vec::new(),
             services_by_name: std::collections::BTreeMap::new(),
             services_by_alias: std::collections::BTreeMap::new(),
         };
@@ -254,6 +255,7 @@ impl<'d> Resolver<'d> {
             topology.rancher_1 = self.rancher_1(spec, &topology);
         }
         topology.assertions = self.assertions(&topology);
+        topology.resolved_lengths = topology.lengths();
         topology
     }
 

@@ -248,7 +248,6 @@ fn container_keys(spec: &document::Service, name: Span) -> Vec<Written> {
         ("volumes", first(&spec.volumes), "remove the key, and list the folders with data under `data`"),
         ("tmpfs", first(&spec.tmpfs), remove),
         ("assets", first(&spec.assets), "remove the key: assets come from an image"),
-        ("labels", first(spec.labels.keys()), remove),
         ("logging", first(&spec.logging), "remove the key: a host process writes to the journal"),
         (
             "privileged",

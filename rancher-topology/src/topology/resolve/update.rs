@@ -69,7 +69,7 @@ fn conflict(topology: &Topology, id: ServiceId, shares_network: bool) -> Option<
         (!own.is_container(), "it is no container"),
         (own.started_by != StartedBy::Person, "another service starts it"),
         (
-            named_or_recognised(topology, id).is_some_and(crate::document::Product::is_database),
+            named_or_recognised(topology, id).is_some_and(crate::document::Product::has_single_writer),
             "it is a database",
         ),
         (*own.active_passive || *own.quorum == Quorum::Majority, "its instances form a cluster"),

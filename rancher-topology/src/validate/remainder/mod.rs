@@ -3,7 +3,6 @@
 //! The wrong values are left out until the rest resolves. A finding counts only if it cannot follow from such a gap.
 //! So the lints still count as unchecked.
 
-mod inputs;
 mod outline;
 
 use self::outline::Outline;

@@ -2,11 +2,13 @@
 
 use std::collections::HashMap;
 
-use super::inputs::{Keys, is_certain};
 use super::{is_ignored_key, place};
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::decode::stands_for;
 use crate::document::source::{self, Kind, Tree};
+use crate::lint::Lint;
+use crate::lint::inputs::Keys;
+use crate::validate::lint;
 
 pub(super) struct Outline {
     /// Each unknown key that has a fix has its right name here.
@@ -46,7 +48,8 @@ impl Outline {
         findings.retain(|finding| {
             let places: Vec<Keys<'_>> =
                 finding.labels.iter().flat_map(|label| self.uses_of(label.span)).collect();
-            is_certain(finding.id, &places, &gap_keys)
+            let inputs = lint(finding.id).map_or(Lint::DEFAULTS.inputs, |lint| lint.inputs);
+            !inputs.iter().any(|input| gap_keys.iter().any(|gap| input.contains(gap, &places)))
         });
         findings
     }

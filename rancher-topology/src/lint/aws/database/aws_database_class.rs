@@ -42,6 +42,7 @@ security-groups:
     ),
     instead_of: &["aws-database-memory"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The beginning of a class that RDS refuses, and the reason.

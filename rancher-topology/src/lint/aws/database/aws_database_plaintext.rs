@@ -49,6 +49,7 @@ security-groups:
     ),
     instead_of: &["aws-database-tls"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// Settings that turn TLS on, whatever the scheme of a URL says.

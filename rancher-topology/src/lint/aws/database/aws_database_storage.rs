@@ -31,6 +31,6 @@ security-groups:
   store: {inbound: [{port: 3306/tcp, from: nodes, purpose: database}], outbound: []}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -43,8 +43,8 @@ security-groups:
     inbound: []
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

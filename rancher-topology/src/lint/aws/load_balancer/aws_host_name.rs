@@ -38,4 +38,5 @@ security-groups:
     ),
     instead_of: &["names-differ-in-case"],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -44,6 +44,6 @@ security-groups:
   front: {inbound: [{port: 80-81/tcp, from: 203.0.113.0/24, purpose: administrators}]}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -44,6 +44,6 @@ security-groups:
   nodes: {inbound: [{port: 8080/tcp, from: balancer, purpose: requests}]}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

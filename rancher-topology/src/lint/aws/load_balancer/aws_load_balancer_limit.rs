@@ -47,6 +47,6 @@ security-groups:
   nodes: {inbound: [{port: 8080/tcp, from: balancer, purpose: requests}]}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

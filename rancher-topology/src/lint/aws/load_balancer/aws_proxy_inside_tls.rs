@@ -54,8 +54,8 @@ security-groups:
       - {port: 8443/tcp, from: balancer, purpose: requests}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -58,6 +58,7 @@ security-groups:
     ),
     instead_of: &["load-balancer-one-zone"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

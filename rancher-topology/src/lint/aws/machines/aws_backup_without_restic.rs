@@ -1,7 +1,7 @@
 //! Backups on a system whose first boot cannot install restic.
 
 use crate::diagnostic::Severity;
-use crate::lint::{Context, Findings, Found, Lint};
+use crate::lint::{Context, Findings, Found, Lint, inputs};
 use crate::scalar::Os;
 
 macro_rules! with_system {
@@ -30,8 +30,9 @@ pub(super) const LINT: Lint = Lint {
     source: "restic's manual, \"Installation\".",
     bad: with_system!("rocky-9"),
     good: with_system!("debian-13"),
-    instead_of: &[],
     found: Found::Whole(check),
+    inputs: inputs::OF_BACKUPS,
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

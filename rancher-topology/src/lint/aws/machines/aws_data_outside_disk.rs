@@ -30,8 +30,8 @@ nodes:
 services:
   archive: {image: \"example.com/archive:1.0\", placement: node, volumes: \"/srv/archive:/data\"}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -29,8 +29,8 @@ security-groups: {}
 nodes:
   node: {first-address: 10.0.1.10, os: debian-13, engine: docker-29, data-disk: {size: 100, mount: /var/log/shop}}
 ",
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -35,6 +35,6 @@ nodes:
     instance-type: m5.large
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -39,8 +39,8 @@ services:
   billing: {image: \"billing:2.0.1\", placement: node, environment: {API_KEY: {secret: API_KEY}}}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// A secret that a service could read through its node's role.

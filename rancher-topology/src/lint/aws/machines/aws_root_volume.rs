@@ -34,6 +34,6 @@ nodes:
     root-volume: 40
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -23,6 +23,6 @@ network:
         "\
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -35,6 +35,6 @@ security-groups:
   nodes: {inbound: []}
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

@@ -49,8 +49,8 @@ services:
   web: {image: \"nginx:1.29.3\", placement: node}
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

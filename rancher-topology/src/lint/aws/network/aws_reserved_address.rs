@@ -32,6 +32,6 @@ nodes:
     groups: nodes
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

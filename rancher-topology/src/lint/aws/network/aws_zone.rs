@@ -24,6 +24,6 @@ network:
         "\
 "
     ),
-    instead_of: &[],
     found: Found::Refused,
+    ..Lint::DEFAULTS
 };

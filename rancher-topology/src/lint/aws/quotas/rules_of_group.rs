@@ -48,8 +48,8 @@ security-groups:
         from: 203.0.113.0/26
 "
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -33,8 +33,8 @@ pub(super) const LINT: Lint = Lint {
         "    max-connections: 200\n",
         "    character-set: utf8\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -60,6 +60,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["world-open", "rule-wider-than-flows"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The host port of the server's API.

@@ -51,6 +51,7 @@ pub(super) const LINT: Lint = Lint {
         "listener-unserved",
     ],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// The port of the bootstrap server.

@@ -47,6 +47,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["health-check-unstated", "health-check-ssh", "unused-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

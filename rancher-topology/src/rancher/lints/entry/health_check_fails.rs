@@ -46,6 +46,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["health-check-proxy", "unused-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

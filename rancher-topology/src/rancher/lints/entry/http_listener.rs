@@ -45,6 +45,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["unused-rule"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -47,6 +47,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["unused-rule", "health-check-proxy"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -17,8 +17,8 @@ pub(super) const LINT: Lint = Lint {
              rancher/rancher#4426.",
     bad: "rancher-1: {cluster-manager: rancher-ha, database: db, load-balancer: front}\n",
     good: example!(),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

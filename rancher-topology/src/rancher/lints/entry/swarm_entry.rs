@@ -57,6 +57,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["unused-rule", "rule-wider-than-flows"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -36,6 +36,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["aws-proxy-inside-tls"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

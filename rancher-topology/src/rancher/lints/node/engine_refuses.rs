@@ -34,6 +34,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["engine-package"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

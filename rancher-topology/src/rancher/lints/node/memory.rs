@@ -35,8 +35,8 @@ pub(super) const LINT: Lint = Lint {
         "    groups: nodes\n",
         "    instance-type: t2.large\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 /// 8 GB, of 10^9 bytes each, in MiB.

@@ -42,8 +42,8 @@ pub(super) const LINT: Lint = Lint {
         "    placement: node\n",
         "    publish: [80-81:80-81, 443-444:443-444]\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

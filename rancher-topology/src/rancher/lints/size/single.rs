@@ -29,8 +29,8 @@ pub(super) const LINT: Lint = Lint {
         "    engine: docker-1.10.3\n",
         "    groups: nodes\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -20,8 +20,8 @@ pub(super) const LINT: Lint = Lint {
         leader: "  tunnel-zk-leader: {carries: zookeeper, port: 3888, entry: 13888}\n",
     ),
     good: management_stack!(),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

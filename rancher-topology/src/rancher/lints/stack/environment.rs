@@ -34,8 +34,8 @@ pub(super) const LINT: Lint = Lint {
         "    publish: [80-81:80-81, 443-444:443-444]\n",
         "    environment: {DEFAULT_CATTLE_API_HOST: \"https://rancher.example.com\"}\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -35,8 +35,8 @@ pub(super) const LINT: Lint = Lint {
         "    stated: {ports: \"80, 443\"}\n",
         "  agent: {image: \"rancher/agent:v1.0.2\", placement: node, network: host}\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -33,8 +33,8 @@ pub(super) const LINT: Lint = Lint {
         "    publish: [80-81:80-81, 443-444:443-444]\n",
         "  agent: {image: \"rancher/agent:v1.0.2\", placement: node, network: host}\n",
     ),
-    instead_of: &[],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -24,6 +24,7 @@ pub(super) const LINT: Lint = Lint {
     good: management_stack!(),
     instead_of: &["unheard-traffic", "publish-unheard"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

@@ -31,6 +31,7 @@ pub(super) const LINT: Lint = Lint {
     ),
     instead_of: &["unpinned-image"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

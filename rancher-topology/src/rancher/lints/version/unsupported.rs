@@ -18,6 +18,7 @@ pub(super) const LINT: Lint = Lint {
     good: example!("allow: {rancher-1-unsupported: the services move to Kubernetes in spring}\n"),
     instead_of: &["unsupported-software"],
     found: Found::Whole(check),
+    ..Lint::DEFAULTS
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {

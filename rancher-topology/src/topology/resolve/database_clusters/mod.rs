@@ -153,6 +153,7 @@ impl Resolver<'_> {
                 store,
                 setup,
                 proxies: proxies.map(LoadBalancerId).collect(),
+                labels: database.spec.label_list(),
                 title: database.spec.title.as_deref().cloned(),
                 engine_span: database.spec.engine.span,
             };

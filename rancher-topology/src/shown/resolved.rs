@@ -1,7 +1,7 @@
 //! Converts a topology to the output of `show`, in the order of the topology file.
 
-use rancher_topology::Topology;
-use rancher_topology::topology::{Acme, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
+use crate::Topology;
+use crate::topology::{Acme, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
 
 use super::Shown;
 use super::databases::{database, database_cluster};

@@ -1,10 +1,10 @@
 //! A pool and its nodes.
 
+use crate::Topology;
+use crate::document::{Deploy, Provider};
+use crate::scalar::Os;
+use crate::topology::{Access, DataDisk, Pool};
 use indexmap::IndexSet;
-use rancher_topology::Topology;
-use rancher_topology::document::{Deploy, Provider};
-use rancher_topology::scalar::Os;
-use rancher_topology::topology::{Access, DataDisk, Pool};
 
 use super::Shown;
 use super::values::{Fields, count, known, number, text, traffic};

@@ -1,9 +1,9 @@
 //! The network, the endpoints and the security groups.
 
-use rancher_topology::Topology;
-use rancher_topology::flow::FlowGraph;
-use rancher_topology::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
-use rancher_topology::topology::{External, Origin, Wireguard};
+use crate::Topology;
+use crate::flow::FlowGraph;
+use crate::policy::{EffectiveRule, Member, RulePeer, SecurityPolicy};
+use crate::topology::{External, Origin, Wireguard};
 
 use super::Shown;
 use super::values::{Fields, count, from, known, number, text, traffic, word};

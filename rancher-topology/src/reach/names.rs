@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use rancher_topology::Topology;
-use rancher_topology::flow::ConnectionEndpoint;
-use rancher_topology::policy::Services;
-use rancher_topology::reach::ReachEndpoint;
-use rancher_topology::topology::{PoolId, ServiceId};
-use rancher_topology::wording::with_and_at_most;
+use crate::Topology;
+use crate::flow::ConnectionEndpoint;
+use crate::policy::Services;
+use crate::reach::ReachEndpoint;
+use crate::topology::{PoolId, ServiceId};
+use crate::wording::with_and_at_most;
 
 /// The maximum number of names per list in text output. JSON is complete.
 const MOST: usize = 4;

@@ -1,13 +1,13 @@
 //! Stored data that a topology change leaves behind, and how to keep it.
 
-use rancher_topology::Topology;
-use rancher_topology::change::{DataChange, DataRisk, ImageMismatch, MismatchKind};
-use rancher_topology::topology::NodeId;
+use crate::Topology;
+use crate::change::{DataChange, DataRisk, ImageMismatch, MismatchKind};
+use crate::topology::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 /// Stored data that a service can no longer find or read.
-#[derive(Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Data {
     service: String,
     /// `other node`, `other folder`, `other version` or `fewer members`.
@@ -80,7 +80,6 @@ fn one(old: &Topology, new: &Topology, change: &DataChange) -> Data {
             );
             ("other folder", message)
         }
-        _ => ("other", format!("{service} may not find its data in {stored}: back it up first")),
     };
     Data { service, change: kind, folder: change.folder.clone(), message }
 }
@@ -115,7 +114,7 @@ fn effect_of_image(mismatch: &ImageMismatch, old_image: &str, stored: &str) -> S
 }
 
 /// Describes a folder of the node, or a path that starts with the name of a volume.
-pub(crate) fn place(path: &str) -> String {
+pub fn place(path: &str) -> String {
     match path.split_once('/') {
         Some(("", _)) => path.to_owned(),
         Some((volume, folder)) => format!("{folder} of the volume {volume}"),

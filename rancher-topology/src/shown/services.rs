@@ -1,7 +1,7 @@
 //! A service.
 
-use rancher_topology::Topology;
-use rancher_topology::topology::{
+use crate::Topology;
+use crate::topology::{
     Build, Certificate, ConfigFile, EnvironmentValue, Health, Logging, Membership, OptionValue, Origin,
     Probe, ProbeHeaders, Service, ServiceId, ServiceNetwork, StartedBy,
 };

@@ -1,7 +1,7 @@
 //! The mappings and values that all sections are made of.
 
-use rancher_topology::Topology;
-use rancher_topology::topology::{Known, NodeId, Origin, SubnetId, Traffic, TrafficTarget};
+use crate::Topology;
+use crate::topology::{Known, NodeId, Origin, SubnetId, Traffic, TrafficTarget};
 use serde::Serialize;
 
 use super::Shown;

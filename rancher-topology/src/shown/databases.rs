@@ -1,8 +1,8 @@
 //! A database of a provider, or on the nodes.
 
-use rancher_topology::Topology;
-use rancher_topology::document::{DatabaseReplication, Provider};
-use rancher_topology::topology::{Database, DatabaseCluster, DatabaseUser};
+use crate::Topology;
+use crate::document::{DatabaseReplication, Provider};
+use crate::topology::{Database, DatabaseCluster, DatabaseUser};
 
 use super::Shown;
 use super::values::{Fields, from, known, number, places, subnets, text};
@@ -32,6 +32,7 @@ pub(super) fn database(topology: &Topology, database: &Database) -> Shown {
     own.maybe("password-in-secret", database.password.as_ref().map(text));
     own.maybe("maintenance-window", database.maintenance_window.as_ref().map(text));
     own.named("settings", database.settings.iter().map(|(name, value)| (name.clone(), text(value))));
+    own.named("labels", database.labels.iter().map(|(key, value)| (key.to_string(), text(value))));
     own.list("users", database.users.iter().map(|own| user(topology, own)));
     own.done()
 }
@@ -50,6 +51,7 @@ pub(super) fn database_cluster(topology: &Topology, cluster: &DatabaseCluster) -
         [cluster.server, cluster.store, cluster.setup].iter().map(|id| text(&topology[*id].name)),
     );
     fields.list("load-balancers", cluster.proxies.iter().map(|id| text(&topology[*id].name)));
+    fields.named("labels", cluster.labels.iter().map(|(key, value)| (key.to_string(), text(value))));
     fields.list("users", cluster.users.iter().map(|entry| user(topology, entry)));
     fields.done()
 }

@@ -1,8 +1,6 @@
 //! Constructors for programs that build a [`Document`]. Each takes the keys that a file requires.
-//!
-//! A built document has no locations, so it is written before it is resolved.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
 
 use indexmap::IndexMap;
@@ -28,6 +26,9 @@ macro_rules! constructor {
     };
 }
 
+mod products;
+mod rare;
+
 fn one<T>(value: T) -> OneOrMany<Spanned<T>> {
     OneOrMany(vec![value.into()])
 }
@@ -35,8 +36,7 @@ fn one<T>(value: T) -> OneOrMany<Spanned<T>> {
 constructor! {
     /// Creates a topology without nodes. Fill in the public fields: `parse` and `into` create their values.
     ///
-    /// [`Topology::from_yaml`](crate::Topology::from_yaml) and [`validate`](crate::validate()) take the result of
-    /// [`Self::to_yaml`], so that their findings have locations.
+    /// A [`Builder`](crate::Builder) does that in fewer lines, and lets the compiler check the names.
     ///
     /// ```
     /// use rancher_topology::prelude::*;
@@ -88,6 +88,23 @@ constructor! {
     cidr port
 }
 
+impl Host {
+    /// Adds an address at which the internet reaches the node.
+    ///
+    /// ```
+    /// use rancher_topology::document::Host;
+    ///
+    /// let host = Host::new("10.0.0.2".parse()?).with_public("203.0.113.17".parse()?);
+    /// assert_eq!(host.public.len(), 1);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn with_public(mut self, address: IpAddr) -> Self {
+        self.public.push(address.into());
+        self
+    }
+}
+
 impl Pool {
     /// Creates a pool that lists its nodes.
     #[must_use]
@@ -128,12 +145,12 @@ constructor! {
     Database(engine: DatabaseEngine) {engine: engine.into()}
     port observed_address create_as subnets groups instance_type storage max_connections character_set standby tls
     backup_days maintenance_window users password title allow renamed_from placement witness replication settings extensions
-    packages backup
+    packages backup labels
 }
 
 constructor! {
     /// Creates a user whose password is a secret.
-    DatabaseUser(secret: Name) {password: DatabasePassword { secret: secret.into() }.into()}
+    DatabaseUser(secret: Name) {password: DatabasePassword::new(secret).into()}
     database
 }
 
@@ -183,6 +200,24 @@ impl FromStr for Environment {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         Ok(Self::Literal(text.to_owned()))
+    }
+}
+
+impl From<&str> for Environment {
+    fn from(text: &str) -> Self {
+        Self::Literal(text.to_owned())
+    }
+}
+
+impl From<String> for Environment {
+    fn from(text: String) -> Self {
+        Self::Literal(text)
+    }
+}
+
+impl From<FromModel> for Environment {
+    fn from(value: FromModel) -> Self {
+        Self::Model(value)
     }
 }
 

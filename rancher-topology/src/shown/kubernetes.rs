@@ -1,7 +1,7 @@
 //! The section `kubernetes`.
 
-use rancher_topology::Topology;
-use rancher_topology::topology::{Known, Kubernetes, RancherCertificate};
+use crate::Topology;
+use crate::topology::{Known, Kubernetes, RancherCertificate};
 
 use super::Shown;
 use super::values::{Fields, count, known, places, text, word};

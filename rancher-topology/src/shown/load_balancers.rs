@@ -1,8 +1,8 @@
 //! A load balancer and its listeners.
 
-use rancher_topology::Topology;
-use rancher_topology::document::LoadBalancerKind;
-use rancher_topology::topology::{Listener, LoadBalancer, RuleSettings, TargetGroup};
+use crate::Topology;
+use crate::document::LoadBalancerKind;
+use crate::topology::{Listener, LoadBalancer, RuleSettings, TargetGroup};
 
 use super::Shown;
 use super::values::{Fields, known, places, subnets, text, word};

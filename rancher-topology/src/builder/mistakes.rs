@@ -1,0 +1,73 @@
+//! Parses the texts and numbers that a builder gets, and collects those that are wrong.
+
+use std::str::FromStr;
+
+use crate::diagnostic::{Diagnostic, Span};
+use crate::document::{KeyPath, Spanned};
+use crate::scalar::{Name, Reason, Refusal};
+
+/// The mistakes in one entry, or at the top level.
+#[derive(Debug, Clone)]
+pub(super) struct Mistakes {
+    path: KeyPath,
+    pub(super) found: Vec<(KeyPath, Diagnostic)>,
+}
+
+/// Stands for a wrong name. It never reaches a caller's document, because `finish` fails.
+pub(super) fn placeholder() -> Name {
+    Name::literal("invalid-name")
+}
+
+impl Mistakes {
+    pub(super) const fn at(path: KeyPath) -> Self {
+        Self { path, found: Vec::new() }
+    }
+
+    /// Records a mistake in a key of the entry. The empty key means the entry itself.
+    pub(super) fn add(&mut self, key: &str, id: &'static str, message: &str, help: Option<&str>) {
+        let path = if key.is_empty() { self.path.clone() } else { self.path.clone().key(key) };
+        let error = Diagnostic::error(id, message, Span::default()).maybe_help(help.map(str::to_owned));
+        self.found.push((path, Diagnostic { labels: Vec::new(), ..error }));
+    }
+
+    pub(super) fn name_is_taken(&mut self, key: &str, name: &str) {
+        self.add(
+            key,
+            "duplicate-key",
+            &format!("the name `{name}` is used twice"),
+            Some("choose another name"),
+        );
+    }
+
+    pub(super) fn check<T, E: Refusal>(&mut self, key: &str, result: Result<T, E>) -> Option<T> {
+        match result {
+            Ok(value) => Some(value),
+            Err(error) => {
+                let help = error.instead().map(|instead| format!("write {instead}"));
+                self.add(key, "wrong-value", &error.to_string(), help.as_deref());
+                None
+            }
+        }
+    }
+
+    pub(super) fn parse<T: FromStr<Err: Refusal>>(&mut self, key: &str, text: &str) -> Option<T> {
+        let value = self.check(key, text.parse());
+        // One key can have many texts, such as the names of hosts.
+        if let (None, Some((_, error))) = (&value, self.found.last_mut())
+            && !error.message.contains(&format!("`{text}`"))
+        {
+            error.message = format!("{text:?}: {}", error.message);
+        }
+        value
+    }
+
+    pub(super) fn name(&mut self, key: &str, text: &str) -> Name {
+        self.parse(key, text).unwrap_or_else(placeholder)
+    }
+
+    pub(super) fn allowance(&mut self, lint: &str, reason: &str) -> Option<(Spanned<Name>, Spanned<Reason>)> {
+        let lint = self.check("allow", Name::parse_lint_id(lint));
+        let reason = self.parse::<Reason>("allow", reason);
+        Some((lint?.into(), reason?.into()))
+    }
+}
