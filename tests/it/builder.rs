@@ -57,9 +57,12 @@ fn all_mistakes_come_at_once_with_their_paths() -> Result<(), Box<dyn Error>> {
         site.pool("app", Os::Debian13, "podman").hosts([("a", address), ("a", address), ("", address)]);
     let pool = pool.handle();
     site.endpoint("office").traffic_to(pool.port(0));
-    site.database("db", "oracle-21").backup("nightly");
+    site.security_group("internet");
+    site.database("db", "oracle-21").backup("nightly").user("shop", "A").user("shop", "B");
+    let role = site.role("web");
     site.service("web", "a:1").variable("", "x").publish(Port::udp(0), 80).traffic_to(Target::internet(0));
     site.service("web", "a:2").health(80, "two\nlines");
+    site.service("blog", "a:1").role(role);
     site.service("a b", "a:3").allow("world-open", " ");
     site.document_mut().databases.insert("db".parse()?, Database::new("postgres-17".parse()?).into());
 
@@ -73,8 +76,10 @@ fn all_mistakes_come_at_once_with_their_paths() -> Result<(), Box<dyn Error>> {
         "nodes.app.hosts",
         "nodes.app.hosts",
         "endpoints.office.traffic-to",
+        "security-groups.internet",
         "databases.db.engine",
         "databases.db.backup",
+        "databases.db.users",
         "databases.db",
         "services.web.environment",
         "services.web.publish",
@@ -83,6 +88,7 @@ fn all_mistakes_come_at_once_with_their_paths() -> Result<(), Box<dyn Error>> {
         "services.web.health",
         "services[\"a b\"]",
         "services[\"a b\"].allow",
+        "services.blog.role",
     ];
     assert_eq!(paths, expected, "{error}");
     assert!(

@@ -138,6 +138,16 @@ fn a_refusal_has_its_reason_and_changes_nothing() {
         (|file| file.remove(of("spare", "scale")), NotFound, "no `services.spare.scale`"),
         (|file| file.add(["nodes", "app", "hosts", "shop-1"], "10.0.0.9"), Exists, "use `set`"),
         (|file| file.push(of("migrate", "command"), "--all"), NotFound, "is not written as a list"),
+        (
+            |file| file.set(of("migrate", "command").index(0), "a"),
+            NotFound,
+            "no `services.migrate.command[0]`",
+        ),
+        (
+            |file| file.remove(KeyPath::from(["x-app", "environment"]).index(0)),
+            NotFound,
+            "no `x-app.environment[0]`",
+        ),
     ];
     for (edit, kind, reason) in table {
         let mut file = FileEditor::parse(SHOP).unwrap();
@@ -162,6 +172,17 @@ fn a_new_service_has_the_layout_of_its_neighbour() {
     let added = "  web:\n    image: nginx:1.29.1\n    placement: mgmt-host\n    files:\n      - path: /etc/a.conf\n        \
                  text: |\n          a\n          b\n";
     assert_eq!(file.as_str(), AS_WRITTEN.replace("\n# 36 x tunnel", &format!("{added}\n# 36 x tunnel")));
+}
+
+#[test]
+fn an_environment_gets_an_override_for_a_shared_service() {
+    let mut file = FileEditor::parse(&format!("{SHOP}environments:\n  staging: {{}}\n")).unwrap();
+    for (environment, service) in [("staging", "sapre"), ("stagign", "spare")] {
+        let error = file.set(["environments", environment, "services", service, "image"], "a:2").unwrap_err();
+        assert_eq!(error.kind(), EditErrorKind::NotFound);
+    }
+    file.set(["environments", "staging", "services", "spare", "image"], "a:2").unwrap();
+    assert!(file.as_str().ends_with("staging: {services: {spare: {image: a:2}}}\n"), "{file}");
 }
 
 #[test]

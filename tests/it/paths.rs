@@ -1,9 +1,11 @@
 //! The path of keys of each finding.
 
+use proptest::prelude::*;
 use rancher_topology::document::read;
 use rancher_topology::prelude::*;
 use rancher_topology::validate::{complete, lints};
 
+use crate::support::arbitrary::hostile;
 use crate::support::cli::rancher_gen_fed;
 use crate::support::examples::top;
 
@@ -41,6 +43,11 @@ fn a_path_leads_to_the_value_as_it_is_written() {
             "environments: {staging: {services: {web: {image: a}}}}",
             "unpinned-image",
             "environments.staging.services.web.image",
+        ),
+        (
+            "services:\n  web:\n    image: a:1\n    traffic-to:\n    - wbe\n",
+            "unknown-name",
+            "services.web.traffic-to[0]",
         ),
         ("services: [", "yaml-syntax", ""),
     ] {
@@ -87,4 +94,18 @@ fn a_document_without_text_gets_each_lint_with_a_path() {
     }
     assert_eq!(missed, [""; 0]);
     assert!(tried > 270, "{tried}");
+}
+
+proptest! {
+    #![proptest_config(crate::support::cases::seeded(200))]
+
+    #[test]
+    fn a_printed_path_is_read_back(steps in proptest::collection::vec((hostile(), proptest::option::of(0..99_usize)), 0..4)) {
+        let mut path = KeyPath::default();
+        for (key, index) in steps {
+            path = path.key(&key).key("plain");
+            path = index.into_iter().fold(path, KeyPath::index);
+        }
+        prop_assert_eq!(serde_json::from_value::<KeyPath>(serde_json::to_value(&path).unwrap()).unwrap(), path);
+    }
 }

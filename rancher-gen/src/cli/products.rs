@@ -47,6 +47,7 @@ struct Products<'p> {
 #[serde(rename_all = "kebab-case")]
 struct Entry<'p> {
     title: &'p str,
+    database: bool,
     roles: Vec<&'p str>,
     ports: Vec<Port<'p>>,
     quorum: Quorum,
@@ -153,6 +154,7 @@ fn names(all: &[Spanned<Name>]) -> Vec<&str> {
 fn entry(product: &Product) -> Entry<'_> {
     Entry {
         title: product.title.as_str(),
+        database: product.database,
         roles: names(&product.roles),
         ports: product.ports.iter().map(port).collect(),
         quorum: product.quorum,

@@ -16,14 +16,22 @@ pub(super) fn guarded(
     render: impl FnOnce() -> Result<Rendered, RenderError>,
 ) -> Result<Rendered, RenderError> {
     if let Some(field) = topology.inconsistent_field() {
-        return Err(RenderError::Inconsistent(format!("its field `{field}` has been changed")));
+        return Err(RenderError::Inconsistent(format!(
+            "its field `{field}` has been changed; edit its `Document` instead"
+        )));
     }
     if selection.node.is_some_and(|node| node.position() >= topology.nodes.len()) {
         return Err(RenderError::Inconsistent("the selected node belongs to another topology".to_owned()));
     }
-    catch_unwind(AssertUnwindSafe(render)).unwrap_or_else(|_| {
-        Err(RenderError::Inconsistent(
-            "an output failed on it, which is a bug unless a program has changed it".to_owned(),
-        ))
+    catch_unwind(AssertUnwindSafe(render)).unwrap_or_else(|panic| {
+        let text = panic
+            .downcast_ref::<String>()
+            .map(String::as_str)
+            .or_else(|| panic.downcast_ref::<&str>().copied());
+        let cause = format!(
+            "an output failed ({}), which is a bug unless a program has changed it",
+            text.unwrap_or("a panic")
+        );
+        Err(RenderError::Inconsistent(cause))
     })
 }

@@ -243,10 +243,11 @@ pub enum RenderError {
         known: Vec<&'static str>,
     },
     /// The program has changed fields of the topology so that they contradict each other, or has mixed the parts of two
-    /// topologies. An output that panics for another reason ends here too.
-    #[error(
-        "the topology cannot be rendered: {0}. To change a topology, edit its `Document` and resolve that again"
-    )]
+    /// topologies.
+    ///
+    /// Changed lists and placements are found before rendering. Any other contradiction, like a panic of an added output, is
+    /// caught while it unwinds: the panic hook still runs, and with `panic = "abort"` the program ends.
+    #[error("the topology cannot be rendered: {0}")]
     Inconsistent(String),
 }
 

@@ -1,5 +1,6 @@
 //! The references between the entries of a builder, and the kinds of entry that each key accepts.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
@@ -66,6 +67,18 @@ impl<T> PartialEq for Handle<T> {
 
 impl<T> Eq for Handle<T> {}
 
+impl<T> PartialOrd for Handle<T> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl<T> Ord for Handle<T> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.name.cmp(&other.name)
+    }
+}
+
 impl<T> Hash for Handle<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.name.hash(state);
@@ -115,7 +128,7 @@ pub struct Role;
     message = "nothing can run on a `{Self}`",
     label = "expected the handle of a pool or a host"
 )]
-pub trait Place {}
+pub trait Place: Sealed {}
 
 impl Place for Pool {}
 impl Place for Host {}
@@ -125,7 +138,7 @@ impl Place for Host {}
     message = "a `{Self}` is not a service",
     label = "expected the handle of a service or a role"
 )]
-pub trait ServiceOrRole {}
+pub trait ServiceOrRole: Sealed {}
 
 impl ServiceOrRole for Service {}
 impl ServiceOrRole for Role {}
@@ -135,9 +148,20 @@ impl ServiceOrRole for Role {}
     message = "a service cannot require a `{Self}`",
     label = "expected the handle of a service, a role, a database or a load balancer"
 )]
-pub trait Dependency {}
+pub trait Dependency: Sealed {}
 
 impl Dependency for Service {}
 impl Dependency for Role {}
 impl Dependency for Database {}
 impl Dependency for LoadBalancer {}
+
+/// Keeps other crates from implementing the traits above.
+#[expect(unnameable_types, reason = "that is its purpose")]
+pub trait Sealed {}
+
+impl Sealed for Pool {}
+impl Sealed for Host {}
+impl Sealed for Service {}
+impl Sealed for Role {}
+impl Sealed for Database {}
+impl Sealed for LoadBalancer {}

@@ -65,8 +65,7 @@ impl Entry<Pool> {
     /// Adds a node, and returns its handle, so that a service can run on this node alone.
     pub fn host(&mut self, name: &str, host: Host) -> Handle<Host> {
         let name = self.mistakes.name("hosts", name);
-        let is_taken = self.value.hosts.insert(name.clone().into(), host.into()).is_some();
-        if is_taken && name != super::mistakes::placeholder() {
+        if self.value.hosts.insert(name.clone().into(), host.into()).is_some() {
             self.mistakes.name_is_taken("hosts", &name);
         }
         Handle::new(&name)
@@ -80,7 +79,9 @@ impl Entry<Pool> {
 
     /// Adds a subnet for the counted nodes, with the address of the first one there.
     pub fn first_address(&mut self, subnet: Handle<Subnet>, address: Ipv4Addr) -> &mut Self {
-        self.value.first_address.insert(subnet.into(), address.into());
+        if self.value.first_address.insert(subnet.into(), address.into()).is_some() {
+            self.mistakes.name_is_taken("first-address", &subnet.name());
+        }
         self
     }
 

@@ -31,6 +31,10 @@ impl Mistakes {
     }
 
     pub(super) fn name_is_taken(&mut self, key: &str, name: &str) {
+        // Two wrong names have been reported already.
+        if placeholder() == name {
+            return;
+        }
         self.add(
             key,
             "duplicate-key",

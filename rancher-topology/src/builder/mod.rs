@@ -114,7 +114,7 @@ use crate::document::{
     Alerts, Backups, Database, Document, Edition, External, KeyPath, LoadBalancer, MeshKind, Named, Network,
     NodeMesh, OneOrMany, Pool, Provider, SecurityGroup, Service, Subnet,
 };
-use crate::scalar::{DatabaseEngine, EndpointKind, Engine, Name, Os};
+use crate::scalar::{DatabaseEngine, EndpointKind, Engine, Name, Os, Peer};
 
 type Section<T> = IndexMap<Name, Entry<T>>;
 
@@ -122,7 +122,8 @@ type Section<T> = IndexMap<Name, Entry<T>>;
 ///
 /// No method fails. [`Self::finish`] reports all wrong texts and numbers at once.
 ///
-/// To go back to an entry, index the builder with its handle. That panics for the handle of another builder.
+/// To go back to an entry, index the builder with its handle. A handle stands for a name, so that panics if it is from
+/// another builder, and this one lacks the name.
 ///
 /// ```
 /// use rancher_topology::prelude::*;
@@ -238,6 +239,7 @@ impl Builder {
         append(self.databases, &mut document.databases, &mut mistakes);
         append(self.load_balancers, &mut document.load_balancers, &mut mistakes);
         append(self.services, &mut document.services, &mut mistakes);
+        refuse_roles_with_names_of_services(&document, &mut mistakes);
         if !mistakes.found.is_empty() {
             return Err(LoadError::at_paths(mistakes.found));
         }
@@ -278,7 +280,18 @@ impl Builder {
 
     /// Adds a security group. A pool without any gets the rules that its connections need.
     pub fn security_group(&mut self, name: &str) -> &mut Entry<SecurityGroup> {
-        insert(&mut self.security_groups, ["security-groups"].into(), name, |_| SecurityGroup::default())
+        insert(&mut self.security_groups, ["security-groups"].into(), name, |mistakes| {
+            // A rule from such a group would be read as one from everybody, or from its own group.
+            if matches!(name.parse(), Ok(Peer::Internet | Peer::Itself)) {
+                mistakes.add(
+                    "",
+                    "reserved-name",
+                    &format!("`{name}` is a reserved name"),
+                    Some("choose another name"),
+                );
+            }
+            SecurityGroup::default()
+        })
     }
 
     /// Adds a database or a cache. The engine is `postgres-17`, `mysql-8.4`, `mariadb-11.4`, `valkey-8.2` or the like.
@@ -331,6 +344,20 @@ fn append<T>(entries: Section<T>, section: &mut Named<T>, mistakes: &mut Mistake
             entry.mistakes.name_is_taken("", &entry.name);
         }
         mistakes.found.append(&mut entry.mistakes.found);
+    }
+}
+
+/// The handle of such a service would stand for the services of the role.
+fn refuse_roles_with_names_of_services(document: &Document, mistakes: &mut Mistakes) {
+    for (name, service) in &document.services {
+        let Some(role) =
+            service.role.as_ref().filter(|role| *role != name && document.services.contains_key(*role))
+        else {
+            continue;
+        };
+        let mut own = Mistakes::at(["services", name].into());
+        own.name_is_taken("role", role);
+        mistakes.found.append(&mut own.found);
     }
 }
 

@@ -268,7 +268,9 @@ impl Entry<Database> {
     pub fn user(&mut self, name: &str, secret: &str) -> &mut Self {
         let name = self.mistakes.name("users", name);
         let user = DatabaseUser::new(self.mistakes.name("users", secret));
-        self.value.users.insert(name.into(), user.into());
+        if self.value.users.insert(name.clone().into(), user.into()).is_some() {
+            self.mistakes.name_is_taken("users", &name);
+        }
         self
     }
 

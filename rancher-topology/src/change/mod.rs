@@ -28,7 +28,8 @@ use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
 
 /// The differences between two topologies.
 ///
-/// The fields have handles. `Display` and serde print names in their place, like `rancher-gen diff`.
+/// The fields have handles. `Display` and serde print names in their place, like `rancher-gen diff`. They describe the
+/// whole comparison, also if you remove entries from the fields.
 ///
 /// ```
 /// use rancher_topology::prelude::*;

@@ -10,6 +10,7 @@
 //!
 //! A document goes to JSON and back with plain `serde_json`, and is equal afterwards. serde knows only the long form of
 //! each value, which it writes. For a file that a person wrote, with short forms such as `health: /up`, use [`read`].
+//! A document that was [read for an environment](read_in) is written as a file for that environment alone.
 
 mod acme;
 mod alerts;
@@ -90,7 +91,7 @@ pub use network::{Bridge, Network, Overlay, Provider, Subnet};
 pub use nodes::{DataDisk, Host, Pool};
 pub use one_or_many::OneOrMany;
 pub use overrides::Overrides;
-pub use path::{KeyPath, PathStep};
+pub use path::{InvalidKeyPath, KeyPath, PathStep};
 pub use products::{PortRisk, Product, ProductData, ProductPort, ProductSizes};
 pub use rancher::Rancher1;
 pub use renamed::RenamedFrom;

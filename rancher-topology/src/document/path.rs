@@ -1,19 +1,21 @@
 //! The keys that lead to a value, and the path of a location in a text.
 
 use std::fmt;
+use std::str::FromStr;
 
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
+use thiserror::Error;
 
 use super::decode::definition;
-use super::source::{Kind, NodeId, Tree};
+use super::source::{Kind, Node, NodeId, Tree};
 use super::words::quoted;
 use crate::diagnostic::Span;
 
 /// The keys and list positions that lead to a value of a topology file: `services.web.traffic-to[0]`.
 ///
 /// The empty path is the whole file. A key with other characters than letters, digits, `-` and `_` is printed in brackets,
-/// as a JSON string. serde writes the printed form.
+/// as a JSON string. `parse` reads the printed form, which serde writes too.
 ///
 /// ```
 /// use rancher_topology::document::{KeyPath, PathStep};
@@ -22,6 +24,8 @@ use crate::diagnostic::Span;
 /// assert_eq!(web.clone().key("traffic-to").index(0).to_string(), "services.web.traffic-to[0]");
 /// assert_eq!(web.clone().key("labels").key("a.b").to_string(), r#"services.web.labels["a.b"]"#);
 /// assert_eq!(web.steps()[1], PathStep::Key("web".to_owned()));
+/// assert_eq!("services.web".parse(), Ok(web));
+/// assert!("services..web".parse::<KeyPath>().is_err());
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct KeyPath(Vec<PathStep>);
@@ -136,6 +140,47 @@ fn is_plain(key: &str) -> bool {
     !key.is_empty() && key.chars().all(|sign| sign.is_ascii_alphanumeric() || matches!(sign, '-' | '_'))
 }
 
+/// The error for a text that is not a [`KeyPath`], which has an example.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[error("`{0}` is not a path such as `services.web.traffic-to[0]` or `labels[\"a.b\"]`")]
+pub struct InvalidKeyPath(String);
+
+impl FromStr for KeyPath {
+    type Err = InvalidKeyPath;
+
+    fn from_str(text: &str) -> Result<Self, InvalidKeyPath> {
+        let (mut steps, mut rest) = (Vec::new(), text);
+        while !rest.is_empty() {
+            let (step, later) =
+                next_step(rest, steps.is_empty()).ok_or_else(|| InvalidKeyPath(text.to_owned()))?;
+            steps.push(step);
+            rest = later;
+        }
+        Ok(Self(steps))
+    }
+}
+
+/// Splits the first step from the printed form.
+fn next_step(text: &str, is_first: bool) -> Option<(PathStep, &str)> {
+    let Some(inside) = text.strip_prefix('[') else {
+        let text = if is_first { text } else { text.strip_prefix('.')? };
+        let (key, rest) = text.split_at(text.find(['.', '[']).unwrap_or(text.len()));
+        return is_plain(key).then(|| (PathStep::Key(key.to_owned()), rest));
+    };
+    let mut values = serde_json::Deserializer::from_str(inside).into_iter::<Value>();
+    let step = match values.next()?.ok()? {
+        Value::String(key) => PathStep::Key(key),
+        index => PathStep::Index(index.as_u64()?.try_into().ok()?),
+    };
+    Some((step, inside[values.byte_offset()..].strip_prefix(']')?))
+}
+
+impl<'de> Deserialize<'de> for KeyPath {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+    }
+}
+
 impl Serialize for KeyPath {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
@@ -148,7 +193,9 @@ impl Tree {
     /// The path of a shared value leads to its anchor, which is the place to edit.
     pub(crate) fn path_of(&self, place: Span) -> (KeyPath, bool) {
         let (mut path, mut node) = (KeyPath::default(), self.root);
-        while self.nodes[node].span != place {
+        // Without indentation, a list of one item has the location of that item.
+        let is_bare_list = |node: &Node| matches!(node.kind, Kind::Sequence(_)) && !node.flow;
+        while self.nodes[node].span != place || is_bare_list(&self.nodes[node]) {
             match &self.nodes[node].kind {
                 Kind::Scalar { .. } => break,
                 Kind::Sequence(items) => {

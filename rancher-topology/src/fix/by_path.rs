@@ -111,6 +111,16 @@ pub(super) enum Destination {
     },
 }
 
+/// Returns whether a value can be the only item of a list. A command line is a text too, but it stands for all its words.
+pub(super) fn is_only_item(value: &Kind, path: &KeyPath) -> bool {
+    let is_command = match path.steps() {
+        [.., PathStep::Key(parent), _] if parent == "commands" => true,
+        [.., PathStep::Key(key)] => matches!(key.as_str(), "command" | "entrypoint" | "run"),
+        _ => false,
+    };
+    matches!(value, Kind::Scalar { .. }) && !value.is_null() && !is_command
+}
+
 pub(super) struct Walk<'a> {
     pub(super) tree: &'a Tree,
     pub(super) path: &'a KeyPath,
@@ -157,12 +167,9 @@ impl<'a> Walk<'a> {
                 }
                 (PathStep::Index(index), Kind::Sequence(items), _) if *index < items.len() => *index,
                 (PathStep::Index(0), kind, Some(slot))
-                    if !kind.is_null() && !matches!(kind, Kind::Sequence(_)) =>
+                    if is_last && is_only_item(kind, &self.path.first(depth)) =>
                 {
-                    if is_last {
-                        return Ok(Destination::OnlyItem(slot));
-                    }
-                    continue;
+                    return Ok(Destination::OnlyItem(slot));
                 }
                 (PathStep::Index(_), ..) => return Err(self.not_found(None, depth)),
             };
@@ -188,6 +195,22 @@ impl<'a> Walk<'a> {
             EditErrorKind::NotFound,
             &format!("the file has no `{}`{advice}", self.path.first(depth + 1)),
         )
+    }
+
+    /// Returns whether the missing key at `depth` is certain to be meant: the format has it, or an environment overrides it.
+    pub(super) fn may_create_parent(&self, depth: usize) -> bool {
+        let parent = self.path.first(depth + 1);
+        let shared_value = |node, step: &PathStep| match step {
+            PathStep::Key(key) => self.tree.value_of(node, key),
+            PathStep::Index(_) => None,
+        };
+        match parent.steps() {
+            _ if parent.ends_in_key_of_format() => true,
+            [PathStep::Key(section), _, inner @ ..] if section == "environments" && !inner.is_empty() => {
+                inner.iter().try_fold(self.tree.root, shared_value).is_some()
+            }
+            _ => false,
+        }
     }
 
     /// A block under an `x-` key exists to be shared, so an edit there is meant for all its uses.

@@ -12,7 +12,13 @@ impl Editor<'_> {
         if comments.is_empty() {
             return None;
         }
-        let start = line_start(self.text, change.span.start);
+        let mut start = line_start(self.text, change.span.start);
+        // A text with several lines can end on that line. The scalars are in file order.
+        for scalar in self.scalars().rev() {
+            if scalar.start < start && start < scalar.end {
+                start = line_start(self.text, scalar.start);
+            }
+        }
         // A byte order mark has to stay first.
         let line = self.text[start..].trim_start_matches('\u{FEFF}');
         let start = self.text.len() - line.len();
@@ -21,14 +27,16 @@ impl Editor<'_> {
         Some(Replacement { span: Span { start, end: start }, text })
     }
 
+    fn scalars(&self) -> impl DoubleEndedIterator<Item = Span> {
+        self.tree.nodes.iter().filter(|node| matches!(node.kind, Kind::Scalar { .. })).map(|node| node.span)
+    }
+
     fn comments_in(&self, span: Span) -> Vec<&str> {
         let mut comments = Vec::new();
         if !self.at(span).contains('#') {
             return comments;
         }
-        let scalars = self.tree.nodes.iter().filter(|node| matches!(node.kind, Kind::Scalar { .. }));
-        let overlapping =
-            scalars.map(|node| node.span).filter(|own| own.start < span.end && span.start < own.end);
+        let overlapping = self.scalars().filter(|own| own.start < span.end && span.start < own.end);
         let mut start = span.start;
         // Between the scalars, a `#` can only begin a comment.
         for scalar in overlapping.chain([Span { start: span.end, end: span.end }]) {
@@ -67,5 +75,25 @@ services:
         assert!(mended.contains("interval: 10s} # last\n"), "{mended}");
         assert_eq!(mended.matches("#top").count(), 1, "{mended}");
         assert_eq!(mend(&text.replace('\n', "\r\n")).text, mended.replace('\n', "\r\n"));
+    }
+
+    #[test]
+    fn a_comment_moves_neither_into_a_text_nor_away_with_the_last_item() {
+        let text = complete(
+            "\
+allow: {
+  # ticket 12
+  world-open: Left behind
+  }
+services:
+  web: {placement: node, title: 'long
+    text', image: 'nginx:1.29.1', healthcheck: {test: [CMD, curl], # why
+      interval: 10s}}
+",
+        );
+        let mended = mend(&text).text;
+        let expected =
+            "# ticket 12\nallow: {}\nservices:\n  # why\n  web: {placement: node, title: 'long\n    text', ";
+        assert!(mended.starts_with(expected), "{mended}");
     }
 }

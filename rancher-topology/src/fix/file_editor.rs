@@ -6,7 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::Editor;
-use super::by_path::{Destination, EditError, EditErrorKind, Walk};
+use super::by_path::{Destination, EditError, EditErrorKind, Walk, is_only_item};
 use super::rewrite::Rewrite;
 use crate::diagnostic::Diagnostic;
 use crate::document::source::{self, Kind, NodeId, Tree};
@@ -98,7 +98,7 @@ impl FileEditor {
     /// Replaces the value at a path, or creates its key.
     ///
     /// Missing keys on the way are created if they belong to the format, like `labels`. A name on the way, like that of a
-    /// service, has to exist. So a misspelt path creates no service.
+    /// service, has to exist. So a misspelt path creates no service. Below `environments`, a name of the shared part counts too.
     ///
     /// # Errors
     /// [`EditErrorKind`] lists the causes.
@@ -222,7 +222,7 @@ fn rewrite_for(walk: &Walk<'_>, operation: Operation) -> Result<Rewrite, EditErr
                 kind if kind.is_null() || matches!(kind, Kind::Sequence(_)) => {
                     Ok(Rewrite::Replace(slot, Value::List(vec![item])))
                 }
-                Kind::Scalar { text, .. } if !is_split_into_words(walk.path) => {
+                kind @ Kind::Scalar { text, .. } if is_only_item(kind, walk.path) => {
                     Ok(Rewrite::Replace(slot, Value::List(vec![Value::Text(text.clone()), item])))
                 }
                 _ => {
@@ -231,17 +231,6 @@ fn rewrite_for(walk: &Walk<'_>, operation: Operation) -> Result<Rewrite, EditErr
                 }
             }
         }
-    }
-}
-
-/// Returns whether a text at this path is a whole command line, and not the first item of a list.
-fn is_split_into_words(path: &KeyPath) -> bool {
-    let is_key =
-        |step: &PathStep, keys: &[&str]| matches!(step, PathStep::Key(key) if keys.contains(&key.as_str()));
-    match path.steps() {
-        [.., parent, _] if is_key(parent, &["commands"]) => true,
-        [.., last] => is_key(last, &["command", "entrypoint", "run"]),
-        [] => false,
     }
 }
 
@@ -257,9 +246,7 @@ fn new_entry(
     let mut keys = Vec::new();
     for (at, step) in steps.iter().enumerate().skip(depth) {
         match step {
-            PathStep::Key(key)
-                if at + 1 == steps.len() || walk.path.first(at + 1).ends_in_key_of_format() =>
-            {
+            PathStep::Key(key) if at + 1 == steps.len() || walk.may_create_parent(at) => {
                 keys.push(key.clone());
             }
             _ => return Err(missing(at)),

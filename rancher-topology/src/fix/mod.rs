@@ -234,9 +234,6 @@ impl<'t> Editor<'t> {
     /// Converts a plan into replacements that do not overlap. `None` if that is impossible.
     fn text_of(&self, plan: Plan) -> Option<Vec<Replacement>> {
         let Plan { replaced: mut all, removed, extended, .. } = plan;
-        let comments: Vec<Replacement> =
-            all.iter().filter_map(|change| self.comments_above(change)).collect();
-        all.extend(comments);
         let mut gone = Vec::new();
         for (collection, mut positions) in removed {
             positions.sort_unstable();
@@ -257,6 +254,9 @@ impl<'t> Editor<'t> {
                 removal.on_lines(&mut gone)?;
             }
         }
+        let comments: Vec<Replacement> =
+            all.iter().filter_map(|change| self.comments_above(change)).collect();
+        all.extend(comments);
         let removed = merged(gone);
         all.extend(
             removed

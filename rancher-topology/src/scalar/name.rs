@@ -42,6 +42,7 @@ impl Name {
     }
 
     /// Parses the id of a lint, for the key `allow`. Unlike other names, it can have the prefix of another tool.
+    /// Such an id is valid only under `allow`.
     ///
     /// # Errors
     /// Fails if the id, or either side of its slash, is not a name.

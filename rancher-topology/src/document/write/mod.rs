@@ -121,7 +121,7 @@ impl PartialEq for Document {
 
 impl Eq for Document {}
 
-/// Compares the keys. Locations do not count.
+/// Compares the keys. Locations do not count, nor does the order within a mapping.
 impl PartialEq for Service {
     fn eq(&self, other: &Self) -> bool {
         value::of(self) == value::of(other)
@@ -130,7 +130,7 @@ impl PartialEq for Service {
 
 impl Eq for Service {}
 
-/// Compares the keys. Locations do not count.
+/// Compares the keys. Locations do not count, nor does the order within a mapping.
 impl PartialEq for Product {
     fn eq(&self, other: &Self) -> bool {
         value::of(self) == value::of(other)
