@@ -7,6 +7,7 @@ use std::panic::AssertUnwindSafe;
 use rancher_topology::Diagnostic;
 
 use crate::answers::InvalidQuestion;
+use crate::causes::with_causes;
 use crate::exit::Exit;
 use crate::output::RenderError;
 use crate::report::{self, Source};
@@ -189,21 +190,6 @@ fn copy_of(error: &io::Error) -> io::Error {
         Some(code) => io::Error::from_raw_os_error(code),
         None => io::Error::new(error.kind(), error.to_string()),
     }
-}
-
-/// Formats an error with its chain of causes.
-fn with_causes(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(inner) = cause {
-        let own = inner.to_string();
-        if !text.ends_with(&own) {
-            text.push_str(": ");
-            text.push_str(&own);
-        }
-        cause = inner.source();
-    }
-    text
 }
 
 impl From<InvalidQuestion> for Error {

@@ -31,6 +31,9 @@
 //! }
 //! ```
 //!
+//! [`output::render_report`] takes the result of a validation, and also renders the map and the findings, as the command does.
+//! Give each environment a folder of its own: [`tree::write()`] does not tell them apart.
+//!
 //! For a topology file, start with [`rancher_topology::Topology::from_yaml`] or a [`rancher_topology::Validator`]. If a service
 //! takes a configuration file from a `source`, pass [`sources`](rancher_topology::Validator::sources) to the validator, or
 //! call [`rancher_topology::Topology::read_sources`] before rendering.
@@ -80,6 +83,7 @@
 
 #[doc(hidden)]
 pub mod answers;
+mod causes;
 pub mod deploy;
 #[doc(hidden)]
 #[allow(clippy::must_use_candidate, reason = "only the command uses it")]

@@ -41,7 +41,7 @@ pub struct Templates {
 }
 
 /// An error from loading or rendering a template.
-#[derive(Debug, Error)]
+#[derive(Error)]
 #[non_exhaustive]
 pub enum TemplateError {
     /// The template's format cannot represent a value.
@@ -80,6 +80,13 @@ pub enum TemplateError {
         /// Each names a file and its problem.
         problems: Vec<String>,
     },
+}
+
+/// A `main` prints this form of its error, so it is the message.
+impl std::fmt::Debug for TemplateError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::with_causes(self))
+    }
 }
 
 /// A value that is printed without quoting: a number, an address, a validated name or a string literal.

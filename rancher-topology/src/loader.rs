@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use crate::diagnostic::{Diagnostic, Severity};
-use crate::document::{Document, KeyPath};
+use crate::diagnostic::{Diagnostic, Severity, Span};
+use crate::document::{Document, KeyPath, overrides};
 use crate::lint::Report;
 use crate::topology::Topology;
 use crate::validate::Validator;
@@ -44,10 +44,10 @@ impl Topology {
 impl Document {
     /// Runs all built-in lints, and returns the topology unless there is an error.
     ///
-    /// For the warnings, for lints of your own and for `source` files, use [`Validator::document`].
+    /// For the warnings, for lints of your own, for `environments` and for `source` files, use [`Validator::document`].
     ///
     /// # Errors
-    /// Returns all errors, each with its path of keys.
+    /// Returns all errors, each with its path of keys. Fails if the document has environments, because none is chosen.
     ///
     /// ```
     /// use rancher_topology::prelude::*;
@@ -64,12 +64,26 @@ impl Document {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn to_topology(&self) -> Result<Topology, LoadError> {
+        if !overrides::are_from_text(&self.environments) {
+            let error = Diagnostic::error(
+                "environment",
+                "the document has environments, and none is chosen",
+                Span::default(),
+            )
+            .help("call `Validator::new().environment(NAME).document(&document).into_valid()`");
+            return Err(LoadError::at_paths(vec![(
+                ["environments"].into(),
+                Diagnostic { labels: Vec::new(), ..error },
+            )]));
+        }
         Validator::new().document(self).into_valid()
     }
 }
 
 impl Report {
     /// Returns the topology, unless a finding is an error. [`Report`] has an example.
+    ///
+    /// Of several environments, it is the one that [`Validator::environment`] has chosen, or else the first.
     ///
     /// # Errors
     /// Returns all errors that no `allow` accepts.

@@ -91,6 +91,7 @@ fn all_mistakes_come_at_once_with_their_paths() -> Result<(), Box<dyn Error>> {
         "services.blog.role",
     ];
     assert_eq!(paths, expected, "{error}");
+    assert!(error.diagnostics()[3].help.as_ref().unwrap().contains("docker-29"), "{error:?}");
     assert!(
         error.to_string().starts_with("name: \"my shop\": the name contains the invalid character ' '\n"),
         "{error}"

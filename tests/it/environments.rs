@@ -179,3 +179,14 @@ fn tighten_keeps_a_rule_that_another_environment_needs() {
         "shared with the environment production",
     );
 }
+
+#[test]
+fn the_advice_for_a_shared_address_names_its_host() {
+    let text = "name: shop
+nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
+environments: {production: {}, staging: {nodes: {app: {hosts: {a: 10.1.0.2}}}}}
+";
+    let findings = rancher_topology::validate(text).findings;
+    let shared = findings.iter().find(|finding| finding.id == "shared-host").unwrap();
+    assert!(shared.help.as_ref().unwrap().contains("Move `b` into"), "{shared:?}");
+}

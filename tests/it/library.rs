@@ -277,3 +277,28 @@ fn no_change_of_a_topology_lets_render_panic() {
     let rendered = render(&changed, &Templates::embedded(), &Selection::only(["compose"])).unwrap();
     assert!(rendered.tree.get("nodes/shop-1/compose.yaml").unwrap().contents.contains("1.29.2"));
 }
+
+#[test]
+fn each_error_prints_its_message_after_a_question_mark() {
+    let printed = |error: Box<dyn std::error::Error>| format!("{error:?}");
+    assert_eq!(
+        printed(shop().endpoints_named("wbe").unwrap_err().into()),
+        "no endpoint has this name; did you mean `web`?"
+    );
+    let ports = "90-80".parse::<rancher_topology::scalar::Ports>().unwrap_err();
+    assert!(printed(ports.into()).ends_with("; write the lower port first: `80-90`"));
+    assert!(
+        printed(RenderError::Source("a.conf".into()).into())
+            .starts_with("the contents of `a.conf` are not known")
+    );
+
+    let folder = tempfile::tempdir().unwrap();
+    let rendered = render(&shop(), &Templates::embedded(), &Selection::only(["compose"])).unwrap();
+    fs::create_dir_all(folder.path().join("nodes/shop-1")).unwrap();
+    fs::write(folder.path().join("nodes/shop-1/compose.yaml"), "mine").unwrap();
+    let error =
+        tree::write(&rendered.tree, folder.path(), &tree::Options { force: false, scope: &|_, _| true })
+            .unwrap_err();
+    let text = printed(error.into());
+    assert!(text.starts_with("1 file was edited") && text.contains("nodes/shop-1/compose.yaml"), "{text}");
+}

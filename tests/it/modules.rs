@@ -12,7 +12,7 @@ const MODEL: &str = "collections cycles names renamed wording diagnostic scalar 
 /// The pairs that import each other. Products set defaults, and the changes of data follow from `rollout::fates`.
 const MODEL_EXCEPTIONS: &[[&str; 2]] = &[["topology", "product"], ["change", "rollout"]];
 
-const LIBRARY: &str = "exit parallel text quote template tree read report explain table answers show output rollout error \
+const LIBRARY: &str = "causes exit parallel text quote template tree read report explain table answers show output rollout error \
                        environment find input remote import deploy cli";
 
 /// SARIF has the documentation of each lint, which shows a finding.

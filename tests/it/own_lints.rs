@@ -66,7 +66,13 @@ fn an_own_lint_is_reported_and_allowed_like_any_other() {
             &["unused-allow services.web.allow[\"company/owner-label\"]"],
             &[],
         ),
-        ("listen: 3000", "listen: 3000, allow: {other/rule: x}", &[], &[]),
+        ("listen: 3000", "listen: 3000, allow: {other/owner-label: x, company/of-another-tool: x}", &[], &[]),
+        (
+            "listen: 3000",
+            "listen: 3000, allow: {company/owner-lable: x}",
+            &["unknown-lint services.web.allow[\"company/owner-lable\"]"],
+            &[],
+        ),
         (
             "listen: 3000",
             "listen: 3000, allow: {owner-label: x}",
@@ -118,6 +124,7 @@ fn an_own_lint_has_its_page_and_its_rule_in_sarif() {
         .filter(|result| result["ruleId"] == OWNER.id)
         .collect();
     assert_eq!(results[0]["locations"][0]["physicalLocation"]["region"]["startLine"], 9);
+    assert_eq!(results[0]["locations"][0]["logicalLocations"][0]["fullyQualifiedName"], "services.agent");
     assert_eq!(results[1]["suppressions"][0]["justification"], "Soon");
     for result in results {
         let index = usize::try_from(result["ruleIndex"].as_u64().unwrap()).unwrap();

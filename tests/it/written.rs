@@ -131,12 +131,16 @@ fn the_json_of_a_document_has_the_findings_of_its_file() {
 #[test]
 fn the_environments_of_a_program_are_written_and_those_of_a_text_are_merged() {
     let mut staging = Overrides::default();
-    staging.set(&["nodes", "box", "count"], 2);
-    staging.set(&["title"], serde_json::Value::Null);
+    staging.set(&["nodes", "box", "count"], 2).unwrap();
+    staging.set(&["title"], None::<&str>).unwrap();
+    staging.set(&["services", "web"], Service::new("a:1", "box".parse().unwrap())).unwrap();
     let mut file = shop();
     file.title = Some("The shop".parse().unwrap());
     file.environments.insert("staging".parse().unwrap(), staging.into());
     assert_eq!(serde_json::from_str::<Document>(&serde_json::to_string(&file).unwrap()).unwrap(), file);
+
+    assert!(file.to_yaml().contains("services: {web: {image: a:1, placement: box}}"), "{}", file.to_yaml());
+    assert_eq!(file.to_topology().unwrap_err().paths()[0].to_string(), "environments");
 
     let merged = read_in(&file.to_yaml(), Some("staging")).document.unwrap();
     assert_eq!((merged.nodes["box"].count.as_deref(), &merged.title), (Some(&2), &None));

@@ -207,7 +207,7 @@ fn has_ending(path: &str, ending: &str) -> bool {
 }
 
 /// An error from rendering.
-#[derive(Debug, Error)]
+#[derive(Error)]
 #[non_exhaustive]
 pub enum RenderError {
     /// A template failed to render.
@@ -249,6 +249,13 @@ pub enum RenderError {
     /// caught while it unwinds: the panic hook still runs, and with `panic = "abort"` the program ends.
     #[error("the topology cannot be rendered: {0}")]
     Inconsistent(String),
+}
+
+/// A `main` prints this form of its error, so it is the message.
+impl std::fmt::Debug for RenderError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&crate::causes::with_causes(self))
+    }
 }
 
 /// A rendered topology.

@@ -48,6 +48,8 @@ struct Location {
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<usize>,
     physical_location: Physical,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    logical_locations: Vec<Logical>,
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<Message>,
 }
@@ -57,6 +59,13 @@ struct Location {
 struct Physical {
     artifact_location: Artifact,
     region: Region,
+}
+
+/// The path of keys (3.33).
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Logical {
+    fully_qualified_name: String,
 }
 
 #[derive(Serialize, Clone)]
@@ -114,6 +123,7 @@ pub fn sarif(source: &Source, report: &Report) -> Result<String, serde_json::Err
         editor: Editor::new(&source.text).ok(),
         artifact: Artifact { uri: quote::uri(&source.name) },
         rules: &rules,
+        report,
     };
     let found = report.findings.iter().map(|finding| maker.found(finding, None));
     let allowed = report.allowed.iter().map(|allowed| maker.found(&allowed.finding, Some(&allowed.reason)));
@@ -217,12 +227,17 @@ struct Maker<'s> {
     editor: Option<Editor<'s>>,
     artifact: Artifact,
     rules: &'s Rules,
+    report: &'s Report,
 }
 
 impl Maker<'_> {
     fn found(&self, finding: &Diagnostic, reason: Option<&String>) -> Found {
         let mut labels = finding.labels.iter();
-        let first = labels.next().map(|label| self.location(label, None));
+        let mut first = labels.next().map(|label| self.location(label, None));
+        let path = self.report.path_of(finding);
+        if let Some(first) = first.as_mut().filter(|_| !path.steps().is_empty()) {
+            first.logical_locations.push(Logical { fully_qualified_name: path.to_string() });
+        }
         let more = labels.enumerate().map(|(at, label)| self.location(label, Some(at)));
         Found {
             rule_id: finding.id,
@@ -245,6 +260,7 @@ impl Maker<'_> {
         Location {
             id,
             physical_location: Physical { artifact_location: self.artifact.clone(), region },
+            logical_locations: Vec::new(),
             message,
         }
     }

@@ -166,7 +166,7 @@ impl Tree {
 }
 
 /// An error from writing or comparing a tree. The folder is unchanged, except after [`Self::Unfinished`].
-#[derive(Debug, Error)]
+#[derive(Error)]
 #[non_exhaustive]
 pub enum TreeError {
     /// All conflicts with files that a user created or edited.
@@ -198,6 +198,19 @@ pub enum TreeError {
     /// Writing failed after the first files were in place. The next run completes it.
     #[error(transparent)]
     Unfinished(Box<Self>),
+}
+
+/// A `main` prints this form of its error, so it is the message.
+impl fmt::Debug for TreeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")?;
+        if let Self::Conflicts(conflicts) = self {
+            for conflict in conflicts {
+                write!(f, "\n  {conflict}")?;
+            }
+        }
+        Ok(())
+    }
 }
 
 impl fmt::Display for Mode {

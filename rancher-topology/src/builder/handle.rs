@@ -97,7 +97,7 @@ impl<T> fmt::Display for Handle<T> {
     }
 }
 
-/// The kind of a handle that stands for all services with one `role`.
+/// The kind of a handle that refers to all services with one `role`.
 ///
 /// ```
 /// use rancher_topology::prelude::*;

@@ -1,6 +1,8 @@
-//! Parses the texts and numbers that a builder gets, and collects those that are wrong.
+//! Parses the texts and numbers that a builder gets, and collects the mistakes.
 
 use std::str::FromStr;
+
+use schemars::{JsonSchema, SchemaGenerator};
 
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{KeyPath, Spanned};
@@ -13,7 +15,7 @@ pub(super) struct Mistakes {
     pub(super) found: Vec<(KeyPath, Diagnostic)>,
 }
 
-/// Stands for a wrong name. It never reaches a caller's document, because `finish` fails.
+/// Replaces a wrong name. It never reaches a caller's document, because `finish` fails.
 pub(super) fn placeholder() -> Name {
     Name::literal("invalid-name")
 }
@@ -54,13 +56,20 @@ impl Mistakes {
         }
     }
 
-    pub(super) fn parse<T: FromStr<Err: Refusal>>(&mut self, key: &str, text: &str) -> Option<T> {
+    pub(super) fn parse<T: FromStr<Err: Refusal> + JsonSchema>(
+        &mut self,
+        key: &str,
+        text: &str,
+    ) -> Option<T> {
         let value = self.check(key, text.parse());
-        // One key can have many texts, such as the names of hosts.
-        if let (None, Some((_, error))) = (&value, self.found.last_mut())
-            && !error.message.contains(&format!("`{text}`"))
-        {
-            error.message = format!("{text:?}: {}", error.message);
+        if let (None, Some((_, error))) = (&value, self.found.last_mut()) {
+            // One key can have many texts, such as the names of hosts.
+            if !error.message.contains(&format!("`{text}`")) {
+                error.message = format!("{text:?}: {}", error.message);
+            }
+            let schema = T::json_schema(&mut SchemaGenerator::default());
+            let form = schema.get("description").and_then(|description| description.as_str());
+            error.help = error.help.take().or(form.map(|form| format!("write {form}")));
         }
         value
     }

@@ -55,7 +55,7 @@
 //! site.service("web", "example/shop:1.0.0").traffic_to("cahce");
 //! ```
 //!
-//! A pool cannot stand for a service, nor a service for a pool:
+//! A pool cannot take the place of a service, nor the other way round:
 //!
 //! ```compile_fail,E0277
 //! # use rancher_topology::prelude::*;
@@ -122,7 +122,7 @@ type Section<T> = IndexMap<Name, Entry<T>>;
 ///
 /// No method fails. [`Self::finish`] reports all wrong texts and numbers at once.
 ///
-/// To go back to an entry, index the builder with its handle. A handle stands for a name, so that panics if it is from
+/// To go back to an entry, index the builder with its handle. A handle is only a name, so that panics if it is from
 /// another builder, and this one lacks the name.
 ///
 /// ```
@@ -347,7 +347,7 @@ fn append<T>(entries: Section<T>, section: &mut Named<T>, mistakes: &mut Mistake
     }
 }
 
-/// The handle of such a service would stand for the services of the role.
+/// The handle of such a service would refer to the services of the role.
 fn refuse_roles_with_names_of_services(document: &Document, mistakes: &mut Mistakes) {
     for (name, service) in &document.services {
         let Some(role) =

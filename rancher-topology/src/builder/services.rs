@@ -6,7 +6,7 @@ use crate::document::{
 };
 use crate::scalar::{DnsName, Protocol, Publish, Text};
 
-/// What a service runs. A text converts into [`Program::image`].
+/// The program of a service. A text converts into [`Program::image`].
 ///
 /// ```
 /// use rancher_topology::builder::Program;

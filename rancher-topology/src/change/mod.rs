@@ -26,7 +26,10 @@ use crate::reach::{Reach, ReachEndpoint};
 use crate::rollout::{Fate, Folder};
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
 
-/// The differences between two topologies.
+/// The differences between two topologies in images, traffic, placement, stored data, quorums and addresses.
+///
+/// Other settings, such as commands, variables, limits, health checks and the size of a database, are not compared. To see
+/// whether anything differs, compare the two [`Document`](crate::Document)s. `rancher_gen::deploy::plan` lists each restart.
 ///
 /// The fields have handles. `Display` and serde print names in their place, like `rancher-gen diff`. They describe the
 /// whole comparison, also if you remove entries from the fields.
@@ -338,8 +341,9 @@ impl Changes {
         &self.named
     }
 
-    /// Returns whether nothing changes. Images count only if stored data depends on them. Health probes of services and
-    /// database settings such as engine and size are not compared.
+    /// Returns whether none of the fields has a change, apart from `images`.
+    ///
+    /// The topologies can still differ in what [`Changes`] does not compare.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.traffic.as_ref().is_some_and(Vec::is_empty) && self.is_only_traffic()

@@ -40,7 +40,7 @@ mod needs;
 mod network;
 mod nodes;
 mod one_or_many;
-mod overrides;
+pub(crate) mod overrides;
 mod path;
 mod products;
 mod rancher;

@@ -8,14 +8,15 @@ use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
-use super::Named;
+use super::write::{print, value};
+use super::{Named, words};
 
 /// The newtype name that identifies [`Overrides`] to this crate's deserializer.
 pub(super) const OVERRIDES: &str = "$rancher_topology::Overrides";
 
 /// The keys in which one environment differs from the rest of the file.
 ///
-/// A document that was read from text has one environment merged into it. Its entries here are empty, and are not written.
+/// Each variant needs an entry, also one that differs in nothing. A document that was read from text has one environment merged into it. Its entries here are empty, and are not written.
 ///
 /// ```
 /// use rancher_topology::document::Overrides;
@@ -27,7 +28,8 @@ pub(super) const OVERRIDES: &str = "$rancher_topology::Overrides";
 /// let mut file = site.finish()?;
 ///
 /// let mut staging = Overrides::default();
-/// staging.set(&["services", "web", "image"], "example/shop:1.1.0");
+/// staging.set(&["services", "web", "image"], "example/shop:1.1.0")?;
+/// file.environments.insert("production".parse()?, Overrides::default().into());
 /// file.environments.insert("staging".parse()?, staging.into());
 ///
 /// let topology = Topology::from_yaml_in(&file.to_yaml(), Some("staging"))?;
@@ -42,11 +44,20 @@ pub struct Overrides {
 }
 
 impl Overrides {
-    /// Sets the value at a path of keys. [`Value::Null`] removes a key of the shared part. [`Overrides`] has an example.
-    pub fn set(&mut self, path: &[&str], value: impl Into<Value>) {
-        let Some((last, parents)) = path.split_last() else { return };
+    /// Sets the value at a path of keys. `None` removes a key of the shared part. [`Overrides`] has an example.
+    ///
+    /// As in a file, a mapping is merged into the shared one by its keys, and a new name adds an entry.
+    ///
+    /// # Errors
+    /// Fails if the path is empty, or if a topology file has no form for the value.
+    pub fn set(&mut self, path: &[&str], value: impl Serialize) -> Result<&mut Self, serde_json::Error> {
+        let (last, parents) = path.split_last().ok_or_else(|| de::Error::custom("the path is empty"))?;
+        // The writer leaves out the keys that are not set. Here, their nulls would remove shared values.
+        let json = value::try_of(&value).and_then(|value| words::json(&print::one_line(&value)));
+        let json = json.ok_or_else(|| de::Error::custom("a topology file has no form for this value"))?;
+        set_below(&mut self.keys, parents, last, serde_json::from_str(&json)?);
         self.is_from_text = false;
-        set_below(&mut self.keys, parents, last, value.into());
+        Ok(self)
     }
 }
 
@@ -61,7 +72,7 @@ fn set_below(mapping: &mut Map<String, Value>, parents: &[&str], key: &str, valu
     *place = Value::Object(inner);
 }
 
-pub(super) fn are_from_text(environments: &Named<Overrides>) -> bool {
+pub(crate) fn are_from_text(environments: &Named<Overrides>) -> bool {
     environments.values().all(|overrides| overrides.is_from_text)
 }
 

@@ -141,9 +141,16 @@ fn is_plain(key: &str) -> bool {
 }
 
 /// The error for a text that is not a [`KeyPath`], which has an example.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not a path such as `services.web.traffic-to[0]` or `labels[\"a.b\"]`")]
 pub struct InvalidKeyPath(String);
+
+/// A `main` prints this form of its error, so it is the message.
+impl fmt::Debug for InvalidKeyPath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")
+    }
+}
 
 impl FromStr for KeyPath {
     type Err = InvalidKeyPath;

@@ -111,7 +111,7 @@ pub(super) enum Destination {
     },
 }
 
-/// Returns whether a value can be the only item of a list. A command line is a text too, but it stands for all its words.
+/// Returns whether a value can be the only item of a list. A command line is a text too, but each of its words is an item.
 pub(super) fn is_only_item(value: &Kind, path: &KeyPath) -> bool {
     let is_command = match path.steps() {
         [.., PathStep::Key(parent), _] if parent == "commands" => true,
@@ -162,7 +162,12 @@ impl<'a> Walk<'a> {
                 }
                 (PathStep::Key(_), ..) => {
                     let parent = self.path.first(depth);
-                    let reason = format!("`{parent}` is not written as a mapping; set its whole value");
+                    let reason = match &tree.nodes[node].kind {
+                        Kind::Sequence(_) => {
+                            format!("`{parent}` is a list; `KeyPath::index` leads to an item")
+                        }
+                        _ => format!("`{parent}` is not written as a mapping; set its whole value"),
+                    };
                     return Err(self.error(EditErrorKind::NotFound, &reason));
                 }
                 (PathStep::Index(index), Kind::Sequence(items), _) if *index < items.len() => *index,
@@ -255,7 +260,10 @@ impl<'a> Walk<'a> {
             if let Kind::Sequence(items) = &self.tree.nodes[source].kind {
                 sources.extend(items.iter().rev());
             } else if self.tree.value_of(source, key).is_some() {
-                let advice = format!("or `add` the key `{}` to override it", self.path.first(depth + 1));
+                let advice = format!(
+                    "or `add` a whole `{}`, which replaces all of the shared value",
+                    self.path.first(depth + 1)
+                );
                 return Err(self.written_elsewhere(source, depth, &advice));
             } else {
                 sources.extend(self.tree.value_of(source, MERGE));
@@ -264,7 +272,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// `anchored` is the node that the first `depth` steps stand for.
+    /// `anchored` is the node that the first `depth` steps lead to.
     fn written_elsewhere(&self, anchored: NodeId, depth: usize, advice: &str) -> EditError {
         let mut origin = self.tree.path_of(self.tree.nodes[anchored].span).0;
         for step in &self.path.steps()[depth..] {

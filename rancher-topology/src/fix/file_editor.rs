@@ -18,6 +18,7 @@ const DEEPEST: usize = 200;
 
 /// Edits the text of a topology file, in YAML or JSON. All other lines stay as they are, with their comments.
 ///
+/// A path is an array of keys, or a [`KeyPath`], which also has list positions and parses from `services.web.listen[0]`.
 /// A value is anything with `Serialize`: a text, a number, a list, or a type of the [`document`] module. It gets quotes where
 /// it needs them. The comments inside a value that is replaced move to the lines above it.
 ///
@@ -97,8 +98,8 @@ impl FileEditor {
 
     /// Replaces the value at a path, or creates its key.
     ///
-    /// Missing keys on the way are created if they belong to the format, like `labels`. A name on the way, like that of a
-    /// service, has to exist. So a misspelt path creates no service. Below `environments`, a name of the shared part counts too.
+    /// Missing keys on the way are created if they belong to the format, like `labels`. A name on the way, such as a
+    /// service's, has to exist. So a misspelt path creates no service. Below `environments`, a name of the shared part counts too.
     ///
     /// # Errors
     /// [`EditErrorKind`] lists the causes.

@@ -22,7 +22,7 @@ impl Removal<'_, '_> {
         if !colon {
             return span.start..span.end;
         }
-        // So is an alias, whose own location is that of its anchor.
+        // So is an alias. The tree has only its anchor's location.
         let mut rest = &text[span.end + blanks + 1..];
         if self.editor.tree.is_alias(self.collection, position) {
             rest = rest

@@ -131,7 +131,7 @@ impl Editor<'_> {
         Some(print::entry(key, value, before.chars().count(), is_open).replace('\n', self.line_break()))
     }
 
-    /// Returns the location of a value. That of a text leaves out its anchor.
+    /// Returns the location of a value, without the anchor of a text.
     fn without_anchor(&self, node: NodeId) -> Span {
         let span = self.tree.nodes[node].span;
         let anchored = self.tree.scalar(node).and(self.at(span).strip_prefix('&'));
@@ -142,7 +142,7 @@ impl Editor<'_> {
     }
 }
 
-/// Prints a value in one line. A text that needs no quotes keeps those of the old one.
+/// Prints a value in one line. A text that needs no quotes keeps the old quotes.
 fn in_style_of(old: &str, value: &Value) -> String {
     let line = print::one_line(value);
     let is_plain_text = matches!(value, Value::Text(text) if *text == line);

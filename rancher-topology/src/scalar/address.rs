@@ -10,7 +10,7 @@ use thiserror::Error;
 use super::Refusal;
 
 /// The error for a text that is not an address range or a DNS name.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidAddress {
     /// Neither an address nor a CIDR range.

@@ -22,7 +22,7 @@ pub struct Assertion {
 }
 
 /// The error for a text that is not an assertion.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidAssertion {
     /// An unexpected word, and the expected one.

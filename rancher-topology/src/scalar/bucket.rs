@@ -12,7 +12,7 @@ use thiserror::Error;
 pub struct Bucket(String);
 
 /// A text that is not the name of a bucket.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not the name of a bucket")]
 pub struct InvalidBucket(String);
 

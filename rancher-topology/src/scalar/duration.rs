@@ -15,7 +15,7 @@ pub struct Duration {
 }
 
 /// The error of a text that is not a duration.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not a duration")]
 pub struct InvalidDuration(String);
 

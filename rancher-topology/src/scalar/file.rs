@@ -12,7 +12,7 @@ use super::Refusal;
 pub struct FileMode(u16);
 
 /// The error for a text that is not a file mode.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{}` is not a valid file mode", word.escape_debug())]
 pub struct InvalidMode {
     word: String,
@@ -109,7 +109,7 @@ impl Default for FileOwner {
 }
 
 /// The error for a text that is not a file owner.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{}` is not a valid file owner", .0.escape_debug())]
 pub struct InvalidOwner(String);
 

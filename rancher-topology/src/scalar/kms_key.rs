@@ -12,7 +12,7 @@ use thiserror::Error;
 pub struct KmsKey(String);
 
 /// A text that is not the ARN of a key.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not the ARN of a KMS key")]
 pub struct InvalidKmsKey(String);
 

@@ -8,7 +8,7 @@ use thiserror::Error;
 use super::Refusal;
 
 /// The error of a text that is not a limit.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{text}` {problem}")]
 pub struct InvalidLimit {
     text: String,

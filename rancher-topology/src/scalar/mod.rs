@@ -72,6 +72,41 @@ pub(crate) trait Refusal: std::fmt::Display {
     }
 }
 
+/// A `main` prints the `Debug` form of its error, so that is the message with its advice.
+macro_rules! debug_as_message {
+    ($($error:ident),*) => {
+        $(impl std::fmt::Debug for $error {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                match self.instead() {
+                    Some(instead) => write!(f, "{self}; write {instead}"),
+                    None => write!(f, "{self}"),
+                }
+            }
+        })*
+    };
+}
+
+debug_as_message!(
+    InvalidAddress,
+    InvalidAssertion,
+    InvalidBackups,
+    InvalidBucket,
+    InvalidDuration,
+    InvalidKmsKey,
+    InvalidLimit,
+    InvalidMode,
+    InvalidName,
+    InvalidOwner,
+    InvalidPort,
+    InvalidReference,
+    InvalidResourceId,
+    InvalidSchedule,
+    InvalidSoftware,
+    InvalidText,
+    InvalidUrl,
+    InvalidWindow
+);
+
 /// Converts a parse error into a serde error with the problem and the expected form.
 pub(crate) fn refused<E: serde::de::Error>(refusal: &impl Refusal, about: &str) -> E {
     let instead = refusal.instead();

@@ -69,7 +69,7 @@ impl Name {
 }
 
 /// The error for a text that is not a valid name.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidName {
     /// The name is empty.
@@ -214,7 +214,7 @@ impl Text {
 }
 
 /// The error for a string that is not a valid [`Text`].
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidText {
     /// The text is longer than [`Text::MOST`].

@@ -65,7 +65,7 @@ impl fmt::Display for Protocol {
 }
 
 /// The error of a text that is not a port or a range of ports.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidPort {
     /// Not a number from 1 to 65535.

@@ -11,7 +11,7 @@ use super::name::Name;
 use super::port::{InvalidPort, PortRange, Ports, Protocol};
 
 /// The error for a reference that does not parse.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvalidReference {
     /// The text does not have the expected form.

@@ -29,7 +29,7 @@ pub(crate) enum Storage {
 pub struct Days(pub(crate) u16);
 
 /// The error for a text that is no [`Repository`], or no number of [`Days`].
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("{0}")]
 pub struct InvalidBackups(&'static str);
 

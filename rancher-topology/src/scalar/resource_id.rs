@@ -12,7 +12,7 @@ use thiserror::Error;
 pub struct ResourceId(String);
 
 /// A text that is not the id of a resource.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not the id of a VPC, subnet or security group")]
 pub struct InvalidResourceId(String);
 

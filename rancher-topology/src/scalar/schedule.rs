@@ -82,7 +82,7 @@ impl Schedule {
 }
 
 /// The error for a text that is not a schedule.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("{problem}")]
 pub struct InvalidSchedule {
     problem: String,

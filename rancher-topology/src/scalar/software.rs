@@ -74,7 +74,7 @@ pub(super) fn version_of(product: &str, word: &str) -> Option<Version> {
 }
 
 /// The error for a text that is not a supported product with a version.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{word}` is not a {what}")]
 pub struct InvalidSoftware {
     word: String,
@@ -99,7 +99,7 @@ pub struct DatabaseEngine {
 }
 
 impl DatabaseEngine {
-    /// Stands for an engine that was reported as invalid.
+    /// Replaces an engine that was reported as invalid.
     pub(crate) fn placeholder() -> Self {
         Self { product: "postgres", version: Version::zero() }
     }

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::listener::{POSTFIX, RESOLVED, RPCBIND};
-use super::{MachineImage, Platform};
+use super::{InvalidSoftware, MachineImage, Platform};
 
 macro_rules! platforms {
     ($(
@@ -21,7 +21,10 @@ macro_rules! platforms {
         /// A node's operating system.
         #[cfg_attr(doc, doc = r#"
 ```
-assert_eq!(rancher_topology::scalar::Os::Debian13.as_str(), "debian-13");
+use rancher_topology::scalar::Os;
+
+assert_eq!("debian-13".parse(), Ok(Os::Debian13));
+assert_eq!(Os::Debian13.title(), "Debian 13");
 ```"#)]
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
         pub enum Os {
@@ -339,5 +342,14 @@ platforms! {
         docker_repository: Some("https://download.docker.com/linux/rhel"),
         image: Some(MachineImage { names: &["RHEL-10.*_HVM-*-Hourly2-*"], ..RHEL_IMAGE }),
         ..EL_10
+    }
+}
+
+impl std::str::FromStr for Os {
+    type Err = InvalidSoftware;
+
+    fn from_str(word: &str) -> Result<Self, InvalidSoftware> {
+        let known = Self::ALL.iter().copied().find(|os| os.as_str() == word);
+        known.ok_or_else(|| InvalidSoftware::new(word, "known operating system, such as `debian-13`"))
     }
 }

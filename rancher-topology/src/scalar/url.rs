@@ -34,7 +34,7 @@ impl HttpsUrl {
 }
 
 /// The error for a text that is not an [`HttpsUrl`].
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{}` is not a URL of the form `https://HOST[:PORT]`", .0.escape_debug())]
 pub struct InvalidUrl(String);
 

@@ -46,7 +46,7 @@ fn minute_of_week(text: &str) -> Option<usize> {
 }
 
 /// The error for a text that is not a weekly period.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Clone, PartialEq, Eq, Error)]
 #[error("`{0}` is not a weekly period")]
 pub struct InvalidWindow(String);
 

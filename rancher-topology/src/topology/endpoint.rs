@@ -36,7 +36,7 @@ pub enum Endpoint {
 }
 
 /// The error for a name that does not resolve to an endpoint.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EndpointError {
     /// The name is unknown. Contains a similar name, if there is one.
@@ -49,6 +49,13 @@ pub enum EndpointError {
     Tunnel(String),
     /// The service has no container on that node. Contains valid `NAME@NODE` alternatives.
     Elsewhere(Vec<String>),
+}
+
+/// A `main` prints this form of its error, so it is the message.
+impl fmt::Debug for EndpointError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")
+    }
 }
 
 impl EndpointError {

@@ -311,8 +311,12 @@ fn check_unused_allow(allow: &Allowance, added: &[Lint], all_lints_ran: bool) ->
     let id = &allow.id;
     let entry = id.span.to(allow.reason.span);
     let Some(lint) = added.iter().find(|lint| *id == lint.id).or(lint(id)) else {
-        // Only the tool that owns a prefix knows its lints.
-        return (!id.contains('/')).then(|| unknown_id(id, added));
+        // Only the tool that owns a prefix knows its lints, and two tools can share one.
+        let is_foreign = id.split_once('/').is_some_and(|(prefix, name)| {
+            let own_names = added.iter().filter_map(|lint| lint.id.strip_prefix(prefix)?.strip_prefix('/'));
+            nearest(name, own_names).is_none()
+        });
+        return (!is_foreign).then(|| unknown_id(id, added));
     };
     if !lint.can_be_allowed() {
         let message = format!("`{}` cannot be allowed", id.value);

@@ -4,7 +4,6 @@
 //! have the same rules, also with a user's template.
 
 use rancher_topology::policy::HostPolicy;
-use rancher_topology::scalar::{PortRange, Protocol};
 use rancher_topology::topology::NodeId;
 use serde::Serialize;
 
@@ -85,19 +84,14 @@ pub(super) fn render(
         guide: GUIDE,
         has_engine: pool.has_engine(),
         ssh_port: *pool.ssh_port,
-        ssh_blocked: !allows_port(host, *pool.ssh_port, is_v4),
+        ssh_blocked: super::ssh_rules(pool, host).all(|rule| {
+            let (v4_peers, v6_peers) = sets::families(&rule.peers);
+            if is_v4 { v4_peers.is_empty() } else { v6_peers.is_empty() }
+        }),
         interfaces: many::listed(&host.interface_patterns),
         guests: many::listed(&host.guest_interfaces),
         rules: Raw::quoted(Format::Iptables, &[Piece::Checked(&table)])?,
     };
     let path = format!("nodes/{}/iptables/complete/rules.v{family}", view.node);
     out.template(cx, &path, "iptables/complete.v4.j2", &view)
-}
-
-fn allows_port(host: &HostPolicy, port: u16, is_v4: bool) -> bool {
-    let Ok(port) = PortRange::single(port) else { return false };
-    host.rules.iter().any(|rule| {
-        let (v4_peers, v6_peers) = sets::families(&rule.peers);
-        rule.traffic.admits(Protocol::Tcp, port) && !(if is_v4 { v4_peers } else { v6_peers }).is_empty()
-    })
 }

@@ -32,7 +32,7 @@ mod sets;
 
 use std::sync::Arc;
 
-use rancher_topology::policy::HostPolicy;
+use rancher_topology::policy::{HostPolicy, HostRule};
 use rancher_topology::scalar::{PortRange, Protocol};
 use rancher_topology::topology::{Bridge, NodeId, Pool};
 use serde::Serialize;
@@ -55,18 +55,21 @@ struct Conf {
     forwards_ipv6: bool,
 }
 
+fn ssh_rules<'h>(pool: &Pool, host: &'h HostPolicy) -> impl Iterator<Item = &'h HostRule> {
+    let ssh = PortRange::single(*pool.ssh_port).ok();
+    host.rules.iter().filter(move |rule| ssh.is_some_and(|ssh| rule.traffic.admits(Protocol::Tcp, ssh)))
+}
+
 impl Output for Iptables {
     fn name(&self) -> &'static str {
         "iptables"
     }
 
     fn cluster(&self, cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {
-        let allows_ssh = |pool: &Pool, host: &HostPolicy| {
-            PortRange::single(*pool.ssh_port)
-                .is_ok_and(|ssh| host.rules.iter().any(|rule| rule.traffic.admits(Protocol::Tcp, ssh)))
-        };
         let pools = cx.topology.pools.iter().zip(&cx.hosts);
-        for (pool, _) in pools.filter(|(pool, host)| pool.groups.is_empty() && !allows_ssh(pool, host)) {
+        for (pool, _) in
+            pools.filter(|(pool, host)| pool.groups.is_empty() && ssh_rules(pool, host).next().is_none())
+        {
             let cause = if pool.attached_groups.is_empty() {
                 "is in no security group"
             } else {

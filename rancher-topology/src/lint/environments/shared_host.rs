@@ -6,7 +6,7 @@ use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::document::Provider;
 use crate::lint::{Found, Lint};
-use crate::topology::Topology;
+use crate::topology::{NodeId, Topology};
 
 pub(super) const LINT: Lint = Lint {
     id: "shared-host",
@@ -37,10 +37,7 @@ environments:
 /// The addresses of each pool and each virtual address, with the location of its item and the key that sets it.
 fn addresses(topology: &Topology) -> impl Iterator<Item = (Vec<String>, Span, &'static str)> {
     let pools = topology.pools.iter().map(|pool| {
-        // Rented servers in separate private networks can have equal private addresses.
-        let all = pool.nodes.iter().flat_map(|id| {
-            topology[*id].public.iter().map(ToString::to_string).chain([topology.ssh_destination(*id)])
-        });
+        let all = pool.nodes.iter().flat_map(|id| addresses_of_node(topology, *id));
         (all.collect(), pool.span, if pool.is_listed { "hosts" } else { "first-address" })
     });
     let balancers = topology.load_balancers.iter();
@@ -49,9 +46,15 @@ fn addresses(topology: &Topology) -> impl Iterator<Item = (Vec<String>, Span, &'
     )
 }
 
-fn advice([first, second]: [&Topology; 2], key: &str) -> String {
-    let names: BTreeSet<&str> = first.nodes.iter().map(|node| node.name.as_str()).collect_btree();
-    match second.nodes.iter().find(|node| key == "hosts" && names.contains(node.name.as_str())) {
+/// Rented servers in separate private networks can have equal private addresses, so those do not count.
+fn addresses_of_node(topology: &Topology, node: NodeId) -> impl Iterator<Item = String> {
+    topology[node].public.iter().map(ToString::to_string).chain([topology.ssh_destination(node)])
+}
+
+fn advice([first, second]: [&Topology; 2], key: &str, address: &str) -> String {
+    let owner = second.node_ids().find(|id| addresses_of_node(second, *id).any(|own| own == address));
+    match owner.map(|id| &second[id]).filter(|node| key == "hosts" && first.node_named(&node.name).is_some())
+    {
         Some(node) => format!(
             "an environment adds its `hosts` to the shared ones. Move `{0}` into its environment, or remove it from the \
              other one with `hosts: {{{0}: ~}}`",
@@ -70,7 +73,7 @@ pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnost
             found.extend(all.iter().find(|address| taken.contains(*address)).map(|address| {
                 LINT.finding(format!("{both} both use the address {address}"), span)
                     .why("an address belongs to one machine, and a machine runs one environment")
-                    .help(advice([first, second], key))
+                    .help(advice([first, second], key, address))
             }));
         }
     }
