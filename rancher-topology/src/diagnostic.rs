@@ -189,6 +189,11 @@ impl Diagnostic {
         Self::new(id, Severity::Error, message, span)
     }
 
+    /// Creates an error about values that have no text.
+    pub(crate) fn without_location(id: &'static str, message: &str) -> Self {
+        Self { labels: Vec::new(), ..Self::error(id, message, Span::default()) }
+    }
+
     /// Creates a diagnostic with its primary location.
     #[must_use]
     pub fn new(id: &'static str, severity: Severity, message: impl Into<String>, span: Span) -> Self {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::diagnostic::{Diagnostic, Severity, Span};
+use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::{Document, KeyPath, overrides};
 use crate::lint::Report;
 use crate::topology::Topology;
@@ -65,16 +65,12 @@ impl Document {
     /// ```
     pub fn to_topology(&self) -> Result<Topology, LoadError> {
         if !overrides::are_from_text(&self.environments) {
-            let error = Diagnostic::error(
+            let error = Diagnostic::without_location(
                 "environment",
                 "the document has environments, and none is chosen",
-                Span::default(),
             )
             .help("call `Validator::new().environment(NAME).document(&document).into_valid()`");
-            return Err(LoadError::at_paths(vec![(
-                ["environments"].into(),
-                Diagnostic { labels: Vec::new(), ..error },
-            )]));
+            return Err(LoadError::at_paths(vec![(["environments"].into(), error)]));
         }
         Validator::new().document(self).into_valid()
     }

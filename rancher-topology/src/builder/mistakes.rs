@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use schemars::{JsonSchema, SchemaGenerator};
 
-use crate::diagnostic::{Diagnostic, Span};
+use crate::diagnostic::Diagnostic;
 use crate::document::{KeyPath, Spanned};
 use crate::scalar::{Name, Reason, Refusal};
 
@@ -28,8 +28,8 @@ impl Mistakes {
     /// Records a mistake in a key of the entry. The empty key means the entry itself.
     pub(super) fn add(&mut self, key: &str, id: &'static str, message: &str, help: Option<&str>) {
         let path = if key.is_empty() { self.path.clone() } else { self.path.clone().key(key) };
-        let error = Diagnostic::error(id, message, Span::default()).maybe_help(help.map(str::to_owned));
-        self.found.push((path, Diagnostic { labels: Vec::new(), ..error }));
+        let error = Diagnostic::without_location(id, message).maybe_help(help.map(str::to_owned));
+        self.found.push((path, error));
     }
 
     pub(super) fn name_is_taken(&mut self, key: &str, name: &str) {

@@ -17,7 +17,7 @@ pub(super) fn images(old: &Topology, new: &Topology, matched: &Matched) -> Vec<V
     let mut changes = Vec::new();
     for (before, after) in super::kept(&matched.services) {
         let (before, after) = (&old[before], &new[after]);
-        // A host process has no image, and a tunnel has that of its service.
+        // A host process has no image, and a tunnel has its service's image.
         if before.image != after.image && !after.kind.is_tunnel() {
             let image = |image: &String| Some(image.clone()).filter(|image| !image.is_empty());
             changes.push(ValueChange {

@@ -1,4 +1,4 @@
-//! An entry of `environments` as a value. `environments` merges those of a text.
+//! An entry of `environments` as a value. `environments` merges the entries of a text.
 
 use std::borrow::Cow;
 use std::fmt;

@@ -229,8 +229,11 @@ impl Tree {
         let later = entries.partition_point(|(key, _)| self.nodes[*key].span.start <= place.start);
         let (key, value) = entries[later.checked_sub(1)?];
         let (key_span, value_span) = (self.nodes[key].span, self.nodes[value].span);
-        // An omitted key has an empty location at the start of its mapping, which is also that of the first key.
+        // An omitted key has an empty location at the start of its mapping, where the first key starts too.
         let is_omitted = place.start == place.end && place.start == key_span.start;
-        (!is_omitted && place.end <= key_span.end.max(value_span.end)).then_some((key, value))
+        if is_omitted || place.end > key_span.end.max(value_span.end) {
+            return None;
+        }
+        Some((key, value))
     }
 }

@@ -80,14 +80,19 @@ impl Editor<'_> {
     fn with_value(&self, slot: Slot, value: &Value) -> Option<Vec<Replacement>> {
         let old = self.tree.value(slot.holder, slot.position);
         let is_alias = self.tree.is_alias(slot.holder, slot.position);
-        let line = in_style_of(self.at(self.without_anchor(old)), value);
+        let old_span = self.without_anchor(old);
+        let line = in_style_of(self.at(old_span), value);
         // The aliases of a text need its anchor.
-        if !is_alias && self.without_anchor(old) != self.tree.nodes[old].span {
-            return Some(vec![Replacement { span: self.without_anchor(old), text: line }]);
+        if !is_alias && old_span != self.tree.nodes[old].span {
+            return Some(vec![Replacement { span: old_span, text: line }]);
         }
         let Some(entries) = self.tree.entries(slot.holder) else {
+            // In a list, an alias has no location.
+            if is_alias {
+                return None;
+            }
             let text = if self.json { words::json(&line)? } else { line };
-            return (!is_alias).then(|| vec![Replacement { span: self.tree.nodes[old].span, text }]);
+            return Some(vec![Replacement { span: old_span, text }]);
         };
 
         let key = self.tree.scalar(entries[slot.position].0)?;

@@ -37,6 +37,9 @@ impl Topology {
             return Some("placement");
         }
         let pooled = self.pool_ids().flat_map(|id| self[id].nodes.iter().map(move |node| (id, *node)));
-        (!pooled.eq(self.node_ids().map(|id| (self[id].pool, id)))).then_some("nodes")
+        if !pooled.eq(self.node_ids().map(|id| (self[id].pool, id))) {
+            return Some("nodes");
+        }
+        None
     }
 }

@@ -113,7 +113,11 @@ impl Topology {
             ServiceKind::Declared => {}
         }
         if let Some(cluster) = self.database_cluster_of(id) {
-            return (cluster.server != id).then(|| ["databases", &cluster.name, "placement"].into());
+            // The server has the name of the database, so it counts as the written entry.
+            if cluster.server == id {
+                return None;
+            }
+            return Some(["databases", &cluster.name, "placement"].into());
         }
         let mut backups = self.backups.iter().flat_map(|backups| &backups.services);
         if let Some(backup) = backups.find(|backup| backup.jobs.contains(&id)) {

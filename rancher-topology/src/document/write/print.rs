@@ -44,7 +44,7 @@ pub(crate) fn entry(key: &str, value: &Value, indent: usize, is_open: bool) -> S
     printer.out.trim_start_matches(' ').trim_end_matches('\n').to_owned()
 }
 
-/// Prints a value of any size in one line, so that it can stand in brackets.
+/// Prints a value of any size in one line, so that it is valid in brackets.
 pub(crate) fn one_line(value: &Value) -> String {
     match value {
         Value::Word(word) => word.clone(),

@@ -186,7 +186,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     }
 }
 
-/// A serialiser writes each key, also those that ask for nothing.
+/// A serialiser writes each key, even one without a value.
 fn is_unset(key: &WrittenKey) -> bool {
     let is_off_by_default = ["terraform-module", "unique-names", "ipv6"].contains(&key.name());
     key.is_empty || is_off_by_default && key.texts.iter().all(|text| text.value == "false")
