@@ -6,11 +6,13 @@
 #   backup.sh list SERVICE           print each backup, this cluster's newest first: time, id, data, bytes, KiB on disk, kind,
 #                                    cluster, term, number, node, machine, and `own` or `other`
 #   backup.sh restic SERVICE WORDS   run restic on the service's repository
+#   backup.sh forget SERVICE         accept that backups are gone from the storage
 #
 # For install.sh:
+#   backup.sh locales SERVICE        print the locales of the installed PostgreSQL
 #   backup.sh receive SERVICE        keep the dump on standard input, as the choice `file`
 #   backup.sh freeze SERVICE         dump the stopped service with its installed image, as the choice `upgrade`
-#   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, `file`, `undo` or `upgrade`
+#   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, at:ARCHIVE:TIME, `file`, `undo` or `upgrade`
 #   backup.sh load SERVICE           load the staged dump into the running server; exits 3 on a standby
 #
 # install.sh can set ACCEPTS_DIFFERENCES, LENIENT, PINNED_IMAGE, and OTHER_STORAGE: a file with the settings of another environment.
@@ -20,6 +22,7 @@ set -uo pipefail
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 # From backups/SERVICE/backup.conf, which names at least one folder.
 REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
+SECRET_SUFFIX='' FORMAT='' HAS_ARCHIVE=''
 declare -A SCRIPTS=()
 
 die() {
@@ -45,9 +48,13 @@ die() {
 
 . backup/expiry.sh
 
+. backup/vanished.sh
+
 . backup/room.sh
 
 . backup/server.sh
+
+. backup/database.sh
 
 . backup/save.sh
 
@@ -97,16 +104,18 @@ main() { # ACTION SERVICE OPERANDS
     PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     SERVICE=${2-} WORK=/var/lib/rancher-gen/backups/${2-}
     # The data has the format of the installed image.
-    if [ "${1-}" = freeze ]; then HERE=/etc/rancher-gen; fi
+    if [[ ${1-} == freeze || ${1-} == locales ]]; then HERE=/etc/rancher-gen; fi
     # shellcheck source=/dev/null
-    if [[ ! ${1-} =~ ^(save|check|list|restic|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
         sed -n 's/^#   //p' "$0" >&2
         exit 2
     fi
     if [ -n "${OTHER_STORAGE-}" ]; then use_other_storage; fi
     case $1 in
     list) list_backups ;;
-    restic) run_restic "${@:3}" ;;
+    restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
+    forget) forget_known ;;
+    locales) locales ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"

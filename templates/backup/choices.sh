@@ -1,9 +1,13 @@
 # --- the data that a restore can choose -------------------------------------------------------------------------------------
-# A backup of this or another environment, a file, the last dump before an upgrade, or the folders that a restore has set aside.
+# A backup of this or another environment, a time in an archive, a file, the last dump before an upgrade, or the folders that a restore has set aside.
 
 stage() { # CHOICE
-    local size
+    local size archive time
     case $1 in
+    at:*)
+        IFS=: read -r _ archive time <<<"$1"
+        on_member stage "$archive" "$time" </dev/null || exit 1
+        ;;
     file)
         SUBJECT="the file for $SERVICE" size=$(size_of -b "$WORK/file")
         build_scratch "0 file - $size $((size / 1024)) dump" 90 restore
@@ -15,7 +19,11 @@ stage() { # CHOICE
         ;;
     undo)
         SUBJECT="the earlier data of $SERVICE"
-        [ "$METHOD" = in-place ] || build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
+        if [ "$METHOD" != in-place ]; then
+            build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
+        elif [[ -n $FORMAT && -e $WORK/aside ]]; then
+            on_member stage-folder "$(cut -f2 "$WORK/aside")" </dev/null || exit 1
+        fi
         ;;
     *) stage_snapshot "$1" ;;
     esac
@@ -55,6 +63,10 @@ take_file() {
         return
     fi
     rm -f "$WORK/scratch/facts"
+    if [ -n "$FORMAT" ]; then
+        convert_file
+        return
+    fi
     [[ $METHOD == dump && -n ${SCRIPTS[import]-} ]] || die "the file is incomplete, or does not come from \`restore --fetch\`"
 }
 

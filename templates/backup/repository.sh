@@ -17,16 +17,18 @@ sftp_command() { # KEY-FILE
 
 run_restic() ( # WORDS
     set -- --repo "$REPOSITORY" --cache-dir "$WORK/cache" "$@"
-    [ -n "${BACKUP_PASSWORD-}" ] || installed_secrets
-    export RESTIC_PASSWORD=${BACKUP_PASSWORD-}
+    local password=BACKUP_PASSWORD$SECRET_SUFFIX ssh_key=BACKUP_SSH_KEY$SECRET_SUFFIX
+    local key_id=BACKUP_ACCESS_KEY_ID$SECRET_SUFFIX access_key=BACKUP_SECRET_ACCESS_KEY$SECRET_SUFFIX
+    [ -n "${!password-}" ] || installed_secrets
+    export RESTIC_PASSWORD=${!password-}
     # The keys of an application must not replace the role of the node.
     unset "${!AWS_@}"
     if [ -n "$REGION" ]; then export AWS_DEFAULT_REGION=$REGION; fi
-    if [ -n "${BACKUP_ACCESS_KEY_ID-}" ]; then export AWS_ACCESS_KEY_ID=$BACKUP_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY=${BACKUP_SECRET_ACCESS_KEY-}; fi
+    if [ -n "${!key_id-}" ]; then export AWS_ACCESS_KEY_ID=${!key_id} AWS_SECRET_ACCESS_KEY=${!access_key-}; fi
     if [[ $REPOSITORY == sftp:* ]]; then
         key=$(mktemp /run/rancher-gen-backup-key.XXXXXX) || exit
         trap 'rm -f "$key"' EXIT
-        printf '%s\n' "${BACKUP_SSH_KEY-}" >"$key"
+        printf '%s\n' "${!ssh_key-}" >"$key"
         set -- -o "sftp.command=$(sftp_command "$key")" "$@"
     fi
     restic "$@"
@@ -110,7 +112,8 @@ open_repository() {
         with_restic --quiet unlock
         return
     fi
-    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD. If the cluster or its environment has a new name, rename its folder in the storage. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
+    note_missing_repository "$told"
+    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD$SECRET_SUFFIX. If the cluster or its environment has a new name, rename its folder in the storage. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
     [[ $REPOSITORY != /* || -d ${REPOSITORY%/*/*} ]] || die "${REPOSITORY%/*/*} is no folder. Create it, or mount its disk"
     with_restic --quiet init >/dev/null || die "$REPOSITORY can neither be read nor created: $told"
 }

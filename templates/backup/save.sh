@@ -21,6 +21,11 @@ identity_of_data() { # PATHS
 # Files can vanish while they are counted.
 size_of() { du -sc "$@" 2>/dev/null | tail -n1 | cut -f1; } # OPTIONS PATHS
 
+# The folder of a database also has the data that restores have set aside, and its copies.
+size_of_data() { # PATH: prints KiB
+    if [ -n "$FORMAT" ]; then size_of -k --exclude=set-aside --exclude=staged --exclude=copy "$1"; else size_of -k "$1"; fi
+}
+
 is_unit() { [[ $1 == *.service || $1 == *.timer ]]; } # WRITER
 
 writer_runs() { # CONTAINER|UNIT
@@ -181,15 +186,26 @@ needs_check() {
     can_prove && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
 }
 
+# A dump and a base backup do not depend on each other, so the failure of one leaves the other.
 save() {
-    local folder path paths=() kib total=0 all time data bytes maker facts mark=$RANDOM$RANDOM
+    local problem=''
+    if [ -n "$HAS_ARCHIVE" ] && [ ! -e "$WORK/restoring" ] && wait_for_service && ! is_standby; then
+        on_member back-up </dev/null || problem="the archive of $SERVICE has got no base backup"
+    fi
+    save_with_restic
+    [ -z "$problem" ] || die "$problem"
+}
+
+save_with_restic() {
+    local folder path paths=() kib total=0 all listed time data bytes maker facts mark=$RANDOM$RANDOM
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
     if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
     if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     begin_between_migrations
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
     if is_standby; then
-        record_times "$(list_backups 2>/dev/null)"
+        # The active member reports what has vanished, and knows what was deleted on purpose.
+        if all=$(list_backups 2>/dev/null); then forget_known && compare_with_known "$all" && record_times "$all"; fi
         echo "this member of $SERVICE is a standby, and the active one makes the backup"
         return
     fi
@@ -197,11 +213,12 @@ save() {
     for folder in "${FOLDERS[@]}"; do # never empty
         { path=$(real_path_of "$folder") && [ -e "$path" ]; } || die "$folder is missing, and no backup was stored"
         paths+=("$path")
-        kib=$(size_of -k "$path") total=$((total + kib))
+        kib=$(size_of_data "$path") total=$((total + kib))
         printf '%s\t%s\t%s\n' "$folder" "$path" "$kib" >>"$WORK/new/folders" || exit 1
     done
     open_repository
     all=$(list_backups) || die "the backups in $REPOSITORY cannot be listed"
+    compare_with_known "$all"
     refuse_after_takeover "$all"
     knows_backups || touch "$WORK/unchecked"
     maker=$(next_maker "$all") time=$(date +%s)
@@ -223,11 +240,12 @@ save() {
 
     all=$(snapshots)
     [[ $all == *"\"made-by=$maker\""* ]] || die "$REPOSITORY does not list the new backup"
-    record_times "$(finished <<<"$all" | in_order)" || die "$WORK cannot be written"
+    listed=$(finished <<<"$all" | in_order)
+    { record_times "$listed" && compare_with_known "$listed"; } || die "$WORK cannot be written"
     echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes" | sed 's/[A-Z]/ &/')) is in $REPOSITORY"
     remove_expired "$all" || die "the backup is stored, but the expired ones cannot be removed"
     if needs_check; then
         echo 'no check has proven this data or schema yet, so this backup is checked now'
-        check
+        check_with_restic
     fi
 }

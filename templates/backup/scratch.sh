@@ -234,13 +234,25 @@ can_prove() { [[ $METHOD != in-place || -n ${SCRIPTS[start-scratch]-} ]]; }
 is_proof() { [[ ($METHOD != in-place || -e $WORK/scratch/has-server) && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
 
 check() {
+    if [ -n "$HAS_ARCHIVE" ] && wait_for_service && ! is_standby; then
+        on_member check </dev/null || { check_with_restic; die "the archive of $SERVICE cannot be restored"; }
+    fi
+    check_with_restic
+}
+
+check_with_restic() {
     local all
     if ! knows_backups; then echo "$SERVICE has no backup yet" && return; fi
     if [ -e "$WORK/staged" ] && running_deployment >/dev/null; then echo "a restore of $SERVICE uses the scratch copy, so this check is left out" && return; fi
     if [ "$METHOD" = in-place ]; then wait_for_service; fi
     if is_standby; then echo "this member of $SERVICE is a standby, and the active one makes the check" && return; fi
     exec 5>"$WORK/../check.lock" && lock 5 'the check of another service'
-    all=$(list_backups | own_backups) || die "the backups in $REPOSITORY cannot be listed"
+    if ! all=$(list_backups 2>"$WORK/messages"); then
+        note_missing_repository "$(<"$WORK/messages")"
+        die "the backups in $REPOSITORY cannot be listed: $(<"$WORK/messages")"
+    fi
+    compare_with_known "$all"
+    all=$(own_backups <<<"$all")
     [ -n "$all" ] || die "$REPOSITORY lists no backup of the present data of $SERVICE"
     build_scratch "${all%%$'\n'*}" 50
     rm -f "$WORK/unchecked"

@@ -105,6 +105,15 @@ pub enum Disk {
     Loop,
 }
 
+/// A machine with a hung disk could not be switched off, so a test that fails resumes it too.
+pub struct HungDisk(Command);
+
+impl Drop for HungDisk {
+    fn drop(&mut self) {
+        let _ = self.0.output();
+    }
+}
+
 impl Cluster {
     /// Boots machines with Debian 12 and Docker, with these names and addresses.
     pub fn new(people: &People, machines: &[(&str, &str)]) -> Self {
@@ -185,6 +194,12 @@ impl Cluster {
         run(self.machines[machine].loop_disk("load").arg(self.desk().join("snapshot")));
         self.remove_bridges(machine);
         self.on(machine);
+    }
+
+    /// Lets each write to a [`Disk::Loop`] wait, until the result is dropped.
+    pub fn hang_disk(&self, machine: &str) -> HungDisk {
+        run(&mut self.machines[machine].loop_disk("hang"));
+        HungDisk(self.machines[machine].loop_disk("resume"))
     }
 
     /// Resizes a machine's own disk so that some bytes are free, or plenty.

@@ -113,6 +113,7 @@ fn human(status: &Status) -> String {
     let mut text = instances_table(status);
     text += &sites_table(status);
     text += &Certificate::tables(&status.certificates);
+    text += &spans_table(status);
     for holder in &status.deployments {
         text += &paragraph("note: ", &running_deployment(holder));
     }
@@ -171,6 +172,21 @@ fn sites_table(status: &Status) -> String {
         rows.push([site.url.clone(), site.node.clone(), answer]);
     }
     table(["SITE", "PROXY", "ANSWER"], &rows)
+}
+
+fn spans_table(status: &Status) -> String {
+    if status.recovery_spans.is_empty() {
+        return String::new();
+    }
+    let mut rows = Vec::new();
+    for span in &status.recovery_spans {
+        rows.push([
+            span.database.clone(),
+            span.from.clone(),
+            if span.is_open { "now".to_owned() } else { span.to.clone() },
+        ]);
+    }
+    table(["ARCHIVE OF", "RETURNS TO ANY TIME FROM", "TO"], &rows)
 }
 
 fn reported_row(instance: &InstanceStatus) -> [String; 5] {

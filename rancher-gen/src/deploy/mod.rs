@@ -61,11 +61,11 @@ pub use cluster::{Cluster, JobOutput};
 pub use history::{Deployment, DeploymentResult, Version};
 pub use refusal::{Advice, AdviceEffect, AdvisedAction, Consent, Obstacle, Refusal};
 pub use report::{Activity, Backup, Certificate, End, Event, Interruption, Plan, Report, State, Task};
-pub use request::{Maintenance, Operation, Options, Reboot, Source};
+pub use request::{DatabaseCopy, Maintenance, Operation, Options, PointInTime, Promotion, Reboot, Source};
 pub use rollback::Earlier;
 pub use secrets::Secrets;
 pub use simulation::SimulatedNodes;
-pub use status::{Absence, InstanceStatus, JobResult, Status, UnreportedInstance};
+pub use status::{Absence, InstanceStatus, JobResult, RecoverySpan, Status, UnreportedInstance};
 #[doc(hidden)]
 pub use step::drill::{Difference, Drill};
 pub use visits::SiteStatus;

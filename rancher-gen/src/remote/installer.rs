@@ -113,8 +113,25 @@ impl<'c> Installer<'c> {
             }
             (Input::Nothing, _) => Vec::new(),
         };
-        let script = Script { text, input: &input, reconnects: invocation.reconnects, on_line };
-        self.connection.run(host, &script).map_err(Problem::Unreachable)
+        self.run_script(
+            host,
+            invocation,
+            &Script { text, input: &input, reconnects: invocation.reconnects, on_line },
+        )
+    }
+
+    fn run_script(
+        &self,
+        host: &Host,
+        invocation: &Invocation<'_>,
+        script: &Script<'_>,
+    ) -> Result<Output, Problem> {
+        let output = if invocation.is_prompt {
+            self.connection.run_promptly(host, script)
+        } else {
+            self.connection.run(host, script)
+        };
+        output.map_err(Problem::Unreachable)
     }
 
     /// `install.sh` is most of an upload, and a node usually has the same one. Returns `None` if it has to be sent.
@@ -145,7 +162,7 @@ impl<'c> Installer<'c> {
         let text = self.script(host, invocation, &completion);
         let script =
             Script { text, input: &self.pack(host, &rest)?, reconnects: invocation.reconnects, on_line };
-        let output = self.connection.run(host, &script).map_err(Problem::Unreachable)?;
+        let output = self.run_script(host, invocation, &script)?;
         if !output.succeeded && output.stdout.lines().last() == Some(LACKS_INSTALLER) {
             return Ok(None);
         }

@@ -206,6 +206,11 @@ pub struct Output {
 pub trait Connection: Sync {
     fn run(&self, host: &Host, script: &Script<'_>) -> Result<Output, String>;
 
+    /// Like `run`, but a node whose login takes long counts as silent.
+    fn run_promptly(&self, host: &Host, script: &Script<'_>) -> Result<Output, String> {
+        self.run(host, script)
+    }
+
     /// Runs two scripts, and passes the standard output of the first one to the second: an archive of the folder or volume
     /// `data`.
     fn pipe(&self, from: (&Host, &str), to: (&Host, &str), data: &str) -> Result<[Output; 2], String>;

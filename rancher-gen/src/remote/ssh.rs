@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, OnceLock};
+use std::time::Duration;
 
 use crate::exit::Exit;
 
@@ -16,6 +18,9 @@ const NO_CONNECTION: i32 = 255;
 /// Several connections cannot share one prompt, so `ssh` asks nothing. It gives up on a silent node after 30 seconds.
 const OPTIONS: [&str; 4] =
     ["BatchMode=yes", "ConnectTimeout=30", "ServerAliveInterval=5", "ServerAliveCountMax=6"];
+
+/// A machine whose disk hangs can accept a connection, and never finish the login.
+const PROMPT_LOGIN: Duration = Duration::from_secs(20);
 
 /// The options before the path of a control socket.
 const SHARED: [&str; 5] = ["-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-S"];
@@ -126,6 +131,13 @@ impl Connection for Ssh {
         finish(host, child, script.input, script.on_line)
     }
 
+    fn run_promptly(&self, host: &Host, script: &Script<'_>) -> Result<Output, String> {
+        let child = self.start(host, &script.text, script.reconnects, Stdio::piped())?;
+        // The shared connection has the pipes too, so it has to end.
+        let disconnect = || _ = self.socket(&host.address.to_string()).map(|socket| close(&socket));
+        finish_unless_silent(host, child, script.input, script.on_line, Some(&disconnect))
+    }
+
     fn pipe(&self, from: (&Host, &str), to: (&Host, &str), _: &str) -> Result<[Output; 2], String> {
         let mut sender = self.start(from.0, from.1, false, Stdio::null())?;
         if let Err(printed) = sender.stdout.as_mut().map_or(Ok(()), login::skip_greeting) {
@@ -160,12 +172,12 @@ impl Drop for Ssh {
     fn drop(&mut self) {
         let Some(Some(folder)) = self.sockets.get() else { return };
         let sockets: Vec<_> = std::fs::read_dir(folder).into_iter().flatten().flatten().collect();
-        on_all(&sockets, |socket| {
-            run_silently(
-                Command::new("ssh").args(["-F", "none", "-O", "exit", "-S"]).arg(socket.path()).arg("node"),
-            )
-        });
+        on_all(&sockets, |socket| close(&socket.path()));
     }
+}
+
+fn close(socket: &Path) -> Option<ExitStatus> {
+    run_silently(Command::new("ssh").args(["-F", "none", "-O", "exit", "-S"]).arg(socket).arg("node"))
 }
 
 fn launch(ssh: &mut Command) -> Result<Child, String> {
@@ -186,15 +198,39 @@ fn not_started(stdout: &str, stderr: &str) -> String {
 }
 
 /// Feeds a running `ssh`, and waits until it ends.
-fn finish(host: &Host, mut child: Child, input: &[u8], on_line: &dyn Fn(&str)) -> Result<Output, String> {
+fn finish(host: &Host, child: Child, input: &[u8], on_line: &dyn Fn(&str)) -> Result<Output, String> {
+    finish_unless_silent(host, child, input, on_line, None)
+}
+
+/// With `disconnect`, it gives up if the script has not started after [`PROMPT_LOGIN`].
+fn finish_unless_silent(
+    host: &Host,
+    mut child: Child,
+    input: &[u8],
+    on_line: &dyn Fn(&str),
+    disconnect: Option<&(dyn Fn() + Sync)>,
+) -> Result<Output, String> {
+    let mut is_silent = false;
     let (mut stdout, mut stderr) = (String::new(), Vec::new());
     let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
     let started = std::thread::scope(|scope| {
         // A script that ends early closes the pipe. Its exit code tells more than that error.
         scope.spawn(|| pipes.0.map(|mut pipe| pipe.write_all(input)));
         scope.spawn(|| pipes.2.map(|mut pipe| pipe.read_to_end(&mut stderr)));
+        let (during_login, end_of_login) = mpsc::channel::<()>();
+        if let Some(disconnect) = disconnect {
+            let (child, is_silent) = (&mut child, &mut is_silent);
+            scope.spawn(move || {
+                *is_silent = end_of_login.recv_timeout(PROMPT_LOGIN) == Err(RecvTimeoutError::Timeout);
+                if *is_silent {
+                    let _ = child.kill();
+                    disconnect();
+                }
+            });
+        }
         let Some(mut pipe) = pipes.1.map(BufReader::new) else { return Ok(()) };
         login::skip_greeting(&mut pipe)?;
+        drop(during_login);
         for line in pipe.split(b'\n').map_while(Result::ok) {
             let line = String::from_utf8_lossy(&line);
             on_line(&line);
@@ -203,6 +239,10 @@ fn finish(host: &Host, mut child: Child, input: &[u8], on_line: &dyn Fn(&str)) -
         Ok::<(), String>(())
     });
     let status = child.wait().map_err(|error| format!("`ssh` failed: {error}"))?;
+    if is_silent {
+        let seconds = PROMPT_LOGIN.as_secs();
+        return Err(format!("no login within {seconds} s. It can be off or cut off, or its disk can hang"));
+    }
     let stderr = login::without_greeting(&String::from_utf8_lossy(&stderr)).replace('\r', "");
     if status.code().is_none_or(|code| code == NO_CONNECTION) {
         return Err(reason(host, &stderr));

@@ -38,6 +38,13 @@ pub struct Backup {
     /// a data folder.
     #[serde(default)]
     pub exclude: OneOrMany<Spanned<Text>>,
+    /// For a database with `placement`, also archives its log, so that `restore --at` can return to any time. Default: `false`.
+    #[serde(default)]
+    pub archive: Option<Spanned<bool>>,
+    /// Gives these backups their own password and login, which only the nodes of this service get. With `secret-suffix: DB`,
+    /// the secrets are `BACKUP_PASSWORD_DB`, and so on.
+    #[serde(default)]
+    pub secret_suffix: Option<Spanned<Name>>,
 }
 
 /// The state of a service while its folders are copied.

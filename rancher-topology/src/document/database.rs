@@ -17,6 +17,11 @@ pub struct DatabaseUser {
     /// The name of the user's database on the server. Default: the name of the user.
     #[serde(default)]
     pub database: Option<Spanned<Name>>,
+    /// With `placement`, slots for logical replication from that database, each with its plugin: `slots: {search: pgoutput}`.
+    /// They survive a change of the leader, and the user may read them.
+    #[serde(default)]
+    #[schemars(schema_with = "super::schema::labels")]
+    pub slots: indexmap::IndexMap<Spanned<Key>, String>,
 }
 
 /// The password of a database user or a cache.

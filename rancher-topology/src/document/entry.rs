@@ -361,13 +361,13 @@ pub struct Database {
     /// Users for applications, by name, each with a database. They are created on AWS and with `placement`; not for caches.
     #[serde(default)]
     pub users: super::Named<super::DatabaseUser>,
-    /// The pools or nodes that each keep a copy of a PostgreSQL with automatic failover: `placement: all`.
+    /// The pools or nodes that each keep a copy of a PostgreSQL: `placement: all`. With three nodes, it fails over automatically.
     #[serde(default)]
     pub placement: OneOrMany<Spanned<Name>>,
     /// With `placement`, further nodes that vote on the leader and keep no data: `witness: small-1`.
     #[serde(default)]
     pub witness: OneOrMany<Spanned<Name>>,
-    /// With `placement`, the copies that a commit waits for. Default: `strict`.
+    /// With `placement`, the copies that a commit waits for. Default: `strict`, or `synchronous` on a single node.
     #[serde(default)]
     pub replication: Option<Spanned<super::DatabaseReplication>>,
     /// Settings of the server. With `placement`: `settings: {max_connections: 200, shared_buffers: 2GB}`. On AWS, they are
@@ -375,6 +375,10 @@ pub struct Database {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::labels")]
     pub settings: indexmap::IndexMap<Spanned<crate::scalar::Key>, String>,
+    /// With `placement`, the sort order of each new database: `locale: en_US.UTF-8`, as in the image `postgres`.
+    /// Default: `C.UTF-8`, which sorts by code point.
+    #[serde(default)]
+    pub locale: Option<Spanned<Text>>,
     /// With `placement`, the extensions to create in each user's database: `extensions: [pg_trgm, vector]`.
     #[serde(default)]
     pub extensions: OneOrMany<Spanned<Name>>,

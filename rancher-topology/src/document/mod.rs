@@ -30,6 +30,7 @@ mod environments;
 mod external;
 mod files;
 mod forms;
+mod health;
 pub(crate) mod kamal;
 mod kubernetes;
 mod logging;
@@ -56,6 +57,7 @@ pub(crate) mod source;
 mod spanned;
 mod syntax;
 pub(crate) mod templates;
+mod variables;
 mod versions;
 mod vpc;
 pub(crate) mod words;
@@ -79,6 +81,7 @@ pub use entry::{Database, Listener, ListenerRule, LoadBalancer, LoadBalancerKind
 pub use environments::{ChosenEnvironment, environments};
 pub use external::External;
 pub use files::ConfigFile;
+pub use health::{Health, HttpProbe, Probe};
 pub use kubernetes::{AirGap, Cni, IngressController, Kubernetes, Profile, Rancher, Settings, Snapshots};
 pub use logging::Logging;
 pub use members::ProductMembers;
@@ -99,12 +102,12 @@ pub use replication::{ProductReplication, ReplicationMode};
 pub use schema::schema;
 pub use security::{InboundRule, OutboundRule, SecurityGroup};
 pub use services::{
-    Environment, FromModel, Health, HttpProbe, Naming, OnChange, Probe, Quorum, Restart, Scope, Service,
-    Starter, Stated, TrafficTo, Tunnel, Update,
+    Naming, OnChange, Quorum, Restart, Scope, Service, Starter, Stated, TrafficTo, Tunnel, Update,
 };
 pub use sites::{AccessLog, Maintenance, SitePassword, SiteProtocol};
 pub use source::{MOST_BYTES, Tag, too_large};
 pub use spanned::Spanned;
+pub use variables::{Environment, FromModel};
 pub use versions::{PackagedVersion, ProductFault, ProductVersions};
 pub use vpc::{Access, AwsLog, Nat, VpcEndpoint};
 pub use write::Layout;

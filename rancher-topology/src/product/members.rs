@@ -18,6 +18,9 @@ pub fn member_scripts(topology: &Topology, id: ServiceId) -> Option<&ProductMemb
 /// Returns the consequence if the leader of a service lacks the synchronous replica that it is meant to have.
 #[must_use]
 pub fn without_replica(topology: &Topology, id: ServiceId) -> Option<&'static str> {
+    if topology.database_with_server(id).is_some() && topology[id].placement.len() == 1 {
+        return None;
+    }
     match replication(topology, id)?.mode {
         ReplicationMode::Strict => Some("it confirms no write"),
         ReplicationMode::Synchronous => Some("its new writes have a single copy"),

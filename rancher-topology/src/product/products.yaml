@@ -960,7 +960,7 @@ patroni:
         select 'leader', '$MEMBER', '$ADDRESS', coalesce(extract(epoch from max(modification))::bigint, 0)
           from pg_ls_waldir() where name like '%.history'
         union all select case when sync_state in ('sync', 'quorum') then 'synchronous' else 'replica' end, application_name,
-          host(client_addr), greatest(pg_current_wal_lsn() - flush_lsn, 0)::bigint $replicas
+          host(client_addr), greatest(pg_current_wal_lsn() - replay_lsn, 0)::bigint $replicas
         ) members where not pg_is_in_recovery()"
     # The checkpoint shortens the one at shutdown, during which no member takes writes.
     switch: |

@@ -224,7 +224,8 @@ fn copies(
 
 /// Returns the services whose other members have the data that is left.
 ///
-/// Only one member may leave, because two members can hold the only current copies of some data.
+/// Only one member may leave, because two members can hold the only current copies of some data. For a database with
+/// `placement`, `deploy` asks the members which of them have it.
 fn replicated<'f>(
     new: &Topology,
     wanted: &Wanted<'_>,
@@ -236,7 +237,11 @@ fn replicated<'f>(
         leaving.entry(&folder.service).or_default().insert(&folder.node);
     }
     let has_other_member = |folder: &&&Folder| {
-        leaving.get(&*folder.service).is_some_and(|nodes| nodes.len() == 1 && !nodes.contains(&*folder.node))
+        let is_asked =
+            wanted.services.get(&*folder.service).is_some_and(|id| new.database_cluster_of(*id).is_some());
+        leaving
+            .get(&*folder.service)
+            .is_some_and(|nodes| (is_asked || nodes.len() == 1) && !nodes.contains(&*folder.node))
     };
     let mut names: BTreeSet<&str> =
         in_place.iter().filter(has_other_member).map(|folder| &*folder.service).collect_btree();

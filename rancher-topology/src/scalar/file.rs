@@ -31,7 +31,8 @@ impl FileMode {
     pub const READABLE: Self = Self(0o644);
 
     /// Everyone can read and run the file.
-    pub(crate) const EXECUTABLE: Self = Self(0o755);
+    #[doc(hidden)]
+    pub const EXECUTABLE: Self = Self(0o755);
 
     /// Only the owner can read and write the file.
     pub(crate) const OWNER_ONLY: Self = Self(0o600);

@@ -52,16 +52,27 @@ impl Repository {
             Storage::Folder => format!("the folder `{self}`"),
             Storage::Aws(bucket) => format!("the bucket `{bucket}`"),
             Storage::S3(host, _) => {
-                let path = split(&self.written).map_or("", |(_, path)| path);
+                let path = self.path();
                 let bucket = path.split_once('/').map_or(path, |(bucket, _)| bucket);
                 format!("the bucket `{bucket}` at {host}")
             }
-            Storage::Sftp(host, _) => {
-                let login = self.written.trim_start_matches("sftp:").trim_start_matches("//");
-                let user = login.split_once('@').map_or(login, |(user, _)| user);
-                format!("the account `{user}` at {host}")
-            }
+            Storage::Sftp(host, _) => format!("the account `{}` at {host}", self.user()),
         }
+    }
+
+    pub(crate) fn has_tls(&self) -> bool {
+        !self.written.starts_with("s3:http://")
+    }
+
+    /// Returns the user of an SFTP server.
+    pub(crate) fn user(&self) -> &str {
+        let login = self.written.trim_start_matches("sftp:").trim_start_matches("//");
+        login.split_once('@').map_or(login, |(user, _)| user)
+    }
+
+    /// Returns the path in the storage. That of a bucket begins with its name.
+    pub(crate) fn path(&self) -> &str {
+        split(&self.written).map_or("", |(_, path)| path)
     }
 
     /// Returns the text for restic. Without a region, restic asks AWS for that of the bucket.

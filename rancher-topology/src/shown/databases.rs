@@ -46,6 +46,11 @@ pub(super) fn database_cluster(topology: &Topology, cluster: &DatabaseCluster) -
     fields.add("port", number(&cluster.port));
     fields.add("host", text(&cluster.name));
     fields.add("replication", known(&cluster.replication, mode));
+    fields.add("locale", known(&cluster.locale, text));
+    fields.named(
+        "derived-settings",
+        cluster.derived_settings.iter().map(|(name, value)| (name.clone(), text(value))),
+    );
     fields.list(
         "services",
         [cluster.server, cluster.store, cluster.setup].iter().map(|id| text(&topology[*id].name)),
@@ -61,6 +66,7 @@ fn user(topology: &Topology, user: &DatabaseUser) -> Shown {
     own.add("name", text(&user.name));
     own.add("database", known(&user.database, text));
     own.add("password-in-secret", text(&user.password));
+    own.named("slots", user.slots.iter().map(|(slot, plugin)| (slot.clone(), text(plugin))));
     own.add("created-by", places(topology, &user.created_by));
     own.done()
 }

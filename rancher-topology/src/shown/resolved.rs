@@ -161,6 +161,10 @@ fn backups(topology: &Topology, backups: &Backups) -> Shown {
         own.list("data", backup.folders.iter().map(text));
         own.list("exclude", backup.exclude.iter().map(text));
         own.add("repository", text(&backup.repository));
+        if backup.archive.is_some() {
+            own.add("archive", Shown::Truth(true));
+        }
+        own.maybe("secret-suffix", backup.secret_suffix.as_ref().map(text));
         (topology[backup.service].name.to_string(), own.done())
     };
     all.named("services", backups.services.iter().map(service));

@@ -39,6 +39,60 @@ pub struct Backup {
     pub exclude: Vec<String>,
     /// The way in which the data is read and restored.
     pub method: BackupMethod,
+    /// The place of its log, if that is archived.
+    pub archive: Option<Archive>,
+    /// The end of the names of its secrets, if it does not share them with the other services.
+    pub secret_suffix: Option<Name>,
+}
+
+/// The place where pgBackRest stores the log and the base backups of a database.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Archive {
+    /// The name or the address of the server.
+    pub host: String,
+    /// Its port.
+    pub port: u16,
+    /// The bucket or the account there.
+    pub storage: ArchiveStorage,
+    /// The folder. Without a leading `/`, it starts in the home folder of the account.
+    pub path: String,
+}
+
+/// The bucket or the account with an [`Archive`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ArchiveStorage {
+    /// An account for SFTP.
+    #[non_exhaustive]
+    Sftp {
+        /// Its name.
+        user: String,
+    },
+    /// A bucket of S3.
+    #[non_exhaustive]
+    Bucket {
+        /// Its name.
+        name: String,
+        /// The region with which requests are signed.
+        region: String,
+    },
+}
+
+impl Archive {
+    /// The seconds after which the leader closes a segment of its log. The rest of a minute is for the upload.
+    pub const TIMEOUT: u32 = 45;
+
+    /// The folder on a member with a file for each secret.
+    #[doc(hidden)]
+    pub const SECRETS_FOLDER: &'static str = "/etc/patroni/archive";
+
+    /// Returns the name of the file for a secret such as `BACKUP_SSH_KEY`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn file_of_secret(secret: &str) -> String {
+        secret.trim_start_matches("BACKUP_").to_ascii_lowercase().replace('_', "-")
+    }
 }
 
 /// The way in which data is read and restored.
@@ -56,9 +110,27 @@ pub enum BackupMethod {
 impl Backups {
     /// The secret that encrypts the backups.
     pub const PASSWORD: &str = "BACKUP_PASSWORD";
+
+    /// The secrets for the password and for each kind of login.
+    #[doc(hidden)]
+    pub const SECRETS: [&str; 4] =
+        [Self::PASSWORD, "BACKUP_ACCESS_KEY_ID", "BACKUP_SECRET_ACCESS_KEY", "BACKUP_SSH_KEY"];
+}
+
+pub(super) fn secret_with(suffix: Option<&Name>, secret: &str) -> String {
+    match suffix {
+        Some(suffix) => format!("{secret}_{suffix}"),
+        None => secret.to_owned(),
+    }
 }
 
 impl Backup {
+    /// Returns the name that a secret such as [`Backups::PASSWORD`] has for these backups.
+    #[must_use]
+    pub fn secret(&self, secret: &str) -> String {
+        secret_with(self.secret_suffix.as_ref(), secret)
+    }
+
     /// Returns the position of the entry of `folders` that is `path`, or contains it.
     #[must_use]
     pub fn folder_with(&self, path: &str) -> Option<usize> {
@@ -83,6 +155,12 @@ impl Topology {
     #[must_use]
     pub fn backup_of(&self, service: ServiceId) -> Option<&Backup> {
         self.all_backups().iter().find(|own| own.service == service)
+    }
+
+    /// Returns true if a service archives its log.
+    #[must_use]
+    pub fn has_archive(&self, service: ServiceId) -> bool {
+        self.backup_of(service).is_some_and(|backup| backup.archive.is_some())
     }
 
     /// Returns true if `backup` has derived this job.

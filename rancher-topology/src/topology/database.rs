@@ -15,6 +15,8 @@ pub struct DatabaseUser {
     pub password: Name,
     /// The nodes that create the user: a service there has the password and connects to the server.
     pub created_by: Vec<NodeId>,
+    /// The plugin of each of its slots for logical replication.
+    pub slots: std::collections::BTreeMap<String, String>,
 }
 
 impl DatabaseUser {
@@ -28,6 +30,7 @@ impl DatabaseUser {
             ),
             password: written.password.secret.value.clone(),
             created_by,
+            slots: written.slots.iter().map(|(slot, plugin)| (slot.to_string(), plugin.clone())).collect(),
         }
     }
 }

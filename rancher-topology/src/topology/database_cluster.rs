@@ -22,6 +22,10 @@ pub struct DatabaseCluster {
     pub replication: Known<DatabaseReplication>,
     /// The written settings of PostgreSQL.
     pub settings: std::collections::BTreeMap<String, String>,
+    /// The settings that follow from `extensions`, `slots` and `archive`. They replace written ones.
+    pub derived_settings: std::collections::BTreeMap<String, String>,
+    /// The sort order of new databases.
+    pub locale: Known<String>,
     /// The users for applications.
     pub users: Vec<DatabaseUser>,
     /// Patroni with PostgreSQL. This service has the name of the database.
@@ -51,6 +55,10 @@ impl DatabaseCluster {
     #[doc(hidden)]
     pub const SETUP_SCRIPT: &'static str = "/etc/patroni/setup.py";
 
+    /// The folder with the program that works beside Patroni.
+    #[doc(hidden)]
+    pub const MEMBER_PROGRAM: &'static str = "/etc/patroni/member";
+
     /// Returns the data folder of a major version on the nodes.
     #[must_use]
     pub fn data_folder(major: u32) -> String {
@@ -58,7 +66,9 @@ impl DatabaseCluster {
     }
 
     /// Returns the file with the certificate and key of a system user, and the file with their authority.
-    pub(crate) fn certificate_files(user: &str) -> [String; 2] {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn certificate_files(user: &str) -> [String; 2] {
         ["member.pem", "ca.crt"].map(|file| format!("/run/rancher-gen-members/{user}/{file}"))
     }
 

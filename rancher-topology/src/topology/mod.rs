@@ -63,7 +63,7 @@ pub use acme::Acme;
 pub use alerts::Alerts;
 pub use assertion::Assertion;
 pub use aws_rules::{AwsAction, AwsRule};
-pub use backups::{Backup, BackupMethod, Backups};
+pub use backups::{Archive, ArchiveStorage, Backup, BackupMethod, Backups};
 pub use bridges::Bridge;
 pub use build::Build;
 pub use certificate::Certificate;

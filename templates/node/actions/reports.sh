@@ -115,9 +115,18 @@ report_records() {
     if is_installed; then report installed true && report_history; fi
 }
 
+# Each later question could wait for minutes. The second file is on the disk of a database.
+refuse_hung_disk() {
+    local seconds=10
+    if ! live || disks_answer "$seconds" "$ETC/guard.sh" /var/lib/postgresql/*/.rancher-gen-probe; then return; fi
+    report has-hung-disk true
+    die "its disk hangs: it has taken no write within $seconds s"
+}
+
 status_all() {
     # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
     if [ -z "$HOLDER" ]; then right_environment; fi
+    refuse_hung_disk
     report_state
     report_details
     report_installed_secrets

@@ -11,6 +11,7 @@ CHECKS=(
     'check_data deploy'
     'check_builds deploy'
     'check_timers deploy'
+    'check_database deploy'
     'check_members deploy'
     'check_backups status'
     'check_disks status'

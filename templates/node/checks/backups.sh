@@ -7,7 +7,7 @@ lacks_backup() { # SERVICE TEXT
 }
 
 check_backups() {
-    local path service repository overdue proven AGE
+    local path service repository overdue proven count AGE
     for path in "$ETC"/backups/*/backup.conf; do
         [ -e "$path" ] || continue
         service=${path%/*} service=${service##*/}
@@ -21,6 +21,9 @@ check_backups() {
             AGE=0
         elif [ "$AGE" -gt "$overdue" ]; then
             lacks_backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+        fi
+        if has_vanished_backups "$service" && count=$(count_of_vanished "$service" "$repository"); then
+            problem vanished "$service" "$count of the backups of $service have vanished from the storage. If that was on purpose, run on $NODE: $ETC/backup.sh forget $service"
         fi
         if has_later_backups "$service"; then
             broken_promise data "backup-$service" "$service has backups that are later than its data, as after a reset to a snapshot. It gets no further ones" \

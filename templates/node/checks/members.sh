@@ -27,9 +27,10 @@ check_synchronous_replica() { # PROCESS ROWS
 }
 
 check_failover() { # PROCESS, TIME of its promotion
-    local now
-    [ "$2" -gt "$(time_of_last_switch)" ] || return 0
+    local now cause=${FAULT_OF_PREDECESSOR:+, because the disk of $PREDECESSOR $FAULT_OF_PREDECESSOR}
+    # A leader that starts again is promoted too.
+    [[ $PREDECESSOR != "$NODE" && $2 -gt $(time_of_last_switch) ]] || return 0
     printf -v now '%(%s)T' -1
-    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
+    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC$cause" \
         'To see why' "$(operator_command logs "$1")" looks
 }

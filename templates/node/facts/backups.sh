@@ -14,6 +14,7 @@ report_restores() {
     local service
     if ! has_backup_records; then return; fi
     for service in $(unfinished_restores); do report_text restoring "$service"; done
+    for service in $(services_with aside && services_with aside.next); do report_text undoable "$service"; done
     for service in $(services_with chosen); do report_row unfinished-choices "$service" "$(chosen_backup "$service")"; done
 }
 

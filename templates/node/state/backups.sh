@@ -32,6 +32,16 @@ aside_to_undo() { # SERVICE
     if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi
 }
 
+forget_aside() { remove_file "$BACKUPS/$1/aside" && remove_file "$BACKUPS/$1/aside.next"; } # SERVICE
+
+# backup.sh counts the backups that are gone from the storage.
+count_of_vanished() { # SERVICE REPOSITORY
+    local count repository
+    read -r count repository 2>/dev/null <"$BACKUPS/$1/vanished" && [ "$repository" = "$2" ] && echo "$count"
+}
+
+has_vanished_backups() { [ -e "$BACKUPS/$1/vanished" ]; } # SERVICE
+
 begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
 
 end_restore() { remove_for_good "$BACKUPS/$1/restoring"; } # SERVICE

@@ -58,3 +58,15 @@ missing_mount_of_docker() {
     root=$(docker_root)
     is_empty "$root" && missing_mount_of "$root"
 }
+
+# Fails if a disk with one of these files has not answered in time. No signal ends such a wait, so its process keeps none of our output.
+disks_answer() { # SECONDS FILES
+    local file
+    read -rt "$1" _ < <(
+        exec 2>/dev/null 4>&- 5>&- 8>&- </dev/null
+        for file in "${@:2}"; do
+            if [ -f "$file" ]; then : >>"$file" && sync "$file"; fi
+        done
+        echo
+    )
+}

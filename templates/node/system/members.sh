@@ -19,3 +19,10 @@ newest_postgresql_folder() {
     done
     [ -n "$newest" ] && echo "${newest%/global/pg_control}"
 }
+
+# A full disk ends etcd too, but a new membership would not help there.
+has_just_panicked() { # UNIT
+    local lines
+    lines=$(journalctl -q -u "$1" --since=-20s -o cat 2>/dev/null)
+    [[ $'\n'$lines == *$'\npanic: '* && $lines != *'no space left'* ]]
+}

@@ -63,6 +63,16 @@ impl Customer {
         self.0.lock().unwrap().confirmations.iter().map(|confirmation| confirmation.order).collect()
     }
 
+    /// Gives some orders up, and returns the times of their confirmations.
+    pub(super) fn forget(&self, orders: &[u64]) -> Vec<Instant> {
+        let mut records = self.0.lock().unwrap();
+        records
+            .confirmations
+            .extract_if(.., |entry| orders.contains(&entry.order))
+            .map(|entry| entry.time)
+            .collect()
+    }
+
     /// Returns the times of the confirmations since a moment. The victim does not count, because it may be cut off.
     pub(super) fn times_since(&self, start: Instant, victim: &str) -> Vec<Instant> {
         let records = self.0.lock().unwrap();

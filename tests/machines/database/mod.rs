@@ -2,8 +2,12 @@
 
 mod customer;
 mod long_accidents;
+mod long_archive;
+mod long_disasters;
+mod long_growth;
 mod long_operation;
 mod released;
+mod servers;
 mod shop;
 
 use std::fs;

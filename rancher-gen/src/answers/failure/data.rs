@@ -99,6 +99,9 @@ pub(crate) fn extent(
             if topology.backups.as_ref().is_some_and(|own| !own.to.is_folder())
                 && !topology[backup.jobs[0]].traffic_to.iter().any(has_failed) =>
         {
+            if backup.archive.is_some() {
+                return (Some(1), "up to a minute of writes, those that its archive lacks".to_owned());
+            }
             let hours = backup.schedule.longest_gap().div_ceil(60);
             let excluded = if backup.exclude.is_empty() { "" } else { ", and its excluded files" };
             (Some(hours), format!("up to {hours} h of writes, those since its last backup{excluded}"))

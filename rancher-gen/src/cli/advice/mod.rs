@@ -13,11 +13,12 @@ use super::remote::quoted;
 use super::{Format, environment};
 
 /// The commands of one word that take `--trial`.
-const COMMANDS: [&str; 12] = [
+const COMMANDS: [&str; 13] = [
     "deploy",
     "exec",
     "history",
     "logs",
+    "promote",
     "reboot",
     "restart",
     "restore",
@@ -32,8 +33,8 @@ const COMMANDS: [&str; 12] = [
 const COMMANDS_WITH_SECRETS: [&str; 3] = ["deploy", "restore", KUBERNETES_RESTORE];
 
 /// The advised commands that repeat `--templates`, without which they would undo the user's edits.
-const COMMANDS_WITH_TEMPLATES: [&str; 7] =
-    ["deploy", "reboot", "restart", "restore", "rollback", "uninstall", KUBERNETES_RESTORE];
+const COMMANDS_WITH_TEMPLATES: [&str; 8] =
+    ["deploy", "promote", "reboot", "restart", "restore", "rollback", "uninstall", KUBERNETES_RESTORE];
 
 /// A sentence can name these without any word. Pasted like that, they would act on the default file.
 const COMMANDS_WITHOUT_OPERANDS: [&str; 4] = ["deploy", "history", "rollback", "status"];

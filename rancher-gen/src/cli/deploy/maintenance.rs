@@ -1,6 +1,6 @@
-//! `rancher-gen reboot`, `restart` and `uninstall`.
+//! `rancher-gen reboot`, `restart`, `promote` and `uninstall`.
 
-use rancher_gen::deploy::{End, Maintenance, Reboot, Report, Version};
+use rancher_gen::deploy::{End, Maintenance, Promotion, Reboot, Report, Version};
 use rancher_gen::exit::Exit;
 
 use super::printer::{Kind, error, summary};
@@ -50,6 +50,28 @@ Exit codes:
         #[arg(help_heading = None)]
         service: String,
     },
+    /// Make another member of a database its leader
+    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+  rancher-gen promote cluster.yaml db
+  rancher-gen promote cluster.yaml db s2
+
+A running leader first sends all its writes to the new one. Without a leader,
+it refuses a member that may lack confirmed writes, unless you add
+--accept lost-writes.
+
+Exit codes:
+  0  the member leads, or a dry run found no obstacle
+  1  it was refused, or the member has not taken the lead")]
+    Promote {
+        #[command(flatten)]
+        common: CommonArgs,
+        /// A database with `placement`
+        #[arg(help_heading = None)]
+        database: String,
+        /// The node of the new leader [default: the synchronous replica, or the member with the latest writes]
+        #[arg(help_heading = None)]
+        node: Option<String>,
+    },
     /// Remove a cluster from its machines, and keep its data
     #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
   rancher-gen uninstall cluster.yaml --dry-run
@@ -76,16 +98,31 @@ pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
         Command::Restart { common, service } => {
             (common, Maintenance::Restart(service), "the restart", "again")
         }
+        Command::Promote { common, database, node } => {
+            let mut promotion = Promotion::new(database);
+            promotion.node = node;
+            (common, Maintenance::Promote(promotion), "the promotion", "again")
+        }
         Command::Uninstall { common } => {
             (common, Maintenance::Uninstall, "the removal", "again: it finishes the rest")
         }
     };
+    perform(&common, &work, name, again)
+}
+
+/// `name` is the subject of the messages, and `again` says how to repeat the command.
+pub(in crate::cli) fn perform(
+    common: &CommonArgs,
+    work: &Maintenance,
+    name: &str,
+    again: &str,
+) -> Result<Exit, Failure> {
     let (source, report) = common.input.report(Some(&common.sources.project(&common.input)))?;
     let Some(topology) = report.topology else { return Err(Failure::Topology(source, report.findings)) };
     work.check(&topology)?;
     let version = Version::new(topology, source.text, &common.templates()?)?;
-    let run = Run::new(&common, version.topology())?;
-    let report = run.cluster.maintain(&version, &work, &common.options(), |plan| {
+    let run = Run::new(common, version.topology())?;
+    let report = run.cluster.maintain(&version, work, &common.options(), |plan| {
         let starts = run.confirm(plan, false)?;
         if starts {
             terminal::on_interruption(format!(
@@ -94,7 +131,7 @@ pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
         }
         Ok(starts)
     })?;
-    run.finish_with(&report, |report: &Report, seconds| match (report.result, &work) {
+    run.finish_with(&report, |report: &Report, seconds| match (report.result, work) {
         (End::Refused, _) if !report.errors.is_empty() => {
             error(&format!("{name} cannot start, and nothing was changed"), &report.errors, "")
         }
@@ -106,6 +143,14 @@ pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {
         (End::Done, Maintenance::Uninstall) => {
             format!("done in {seconds} s: the services are removed, and their data stays\n")
         }
+        (End::Done, Maintenance::Promote(Promotion { database, .. })) => {
+            let node = report.plan.tasks.first().map_or("", |task| task.node.as_str());
+            format!("done in {seconds} s: {node} leads {database}\n")
+        }
+        (End::Done, Maintenance::StartCopy(copy)) => {
+            format!("done in {seconds} s: the copy of {} runs\n", copy.database)
+        }
+        (End::Unchanged, Maintenance::Promote(_)) => "nothing to do: that member leads already\n".to_owned(),
         (End::Unchanged, Maintenance::Uninstall) => "nothing to do: nothing is installed\n".to_owned(),
         (End::Unchanged, _) => "nothing to do\n".to_owned(),
         _ => summary(Kind::Deployment, report, seconds),

@@ -4,11 +4,11 @@ mod fetch;
 
 use std::path::PathBuf;
 
-use rancher_gen::deploy::Source;
+use rancher_gen::deploy::{DatabaseCopy, Maintenance, PointInTime, Source};
 use rancher_gen::exit::Exit;
 
 use super::Failure;
-use super::deploy::{CommonArgs, operate_with};
+use super::deploy::{CommonArgs, maintenance, operate_with};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -17,6 +17,10 @@ use super::deploy::{CommonArgs, operate_with};
 
   # Go back to an earlier day:
   rancher-gen restore cluster.yaml db --backup 4f1c9a2e
+
+  # With an archive, go back to any time, or look at it in a copy:
+  rancher-gen restore cluster.yaml db --at '2027-01-04 13:59:30 UTC'
+  rancher-gen restore cluster.yaml db --at '2027-01-04 13:59:30 UTC' --beside
 
   # After the loss of a machine, on its empty replacement:
   rancher-gen restore cluster.yaml db web --secrets secrets.env
@@ -43,9 +47,15 @@ pub(super) struct Args {
     /// The services to restore, which need `backup`
     #[arg(required = true, value_name = "SERVICE", value_delimiter = ',')]
     services: Vec<String>,
-    /// Restore this backup instead of the newest one. Can be repeated for several services
+    /// Restore this backup instead of the newest one. Can be repeated for several services. With --at, the name of an archive
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     backup: Vec<String>,
+    /// Take a database with `archive` back to this time, which needs its zone. `latest` is the end of the archive
+    #[arg(long, value_name = "TIME", group = "source", value_parser = parse_time)]
+    at: Option<PointInTime>,
+    /// With --at, only start a copy beside the running database
+    #[arg(long, requires = "at", conflicts_with_all = ["secrets", "leave"])]
+    beside: bool,
     /// Only write the dump of the backup into this new file
     #[arg(long, value_name = "FILE", group = "source", conflicts_with = "dry_run")]
     fetch: Option<PathBuf>,
@@ -73,9 +83,13 @@ pub(super) fn run(args: Args) -> Result<Exit, Failure> {
     if let Some(path) = &args.fetch {
         return fetch::run(&args, path);
     }
-    let source = match (args.from_file, args.from_environment) {
-        (Some(path), _) => Source::File(path),
-        (_, Some(name)) => Source::Environment(name),
+    if let Some(time) = args.at.filter(|_| args.beside) {
+        return start_copy(&args, time);
+    }
+    let source = match (args.from_file, args.from_environment, args.at) {
+        (Some(path), ..) => Source::File(path),
+        (_, Some(name), _) => Source::Environment(name),
+        (.., Some(time)) => Source::Time(time),
         _ if args.undo => Source::SetAside,
         _ => Source::Backups,
     };
@@ -83,4 +97,17 @@ pub(super) fn run(args: Args) -> Result<Exit, Failure> {
         (options.restore, options.backups, options.leave) = (args.services, args.backup, args.leave);
         options.source = source;
     })
+}
+
+fn parse_time(text: &str) -> Result<PointInTime, String> {
+    text.parse().map_err(|error: Failure| error.message())
+}
+
+fn start_copy(args: &Args, time: PointInTime) -> Result<Exit, Failure> {
+    let ([database], [] | [_]) = (&args.services[..], &args.backup[..]) else {
+        return Err(Failure::said(Exit::Usage, "--beside takes one database, and one archive"));
+    };
+    let mut copy = DatabaseCopy::new(database, time);
+    copy.archive = args.backup.first().cloned();
+    maintenance::perform(&args.common, &Maintenance::StartCopy(copy), "the copy", "again")
 }

@@ -97,8 +97,11 @@ fn forms(topology: &Topology) -> BTreeMap<String, Form> {
 }
 
 fn known_forms(topology: &Topology) -> BTreeMap<String, Form> {
-    let mut forms = BTreeMap::from([("BACKUP_SSH_KEY".to_owned(), Form::OwnKey)]);
-    forms.insert(Backups::PASSWORD.to_owned(), Form::Own("trial".to_owned()));
+    let mut forms = BTreeMap::new();
+    for backup in topology.all_backups() {
+        forms.insert(backup.secret("BACKUP_SSH_KEY"), Form::OwnKey);
+        forms.insert(backup.secret(Backups::PASSWORD), Form::Own("trial".to_owned()));
+    }
     if let Some(alerts) = &topology.alerts {
         forms.extend(
             alerts

@@ -157,9 +157,11 @@ impl Session<'_> {
         plan.notes.extend(seen.notes);
 
         let (result, errors) = match &outcome.result {
-            Some(Err(errors)) => {
-                (End::Failed, [errors.clone(), outcome.cold_starts(topology, &plan.tasks)].concat())
-            }
+            Some(Err(errors)) => (
+                End::Failed,
+                [errors.clone(), outcome.cold_starts(topology, &plan.tasks), lack_of_connections(errors)]
+                    .concat(),
+            ),
             _ if !plan.obstacles.is_empty() => {
                 (End::Refused, plan.obstacles.iter().map(ToString::to_string).collect())
             }
@@ -191,6 +193,21 @@ impl Session<'_> {
             plan,
         }
     }
+}
+
+/// Explains the refusals of PostgreSQL in the log of a container that has failed.
+fn lack_of_connections(errors: &[String]) -> Vec<String> {
+    let is_refusal = |error: &String| {
+        error.contains("too many clients already") || error.contains("remaining connection slots")
+    };
+    if !errors.iter().any(is_refusal) {
+        return Vec::new();
+    }
+    vec![
+        "PostgreSQL has no connection left. During a release, the old and the new containers run together, and need up to twice as many.\n\
+         Raise `max_connections` of the database and deploy that first, or make the pools of the clients smaller."
+            .to_owned(),
+    ]
 }
 
 fn started(tasks: &[Task]) -> impl Iterator<Item = &Task> {

@@ -39,8 +39,10 @@ impl<'a> Execution<'a> {
             Request::Reboot(_) | Request::Restart { .. } => {
                 self.change_and_check(&mut |_| self.await_healthy_nodes())
             }
-            // No service and no load balancer is left to check.
-            Request::Uninstall => self.run_stage(Stage::Change, &mut |_| Ok(())),
+            // No service is left to check. A command for one member checks that member, and other nodes can be down.
+            Request::Uninstall | Request::Promote(_) | Request::StartCopy(_) => {
+                self.run_stage(Stage::Change, &mut |_| Ok(()))
+            }
         }
     }
 

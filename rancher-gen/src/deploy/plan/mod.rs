@@ -38,6 +38,8 @@ pub(super) fn make(input: PlanInput<'_>) -> Schedule {
         Request::Kubernetes { .. } => commands::kubernetes::plan(input, &mut schedule),
         Request::Reboot(reboot) => commands::reboot::plan(input, reboot, &mut schedule),
         Request::Restart { service } => commands::restart::plan(input, service, &mut schedule),
+        Request::Promote(promotion) => commands::promote::plan(input, promotion, &mut schedule),
+        Request::StartCopy(copy) => commands::start_copy::plan(input, copy, &mut schedule),
         Request::Uninstall => commands::uninstall::plan(input, &mut schedule),
     }
     for obstacle in &mut schedule.plan.obstacles {

@@ -29,6 +29,8 @@ pub(in crate::deploy) struct Schedule {
     pub(in crate::deploy) handovers: BTreeMap<String, Handover>,
     /// The quorums whose voters the steps change, so that the user needs no command of their product.
     pub(super) managed_quorums: std::collections::BTreeSet<rancher_topology::topology::ServiceId>,
+    /// The quorums that a step founds anew.
+    pub(super) refounded_quorums: std::collections::BTreeSet<rancher_topology::topology::ServiceId>,
     /// True if a rollback cannot undo the steps.
     pub(in crate::deploy) is_final: bool,
 }

@@ -312,6 +312,16 @@ refusals! {
         cause: "A site would take the [host port](domains.md#the-load-balancer-sites) of a running site, whose requests could reach it meanwhile.",
         acceptance: Acceptance::Nothing
     },
+    LostWrites {
+        id: "lost-writes",
+        cause: "A member of a database that [may lack confirmed writes](postgresql.md#no-member-becomes-the-leader) would lead, or the only member with some would be rebuilt.",
+        acceptance: Acceptance::Planner("a database goes on without writes that it has confirmed")
+    },
+    LostMajority {
+        id: "lost-majority",
+        cause: "Most members of a database are gone, and it can be [rebuilt from the last one](postgresql.md#two-servers-are-gone).",
+        acceptance: Acceptance::Planner("a database is rebuilt from its last member, and its former members must never start again")
+    },
 }
 
 impl Refusal {

@@ -1,8 +1,10 @@
 //! The work on a cluster that installs no version.
 
 use rancher_topology::Topology;
+use rancher_topology::topology::DatabaseCluster;
 use serde::{Deserialize, Serialize};
 
+use super::PointInTime;
 use crate::error::Error;
 use crate::exit::Exit;
 use crate::find::{node, service};
@@ -17,6 +19,56 @@ pub enum Maintenance {
     Restart(String),
     /// Removes the services, the files and the firewalls. The data stays.
     Uninstall,
+    /// Makes another member of a database with `placement` its leader.
+    Promote(Promotion),
+    /// Starts a copy of a database at a point in time, beside the running one.
+    StartCopy(DatabaseCopy),
+}
+
+/// The database that gets another leader.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Promotion {
+    /// Its name.
+    pub database: String,
+    /// The node of the new leader. Default: the synchronous replica, or the member with the latest writes.
+    pub node: Option<String>,
+}
+
+impl Promotion {
+    /// Leaves the choice of the member to the plan.
+    pub fn new(database: impl Into<String>) -> Self {
+        Self { database: database.into(), node: None }
+    }
+}
+
+/// The database and the time of a copy.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DatabaseCopy {
+    /// Its name.
+    pub database: String,
+    /// The time up to which the copy has the writes.
+    pub time: PointInTime,
+    /// The name of the archive, if several have that time.
+    pub archive: Option<String>,
+}
+
+impl DatabaseCopy {
+    /// Leaves the choice of the archive to the plan.
+    pub fn new(database: impl Into<String>, time: PointInTime) -> Self {
+        Self { database: database.into(), time, archive: None }
+    }
+}
+
+/// Returns the database with `placement` that has a name.
+pub(in crate::deploy) fn database<'t>(
+    topology: &'t Topology,
+    name: &str,
+) -> Result<&'t DatabaseCluster, Error> {
+    let id = service(topology, name)?;
+    let cluster = topology.database_cluster_of(id).filter(|cluster| cluster.server == id);
+    cluster.ok_or_else(|| Error::said(Exit::Usage, format!("{name} is no database with `placement`")))
 }
 
 /// The options of a reboot. The default reboots all nodes.
@@ -43,6 +95,21 @@ impl Maintenance {
                     .and(format!("to run it now: rancher-gen run FILE {name}")))
             }
             Self::Restart(_) | Self::Uninstall => Ok(()),
+            Self::Promote(Promotion { database: name, node: chosen }) => {
+                let members = &topology[database(topology, name)?.server].placement;
+                match chosen {
+                    Some(chosen) if !members.contains(&node(chosen, topology)?) => {
+                        Err(Error::said(Exit::Usage, format!("{chosen} has no data of {name}"))
+                            .and("name a node of its `placement`"))
+                    }
+                    _ => Ok(()),
+                }
+            }
+            Self::StartCopy(copy) if !topology.has_archive(database(topology, &copy.database)?.server) => {
+                Err(Error::said(Exit::Usage, format!("{} has no `archive` under `backup`", copy.database))
+                    .and("to get the dump of a backup, use --fetch"))
+            }
+            Self::StartCopy(_) => Ok(()),
         }
     }
 }

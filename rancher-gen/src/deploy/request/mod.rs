@@ -2,6 +2,7 @@
 
 mod maintenance;
 mod options;
+mod point_in_time;
 mod source;
 
 use rancher_topology::Topology;
@@ -9,8 +10,10 @@ use rancher_topology::topology::Backup;
 use serde::{Deserialize, Serialize};
 
 use super::refusal::{Consent, Refusal};
-pub use maintenance::{Maintenance, Reboot};
+pub(super) use maintenance::database;
+pub use maintenance::{DatabaseCopy, Maintenance, Promotion, Reboot};
 pub use options::{Operation, Options};
+pub use point_in_time::PointInTime;
 pub use source::Source;
 
 /// A command. Each one has its list of phases in `plan/commands/`.
@@ -30,6 +33,8 @@ pub(super) enum Request {
         service: String,
     },
     Uninstall,
+    Promote(Promotion),
+    StartCopy(DatabaseCopy),
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -55,6 +60,16 @@ pub(super) struct Restore {
     pub(super) source: Source,
 }
 
+impl Restore {
+    /// Returns the source for one of the services. Beside the end of a database's archive, the others get their newest backups.
+    pub(super) fn source_for(&self, backup: &Backup) -> &Source {
+        match self.source {
+            Source::Time(_) if backup.archive.is_none() => &Source::Backups,
+            _ => &self.source,
+        }
+    }
+}
+
 impl Request {
     /// Returns the request of [`Cluster::deploy`](super::Cluster::deploy), which the released API has in its options.
     pub(super) fn from_options(options: &Options) -> Self {
@@ -76,6 +91,8 @@ impl Request {
             Maintenance::Reboot(reboot) => Self::Reboot(reboot.clone()),
             Maintenance::Restart(service) => Self::Restart { service: service.clone() },
             Maintenance::Uninstall => Self::Uninstall,
+            Maintenance::Promote(promotion) => Self::Promote(promotion.clone()),
+            Maintenance::StartCopy(copy) => Self::StartCopy(copy.clone()),
         }
     }
 
@@ -92,7 +109,10 @@ impl Request {
 
     /// False for maintenance, which leaves the version and the history as they are.
     pub(super) const fn installs_version(&self) -> bool {
-        !matches!(self, Self::Reboot(_) | Self::Restart { .. } | Self::Uninstall)
+        !matches!(
+            self,
+            Self::Reboot(_) | Self::Restart { .. } | Self::Uninstall | Self::Promote(_) | Self::StartCopy(_)
+        )
     }
 
     pub(super) const fn rollback(&self) -> Option<&Rollback> {
@@ -113,6 +133,12 @@ impl Request {
     /// True if the request replaces the data of a service, and takes it from this source.
     pub(super) fn restores_from(&self, source: &Source) -> bool {
         self.restore().is_some_and(|restore| !restore.services.is_empty() && restore.source == *source)
+    }
+
+    /// True if the data comes from the cluster's own storage, as after the loss of machines.
+    pub(super) fn restores_own_backups(&self) -> bool {
+        let is_own = |restore: &Restore| matches!(restore.source, Source::Backups | Source::Time(_));
+        !self.restored_services().is_empty() && self.restore().is_some_and(is_own)
     }
 
     /// True if services get older data, so that the newest file can be the cause of the damage.

@@ -139,7 +139,13 @@ impl Options {
         for name in &self.restore {
             self.check_restore(topology, name)?;
         }
-        if !self.source.has_list() && !self.backups.is_empty() {
+        let has_time = matches!(self.source, Source::Time(_));
+        let has_archive = |name: &String| service(topology, name).is_ok_and(|id| topology.has_archive(id));
+        if has_time && !self.restore.iter().any(has_archive) {
+            return Err(Error::said(Exit::Usage, "--at needs a database with `archive` under `backup`")
+                .and("leave it out to restore the newest backup"));
+        }
+        if !self.source.has_list() && !has_time && !self.backups.is_empty() {
             return Err(Error::said(Exit::Usage, "--backup has no effect with this source of the data"));
         }
         if matches!(self.source, Source::File(_)) && self.restore.len() != 1 {

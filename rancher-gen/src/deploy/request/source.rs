@@ -6,6 +6,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::{Backup, BackupMethod};
 use serde::{Deserialize, Serialize};
 
+use super::PointInTime;
 use crate::error::Error;
 use crate::exit::Exit;
 
@@ -25,6 +26,8 @@ pub enum Source {
     SetAside,
     /// A dump that the installed version makes after its last write. This upgrades a database.
     LastDump,
+    /// The archive of a database, up to a time. With [`PointInTime::LATEST`], services without one get their backups.
+    Time(PointInTime),
 }
 
 impl Source {
@@ -46,6 +49,9 @@ impl Source {
                 format!(
                     "--upgrade is for a single container whose backups are dumps, or for a database with `placement`, and {name} is neither"
                 )
+            }
+            (Self::Time(time), _) if backup.archive.is_none() && *time != PointInTime::LATEST => {
+                format!("{name} has no `archive` under `backup`, so it can only return to a backup")
             }
             (Self::Environment(other), _) if topology.environment.as_deref() == Some(other) => {
                 format!("{other} is the environment that gets the data, so leave out --from-environment")

@@ -126,8 +126,13 @@ impl Secrets {
     /// # Errors
     /// Fails if `other` has none of them.
     pub fn use_for_other_storage(&mut self, other: &Self) -> Result<(), Error> {
-        let names = [Backups::PASSWORD, "BACKUP_ACCESS_KEY_ID", "BACKUP_SECRET_ACCESS_KEY", "BACKUP_SSH_KEY"];
-        self.other_storage = names.iter().filter_map(|name| Some(line(name, other.value(name)?))).collect();
+        let names = Backups::SECRETS;
+        // A service can have its own, with a suffix.
+        let of_backups = other.values.iter().filter(|(name, _)| {
+            names.iter().any(|usual| name.starts_with(usual))
+                && name.bytes().all(|sign| sign.is_ascii_alphanumeric() || sign == b'_')
+        });
+        self.other_storage = of_backups.map(|(name, value)| line(name, value)).collect();
         if self.other_storage.is_empty() {
             return Err(Error::said(Exit::Usage, format!("--from-secrets has none of {}", names.join(", "))));
         }

@@ -3,9 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use rancher_topology::topology::DatabaseCluster;
+
 use crate::deploy::survey::healthy::Files;
 use crate::remote::Host;
 use crate::remote::protocol::NodeRequest;
+use crate::remote::protocol::database::{ChangeDatabase, DatabaseAction, DatabaseState};
 use crate::remote::protocol::members::{
     ChangeMembers, ExportMemberKey, ImportMemberKey, ListedMember, Member, MemberRole,
 };
@@ -20,6 +23,8 @@ pub(super) struct Members {
     /// The address at which the other members reach each installed machine.
     addresses: BTreeMap<Ipv4Addr, Ipv4Addr>,
     key_holders: BTreeSet<Ipv4Addr>,
+    /// The services that are a database with `placement`.
+    databases: BTreeSet<String>,
 }
 
 impl Members {
@@ -27,6 +32,19 @@ impl Members {
     pub(super) fn perform(&mut self, host: &Host, request: &dyn NodeRequest) -> bool {
         if request.is::<ExportMemberKey>() || request.is::<ImportMemberKey>() {
             self.key_holders.insert(host.address);
+            return true;
+        }
+        if let Some(ChangeDatabase { service, action }) = request.downcast() {
+            let is_own = |listed: &ListedMember| listed.is_at(host.node_address());
+            match action {
+                DatabaseAction::Found { store, .. } => {
+                    self.listed.retain(|listed| listed.service != *store || is_own(listed))
+                }
+                DatabaseAction::TakeLead { .. } => {
+                    self.listed.sort_by_key(|listed| listed.service != *service || !is_own(listed))
+                }
+                DatabaseAction::Renew | DatabaseAction::StartCopy(_) => {}
+            }
             return true;
         }
         match request.downcast() {
@@ -51,6 +69,11 @@ impl Members {
         let services: BTreeSet<String> = services.map(str::to_owned).collect();
         for service in &services {
             let votes = files.contains_key(&format!("processes/{service}/members/add"));
+            if files
+                .contains_key(&format!("processes/{service}/files{}/run", DatabaseCluster::MEMBER_PROGRAM))
+            {
+                self.databases.insert(service.clone());
+            }
             let member = Member {
                 service: service.clone(),
                 name: host.name.clone(),
@@ -93,10 +116,24 @@ impl Members {
                 voters.iter().any(|voter| voter.is_at(self.addresses[&host.address]))
                     && 2 * voters.iter().filter(|voter| runs(voter)).count() > voters.len()
             };
+            if self.databases.contains(service) {
+                let leads = knows_them && self.has_majority(switched_off);
+                state.database = Some(DatabaseState {
+                    runs: true,
+                    leads,
+                    timelines: vec![(1, 1)],
+                    ..DatabaseState::default()
+                });
+            }
             if knows_them {
                 state.members.extend(members);
             }
         }
+    }
+
+    fn has_majority(&self, switched_off: &BTreeSet<String>) -> bool {
+        let voters = || self.listed.iter().filter(|member| member.role == MemberRole::Voter);
+        2 * voters().filter(|voter| !switched_off.contains(&voter.name)).count() > voters().count()
     }
 
     fn find_or_add(&mut self, member: &Member, role: MemberRole) -> &mut ListedMember {

@@ -17,6 +17,8 @@ enum Rank {
     /// A deployment would refuse a node without its disk or without Docker's rules.
     OnNode,
     Unfinished,
+    /// A deployment would wait for a database without one.
+    Leader,
     /// A deployment would refuse a service without its data.
     Data,
     Deployment,
@@ -31,6 +33,7 @@ pub(super) fn all(
     status: &Status,
     machines: &[Machine],
     history: &History,
+    for_databases: Vec<Advice>,
 ) -> Vec<Advice> {
     // The file may name the wrong machine, and a running deployment has its own steps.
     let is_foreign = machines.iter().any(|machine| machine.mismatch.is_some());
@@ -39,6 +42,7 @@ pub(super) fn all(
         return Vec::new();
     }
     let mut ranked = of_nodes(machines);
+    ranked.extend(for_databases.into_iter().map(|advice| (Rank::Leader, advice)));
     if is_unfinished {
         let last_command = unfinished::last_command(machines, history);
         // No data is half restored, so a deployment can keep the running service, and start its paused backups.
@@ -101,16 +105,29 @@ pub(super) fn update_skipped_nodes(machines: &mut [Machine], history: &History) 
 fn of_nodes(machines: &[Machine]) -> Vec<(Rank, Advice)> {
     let mut ranked = Vec::new();
     for machine in machines {
+        if machine.state.has_hung_disk {
+            let advice = Advice::on_node(
+                "To see why",
+                AdviceEffect::Looks,
+                &machine.host.name,
+                "dmesg --level=err,warn",
+            );
+            ranked.push((Rank::OnNode, advice));
+        }
         for reported in &machine.state.advice {
             let advice = Advice::of_node(&machine.host.name, reported);
             let rank = match reported.kind {
                 // Problems of these kinds are only warnings.
-                ProblemKind::Gap | ProblemKind::Memory | ProblemKind::Copy => continue,
+                ProblemKind::Gap
+                | ProblemKind::Memory
+                | ProblemKind::Copy
+                | ProblemKind::Failover
+                | ProblemKind::Vanished => continue,
                 _ if advice.effect == AdviceEffect::Looks => Rank::Look,
                 _ if matches!(advice.action, AdvisedAction::RunOnNode { .. }) => Rank::OnNode,
                 ProblemKind::Machine => Rank::Machine,
                 ProblemKind::Data => Rank::Data,
-                ProblemKind::Backup | ProblemKind::Job => Rank::Backup,
+                ProblemKind::Backup | ProblemKind::Archive | ProblemKind::Job => Rank::Backup,
                 _ => Rank::Deployment,
             };
             ranked.push((rank, advice));

@@ -18,7 +18,7 @@ pub struct InstanceStatus {
     pub node: String,
     /// Its role, as the leader or the majority of its cluster sees it.
     pub role: Option<crate::remote::protocol::members::MemberRole>,
-    /// The bytes of the leader's log that a replica has not stored yet.
+    /// The bytes of the leader's log that a replica has not replayed yet.
     pub lag_bytes: Option<u64>,
     /// The image that runs.
     pub image: Option<String>,

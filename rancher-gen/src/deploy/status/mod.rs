@@ -1,6 +1,7 @@
 //! The version and the health of each service on each node. It changes nothing, and takes no lock.
 
 mod advice;
+mod databases;
 mod instance;
 mod reported;
 
@@ -22,6 +23,7 @@ use crate::remote::protocol::state::{NodeState, ProblemKind};
 use crate::remote::{Nodes, on_all, statuses};
 
 use super::visits::{self, SiteStatus};
+pub use databases::RecoverySpan;
 pub use instance::{Absence, InstanceStatus, JobResult, UnreportedInstance};
 use reported::{NodeReport, expected_names};
 
@@ -38,6 +40,8 @@ pub struct Status {
     pub sites: Vec<SiteStatus>,
     /// The certificates that the proxies order.
     pub certificates: Vec<Certificate>,
+    /// The times to which each database with an archive can return.
+    pub recovery_spans: Vec<RecoverySpan>,
     /// The nodes that do not answer or have nothing installed, and other problems that belong to no row,
     /// such as a firewall, data or a version that is not the deployed one.
     pub problems: Vec<String>,
@@ -81,7 +85,7 @@ impl Status {
         self.problems.extend(split_cluster(members));
     }
 
-    /// Gives the rows their roles. Without the leader's answer, nothing has checked the synchronous replica.
+    /// Gives the rows their roles.
     fn add_roles(&mut self, topology: &Topology, machines: &[Machine]) {
         let reported = machines.iter().flat_map(|machine| &machine.state.members);
         let services: BTreeSet<&str> = reported.map(|member| member.service.as_str()).collect();
@@ -93,12 +97,23 @@ impl Status {
                 }
             }
         }
-        for name in topology.database_clusters.iter().map(|cluster| cluster.name.as_str()) {
-            if !services.contains(name) && self.services.iter().any(|instance| instance.name == name) {
-                self.problems
-                    .push(format!("no member of {name} answers as its leader, so it may take no writes"));
+    }
+
+    /// Returns the advice for the databases without a leader. There, nothing has checked the synchronous replica.
+    fn add_databases(&mut self, topology: &Topology, machines: &[Machine]) -> Vec<Advice> {
+        let mut advice = Vec::new();
+        for cluster in &topology.database_clusters {
+            self.recovery_spans.extend(databases::spans(topology, cluster, machines));
+            let is_installed = machines
+                .iter()
+                .any(|machine| machine.state.health.names().any(|name| name == cluster.name.as_str()));
+            if is_installed && current_members(machines, &cluster.name).is_empty() {
+                let standstill = databases::standstill(topology, cluster, machines);
+                self.problems.push(standstill.problem);
+                advice.extend(standstill.advice);
             }
         }
+        advice
     }
 
     /// Adds the nodes that the last deployment has skipped. A node without a history was installed in another way.
@@ -169,6 +184,8 @@ impl Status {
                 | ProblemKind::Gap
                 | ProblemKind::Copy
                 | ProblemKind::Memory
+                | ProblemKind::Vanished
+                | ProblemKind::DatabaseCopy
                 | ProblemKind::Record => self.warnings.push(text),
                 ProblemKind::Docker
                 | ProblemKind::Data
@@ -176,6 +193,7 @@ impl Status {
                 | ProblemKind::Version
                 | ProblemKind::Timer
                 | ProblemKind::Backup
+                | ProblemKind::Archive
                 | ProblemKind::Machine
                 | ProblemKind::Other => self.problems.push(text),
             }
@@ -193,9 +211,13 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
     let was_restore = last_deployment.as_ref().is_some_and(|last| !last.restores.is_empty());
     let mut status = Status { problems: foreign_clusters, last_deployment, ..Status::default() };
     status.compare_nodes(topology, &machines);
+    // A silent node and a database without a leader come first, because they cause the other problems.
+    status
+        .problems
+        .extend(machines.iter().filter_map(|machine| Some(machine.problem.as_ref()?.of(&machine.host.name))));
+    let for_databases = status.add_databases(topology, &machines);
     for (node, machine) in topology.node_ids().zip(&machines) {
-        if let Some(problem) = &machine.problem {
-            status.problems.push(problem.of(&machine.host.name));
+        if machine.problem.is_some() {
             status.add_unreported(topology, node, Absence::Unknown);
         } else if machine.state.installed {
             status.add_installed(&NodeReport {
@@ -214,7 +236,7 @@ pub(super) fn ask(nodes: &dyn Nodes, topology: &Topology) -> Status {
     status.find_skipped_nodes(&machines, &history);
     status.visit_sites(nodes, topology, &machines);
     status.services.sort_by(|instance, next| instance.name.cmp(&next.name));
-    status.advice = advice::all(topology, &status, &machines, &history);
+    status.advice = advice::all(topology, &status, &machines, &history, for_databases);
     status
 }
 

@@ -65,6 +65,9 @@ impl MemberStep {
                 (host, format!("becomes a member of {}, without a vote", member.service))
             }
             Self::Promote { host, member, .. } => (host, format!("gets its vote in {}", member.service)),
+            Self::ShareKey { database, source, targets } if targets.is_empty() => {
+                (source, format!("creates the key for the certificates of {database}"))
+            }
             Self::ShareKey { database, source, targets } => {
                 let names: Vec<&str> = targets.iter().map(|host| host.name.as_str()).collect();
                 (source, format!("shares the key for the certificates of {database} with {}", listed(&names)))

@@ -22,6 +22,8 @@ pub(in crate::deploy) struct RestoreStep {
     pub(in crate::deploy) backup: String,
     /// The service whose data this step replaces. It is also set if no node has work, so that this cannot pass for success.
     pub(in crate::deploy) replaces: Option<String>,
+    /// True if a database gets a new data folder on each member.
+    pub(in crate::deploy) replaces_members: bool,
     /// It runs after `work`, and records on the nodes that the restore has ended.
     pub(in crate::deploy) marks: RestoreWork,
 }
@@ -81,8 +83,21 @@ impl RestoreStep {
             RestoreAction::Freeze { service } => {
                 format!("stops {service}, and dumps its data with the old image and without a network")
             }
+            RestoreAction::CheckLocales { service } => format!("checks the locales for {service}"),
+            RestoreAction::Halt { service } => format!("stops {service}"),
+            RestoreAction::Exchange { service, .. } => {
+                format!(
+                    "archives the last writes of {service}, sets its present data aside, and lets it lead with the copy"
+                )
+            }
+            RestoreAction::Renew { service } => {
+                format!("sets the present data of {service} aside, and copies the data of the leader")
+            }
+            RestoreAction::Stage { service, choice: Choice::Time { .. } } => {
+                format!("restores {backup} into a copy beside {service}")
+            }
             RestoreAction::Stage { service, choice: Choice::Undo }
-                if !is_loaded_in_place(topology, service) =>
+                if self.replaces_members || !is_loaded_in_place(topology, service) =>
             {
                 format!("copies {backup} for {service}")
             }

@@ -3,6 +3,7 @@
 use rancher_topology::rollout::planning::member_scripts;
 use rancher_topology::topology::{DatabaseCluster, NodeId, Topology};
 
+use crate::remote::protocol::database::DatabaseState;
 use crate::remote::protocol::members::{ListedMember, MemberRole};
 use crate::remote::protocol::state::NodeState;
 
@@ -17,6 +18,8 @@ pub(super) fn add(state: &mut NodeState, topology: &Topology, node: NodeId) {
             state.member_key_digest = Some(cluster.name.to_string());
             if cluster.server == id {
                 state.postgresql_folder = Some(DatabaseCluster::data_folder(cluster.major));
+                let leads = service.placement.first() == Some(&node);
+                state.database = Some(DatabaseState { runs: true, leads, ..DatabaseState::default() });
             }
         }
         let votes = !scripts.add.is_empty();

@@ -22,6 +22,7 @@ pub(super) mod saved;
 mod second_ports;
 mod take;
 pub(super) mod unfinished;
+pub(super) mod writes;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +36,7 @@ use serde::{Deserialize, Serialize};
 use super::history::{Build, History};
 use super::request::Options;
 use crate::remote::protocol::backups::{Choice, FolderSetAside, Snapshot};
+use crate::remote::protocol::database::ArchiveSpan;
 use crate::remote::protocol::reports::HealthReport;
 use crate::remote::protocol::state::{ClusterRecord, CopyState, NodeState, Usage};
 use crate::remote::{Answer, Host};
@@ -82,6 +84,9 @@ pub(super) struct Survey {
     /// For an undo, the folders that the last restore has set aside, by the name of the service.
     #[serde(default)]
     pub(super) set_aside: BTreeMap<String, Vec<FolderSetAside>>,
+    /// The spans in the storage of each database that returns to a time.
+    #[serde(default)]
+    pub(super) spans: BTreeMap<String, Vec<ArchiveSpan>>,
     /// True if a node leaves the load balancers of AWS while its services stop.
     pub(super) leaves_aws_balancers: bool,
     /// True if the user's checkout lacks the commit of the last deployment.

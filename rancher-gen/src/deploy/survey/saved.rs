@@ -203,6 +203,8 @@ fn check_request(topology: &Topology, request: &Request, options: &Options) -> R
     match request {
         Request::Reboot(reboot) => Maintenance::Reboot(reboot.clone()).check(topology)?,
         Request::Restart { service } => Maintenance::Restart(service.clone()).check(topology)?,
+        Request::Promote(promotion) => Maintenance::Promote(promotion.clone()).check(topology)?,
+        Request::StartCopy(copy) => Maintenance::StartCopy(copy.clone()).check(topology)?,
         Request::Deploy
         | Request::Rollback(_)
         | Request::Restore(_)

@@ -10,7 +10,7 @@ use crate::deploy::history::{Build, History, Version, origin};
 use crate::deploy::locks::first_call;
 use crate::deploy::locks::holder::has_ended;
 use crate::deploy::other_storage;
-use crate::deploy::request::{Options, Request, Source};
+use crate::deploy::request::{Options, Request, Source, database};
 use crate::deploy::secrets::Secrets;
 use crate::remote::protocol::backups::{ListBackups, Listing};
 use crate::remote::protocol::changes::PendingChanges;
@@ -224,12 +224,19 @@ impl Surveyor<'_> {
 
     fn list_restored_backups(&self, survey: &mut Survey) {
         let topology = &self.version.topology;
-        let listing = match self.request.restore().map(|restore| &restore.source) {
-            Some(Source::SetAside) => Listing::SetAside,
-            Some(source) if source.has_list() => Listing::Backups,
-            _ => return,
-        };
+        if let Request::StartCopy(copy) = self.request
+            && let Ok(cluster) = database(topology, &copy.database)
+        {
+            self.list_backups(&topology[cluster.server], Listing::Spans, survey);
+        }
+        let Some(restore) = self.request.restore() else { return };
         for backup in self.request.restored_backups(topology) {
+            let listing = match restore.source_for(backup) {
+                Source::SetAside => Listing::SetAside,
+                Source::Time(_) => Listing::Spans,
+                source if source.has_list() => Listing::Backups,
+                _ => continue,
+            };
             self.list_backups(&topology[backup.service], listing, survey);
         }
     }
@@ -275,7 +282,11 @@ impl Surveyor<'_> {
             survey.unreadable_backups.insert(request.service, reason);
         } else if listing == Listing::SetAside {
             survey.set_aside.insert(request.service, list.set_aside);
-        } else if !list.lacks_restic {
+        } else if list.lacks_program {
+            // The plan says that a dry run cannot list them.
+        } else if listing == Listing::Spans {
+            survey.spans.insert(request.service, list.spans);
+        } else {
             survey.last_makers.extend(list.last_maker.map(|maker| (request.service.clone(), maker)));
             survey.backups.insert(request.service, list.snapshots);
         }
@@ -308,7 +319,11 @@ fn lacks_last_commit(history: &History, options: &Options) -> bool {
 }
 
 /// Returns the first installed node of a service that can be asked, or else the first empty one.
+/// A leader comes first, because only it knows how far its archive reaches.
 fn node_for_backups(service: &Service, survey: &Survey) -> Option<NodeId> {
     let able = service.placement.iter().copied().filter(|node| can_be_asked(survey.of(*node)));
-    able.min_by_key(|node| !survey.of(*node).state.installed)
+    able.min_by_key(|node| {
+        let state = &survey.of(*node).state;
+        (!state.installed, !state.database.as_ref().is_some_and(|member| member.leads))
+    })
 }

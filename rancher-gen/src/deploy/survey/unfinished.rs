@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Machine;
 use crate::deploy::history::History;
 use crate::deploy::refusal::{Advice, AdviceEffect};
+use crate::deploy::request::PointInTime;
 use crate::remote::protocol::backups::Choice;
 
 /// In place of a rollback, `deploy` would install the failed release again.
@@ -53,8 +54,15 @@ pub(in crate::deploy) fn restore(
         return None;
     }
     let mut options = BTreeSet::new();
+    let times = choices.iter().filter_map(|choice| match choice {
+        Choice::Time { time, .. } => Some(PointInTime { microseconds: *time }.to_string()),
+        _ => None,
+    });
+    let times: BTreeSet<String> = times.collect();
+    options.extend(times.iter().map(|time| vec!["--at", time.as_str()]));
     for choice in &choices {
         match choice {
+            Choice::Time { archive, .. } => options.insert(vec!["--backup", archive.as_str()]),
             Choice::Backup { id } => options.insert(vec!["--backup", id.as_str()]),
             Choice::OfEnvironment { id, environment } => {
                 options.insert(vec!["--backup", id.as_str()]);

@@ -15,6 +15,7 @@ struct Conf<'t> {
     service: &'t str,
     repository: &'t str,
     region: Option<&'t str>,
+    secret_suffix: Option<String>,
     keep_days: u16,
     overdue: u64,
     method: &'static str,
@@ -23,6 +24,8 @@ struct Conf<'t> {
     unit: Option<&'t str>,
     user: String,
     format: Option<String>,
+    locale: Option<&'t str>,
+    has_archive: bool,
     container: String,
     grace: u64,
     compose: &'static str,
@@ -58,10 +61,12 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
             BackupMethod::Copy(FolderCopy::Running) => ("running", Vec::new()),
             _ => ("stopped", Vec::new()),
         };
+        let cluster = topology.database_cluster_of(backup.service);
         let conf = Conf {
             service: &service.name,
             repository: &backup.repository,
             region: backups.region.as_deref(),
+            secret_suffix: backup.secret_suffix.as_ref().map(|suffix| format!("_{suffix}")),
             keep_days: backups.keep.count(),
             overdue: overdue(backup, service),
             method,
@@ -69,9 +74,9 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
             excluded: &backup.exclude,
             unit: service.process.as_ref().map(|own| own.unit.as_str()),
             user: user(service),
-            format: topology
-                .database_cluster_of(backup.service)
-                .map(|cluster| format!("postgres-{}", cluster.major)),
+            format: cluster.map(|cluster| format!("postgres-{}", cluster.major)),
+            locale: cluster.map(|cluster| cluster.locale.as_str()),
+            has_archive: backup.archive.is_some(),
             container: topology.container_name(instance).to_string(),
             grace: compose::grace_seconds(service),
             compose: compose::Dialect::of(&topology.pool_of(node).engine).program(),

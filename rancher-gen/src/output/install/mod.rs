@@ -6,6 +6,7 @@ mod alerts;
 mod backups;
 mod certificates;
 mod claims;
+mod database;
 mod disk;
 mod engine;
 mod kubernetes;

@@ -15,9 +15,9 @@ use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::document::{OnChange, Quorum};
 use rancher_topology::rollout::planning::{KnownFaults, without_replica};
 use rancher_topology::rollout::stored_data;
-use rancher_topology::scalar::{FileMode, FileOwner, Name};
+use rancher_topology::scalar::{FileMode, FileOwner, Name, Os};
 use rancher_topology::topology::{
-    EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, ServiceKind, Topology,
+    DatabaseCluster, EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, ServiceKind, Topology,
 };
 
 use crate::output::{Context, RenderError, Rendering, compose, haproxy, secrets, systemd};
@@ -64,8 +64,8 @@ fn files(
     {
         all.push(File { path, written, text, mode: FileMode::READABLE, owner: FileOwner::default() });
     }
-    for (path, text) in super::members::database_files(cx, instance, process)? {
-        all.push(File { path, text, written: None, mode: FileMode::READABLE, owner: FileOwner::default() });
+    for super::database::DatabaseFile { path, text, mode } in super::database::files(cx, instance, process)? {
+        all.push(File { path, text, written: None, mode, owner: FileOwner::default() });
     }
     Ok(all)
 }
@@ -207,6 +207,17 @@ fn set_facts(topology: &Topology, instance: InstanceId, process: &Process, set: 
     set("unit", &process.unit);
     for package in &process.packages {
         set("package", package);
+        // The unit of Patroni 4.1.0 waits for a signal that needs this module. Source: patroni/patroni#3480.
+        if package == "patroni" && topology.pool_of(node).os == Os::Ubuntu2604 {
+            set("package", "python3-systemd");
+        }
+    }
+    match topology.database_cluster_of(id) {
+        Some(cluster) if cluster.server == id => {
+            set("database", &DatabaseCluster::data_folder(cluster.major))
+        }
+        Some(cluster) if cluster.store == id => set("votes-for", &cluster.name),
+        _ => {}
     }
     if let Some(faults) = KnownFaults::of(topology, id) {
         set("version-of", &format!("{}\t{}", faults.program(), faults.package().unwrap_or("-")));

@@ -95,10 +95,18 @@ pub(crate) enum Choice {
     Undo,
     /// The dump that `RestoreAction::Freeze` has made.
     Upgrade,
+    /// A time in an archive. `time` has the microseconds since 1970, and `None` is its end.
+    Time {
+        archive: String,
+        time: Option<u64>,
+    },
 }
 
 impl Choice {
     pub(crate) fn from_record(word: &str) -> Self {
+        if let ["at", archive, time] = word.split(':').collect::<Vec<_>>()[..] {
+            return Self::Time { archive: archive.to_owned(), time: time.parse().ok() };
+        }
         match (word, word.split_once('@')) {
             (_, Some((id, environment))) => {
                 Self::OfEnvironment { id: id.to_owned(), environment: environment.to_owned() }
@@ -119,6 +127,8 @@ impl fmt::Display for Choice {
             Self::File => f.write_str("file"),
             Self::Undo => f.write_str("undo"),
             Self::Upgrade => f.write_str("upgrade"),
+            Self::Time { archive, time: Some(time) } => write!(f, "at:{archive}:{time}"),
+            Self::Time { archive, time: None } => write!(f, "at:{archive}:latest"),
         }
     }
 }
@@ -155,6 +165,8 @@ pub(crate) enum Listing {
     Search,
     /// The folders that the last restore has set aside.
     SetAside,
+    /// The spans of a database's archives.
+    Spans,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -168,8 +180,10 @@ pub(crate) struct BackupList {
     pub(crate) snapshots: Vec<Snapshot>,
     #[serde(rename = "set-aside")]
     pub(crate) set_aside: Vec<FolderSetAside>,
+    pub(crate) spans: Vec<super::database::ArchiveSpan>,
+    /// True if a dry run lacks restic, or pgBackRest.
     #[serde(rename = "pull")]
-    pub(crate) lacks_restic: bool,
+    pub(crate) lacks_program: bool,
 }
 
 impl NodeRequest for ListBackups {
@@ -180,6 +194,7 @@ impl NodeRequest for ListBackups {
             Listing::Backups => "list",
             Listing::Search => "search",
             Listing::SetAside => "aside",
+            Listing::Spans => "spans",
         };
         let action = format!("{word} {}", self.service);
         let Some(bundle) = &self.dry_run_with else { return Invocation::locked(&["--backup", &action]) };
@@ -206,6 +221,14 @@ pub(crate) enum RestoreAction {
     Replace { service: String, choice: Choice },
     /// Loads the staged dump into the running server, if this member is the active one.
     Load { service: String, choice: Choice },
+    /// Before an upgrade, gives a member its locales, and compares them with those of the installed version.
+    CheckLocales { service: String },
+    /// Stops a member of a database whose data is replaced as a whole.
+    Halt { service: String },
+    /// Gives the only running member the staged copy, and lets it lead.
+    Exchange { service: String, choice: Choice },
+    /// Sets the data of another member aside, and waits for a new copy from the leader.
+    Renew { service: String },
     /// Records that the data is complete.
     End { service: String },
 }
@@ -228,6 +251,10 @@ impl NodeRequest for RestoreAction {
             Self::Begin { service } => format!("begin {service}"),
             Self::Replace { service, choice } => format!("replace {service} {choice}"),
             Self::Load { service, choice } => format!("load {service} {choice}"),
+            Self::CheckLocales { service } => format!("locales {service}"),
+            Self::Halt { service } => format!("halt {service}"),
+            Self::Exchange { service, choice } => format!("exchange {service} {choice}"),
+            Self::Renew { service } => format!("renew {service}"),
             Self::End { service } => format!("end {service}"),
         };
         let mut invocation = Invocation::locked(&["--backup", &action]);

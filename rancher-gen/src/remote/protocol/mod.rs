@@ -7,6 +7,7 @@ pub(crate) mod acme;
 pub(crate) mod backups;
 pub(crate) mod balancer;
 pub(crate) mod changes;
+pub(crate) mod database;
 pub(crate) mod failure;
 pub(crate) mod images;
 pub(crate) mod installation;
@@ -63,6 +64,8 @@ pub(crate) struct Invocation<'a> {
     pub(super) prerequisite: Prerequisite,
     /// True if it has to arrive through a new connection, which proves that the firewall allows one.
     pub(super) reconnects: bool,
+    /// True if a person waits for the answers of the other nodes, so that this one has to begin its own soon.
+    pub(super) is_prompt: bool,
 }
 
 /// The script around the call of `install.sh`.
@@ -122,6 +125,7 @@ impl<'a> Invocation<'a> {
             input: Input::Nothing,
             prerequisite: Prerequisite::Nothing,
             reconnects: false,
+            is_prompt: false,
         }
     }
 

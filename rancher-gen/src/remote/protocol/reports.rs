@@ -18,7 +18,8 @@ impl NodeRequest for Status {
     type Reply = NodeState;
 
     fn invocation(&self) -> Invocation<'_> {
-        Invocation::new(Form::Visit { bundle: &self.bundle, has_time_limit: true }, &["--status"])
+        let form = Form::Visit { bundle: &self.bundle, has_time_limit: true };
+        Invocation { is_prompt: true, ..Invocation::new(form, &["--status"]) }
     }
 }
 

@@ -81,6 +81,12 @@ pub(crate) struct NodeState {
     pub(crate) once_healthy: Vec<String>,
     /// The data folder that a PostgreSQL outside a container has written last.
     pub(crate) postgresql_folder: Option<String>,
+    /// Its member of a database with `placement`.
+    pub(crate) database: Option<super::database::DatabaseState>,
+    /// True if its voter of such a database keeps crashing on its data.
+    pub(crate) has_crashing_voter: bool,
+    /// True if the node has reported nothing else, because a disk does not answer.
+    pub(crate) has_hung_disk: bool,
 
     pub(crate) data: Vec<DataClaim>,
     /// The folders that have taken part in a move, and that no service of the node uses since.
@@ -93,6 +99,8 @@ pub(crate) struct NodeState {
     /// The services whose restore has not finished.
     pub(crate) restoring: Vec<String>,
     pub(crate) unfinished_choices: Vec<UnfinishedChoice>,
+    /// The services whose last restore has set a folder aside here.
+    pub(crate) undoable: Vec<String>,
     /// An entry for each installed service with backups.
     pub(crate) retention: Vec<Retention>,
 
@@ -267,6 +275,13 @@ pub(crate) enum ProblemKind {
     Timer,
     /// A backup is overdue.
     Backup,
+    /// The storage does not take the log of a database.
+    Archive,
+    /// Backups are gone from the storage.
+    #[serde(alias = "vanished-archive")]
+    Vanished,
+    /// A copy of a database runs beside it.
+    DatabaseCopy,
     /// The machine can be a copy of the installed one.
     Machine,
     Memory,

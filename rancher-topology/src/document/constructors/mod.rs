@@ -145,13 +145,13 @@ constructor! {
     Database(engine: DatabaseEngine) {engine: engine.into()}
     port observed_address create_as subnets groups instance_type storage max_connections character_set standby tls
     backup_days maintenance_window users password title allow renamed_from placement witness replication settings extensions
-    packages backup labels
+    packages backup labels locale
 }
 
 constructor! {
     /// Creates a user whose password is a secret.
     DatabaseUser(secret: Name) {password: DatabasePassword::new(secret).into()}
-    database
+    database slots
 }
 
 constructor! {

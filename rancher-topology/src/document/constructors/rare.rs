@@ -50,7 +50,7 @@ constructor! {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     Backup(schedule: Schedule) {schedule: schedule.into()}
-    copy exclude
+    copy exclude archive secret_suffix
 }
 
 constructor! {

@@ -3,6 +3,7 @@
 mod database_connections;
 mod database_one_zone;
 mod database_package;
+mod database_replica_zone;
 
 use super::{Context, Family};
 use crate::document;
@@ -11,7 +12,12 @@ use crate::topology::{Database, DatabaseId};
 /// Lints about databases.
 pub const FAMILY: Family = Family {
     name: "Databases",
-    lints: &[&database_one_zone::LINT, &database_connections::LINT, &database_package::LINT],
+    lints: &[
+        &database_one_zone::LINT,
+        &database_connections::LINT,
+        &database_package::LINT,
+        &database_replica_zone::LINT,
+    ],
 };
 
 /// Returns each database with its declaration, in file order.

@@ -26,7 +26,12 @@ services:
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    for quorums in by_size(cx, &LINT).into_iter().filter(|quorums| quorums[0].members() < 3) {
+    for mut quorums in by_size(cx, &LINT).into_iter().filter(|quorums| quorums[0].members() < 3) {
+        // The store of a database on a single node adds no risk to that node.
+        quorums.retain(|quorum| cx.topology.database_cluster_of(quorum.id).is_none());
+        if quorums.is_empty() {
+            continue;
+        }
         let (what, why) = match quorums[0].members() {
             2 => ("two members", "a majority needs both members, so either failure stops the service"),
             _ => ("one member", "the service stops when its node fails"),

@@ -4,8 +4,8 @@
 //!
 //! The scripts of a dump are a column of `products.yaml`.
 
-use super::Resolver;
 use super::kubernetes::at;
+use super::{Resolver, archives};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::decode::stands_for;
 use crate::document::{
@@ -13,6 +13,7 @@ use crate::document::{
 };
 use crate::product::{Kept, Server, contains, data_folders, named_or_recognised, stored_data};
 use crate::scalar::{Connection, Days, Name, Storage};
+use crate::topology::backups::secret_with;
 use crate::topology::bridges::digest;
 use crate::topology::{
     Backup, BackupMethod, Backups, EnvironmentValue, Known, Membership, ServiceId, StartedBy, Topology,
@@ -62,13 +63,16 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
         _ => return None,
     };
     let mut expanded = document.clone();
-    let common = document::Service {
-        traffic_to: traffic(&mut expanded, section, lost, errors),
-        environment: secrets(document, section).collect(),
-        ..document::Service::default()
-    };
+    let traffic_to = traffic(&mut expanded, section, lost, errors);
     for (name, spec, backup) in services() {
         let span = backup.schedule.span;
+        let secrets = secrets(document, section, backup, errors);
+        let common = document::Service {
+            traffic_to: traffic_to.clone(),
+            environment: secrets.iter().map(|(_, secret)| variable(secret)).collect(),
+            ..document::Service::default()
+        };
+        archives::equip(&mut expanded.services[name], backup, &secrets, &traffic_to);
         let weekly = at(&format!("{} 5 * * sun", digest(name) % 60), span);
         for ([prefix, action], schedule) in JOBS.into_iter().zip([backup.schedule.clone(), weekly]) {
             let text = format!("{prefix}{}", name.value);
@@ -98,20 +102,39 @@ fn is_on_aws(document: &Document) -> bool {
     document.network.provider.as_deref() == Some(&Provider::Aws)
 }
 
-/// Returns the variables of the jobs.
+/// Returns the usual name of each secret of a service's backups, and the name that it has for this service.
 fn secrets(
     document: &Document,
     section: &document::Backups,
-) -> impl Iterator<Item = (Spanned<crate::scalar::Key>, Spanned<Environment>)> {
-    let login: &[&str] = match section.to.storage {
-        Storage::Aws(_) if is_on_aws(document) => &[],
-        Storage::Aws(_) | Storage::S3(..) => &["BACKUP_ACCESS_KEY_ID", "BACKUP_SECRET_ACCESS_KEY"],
-        Storage::Sftp(..) => &["BACKUP_SSH_KEY"],
-        Storage::Folder => &[],
+    backup: &document::Backup,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<(&'static str, Spanned<Name>)> {
+    const LONGEST_SUFFIX: usize = 30;
+    let [password, key_id, access_key, ssh_key] = Backups::SECRETS;
+    let usual_names = match section.to.storage {
+        Storage::Aws(_) if is_on_aws(document) => vec![password],
+        Storage::Aws(_) | Storage::S3(..) => vec![password, key_id, access_key],
+        Storage::Sftp(..) => vec![password, ssh_key],
+        Storage::Folder => vec![password],
     };
-    let span = section.to.span;
-    let secret = move |name| Spanned::new(Environment::Model(FromModel::Secret(at(name, span))), span);
-    [Backups::PASSWORD].iter().chain(login).map(move |name| (at(name, span), secret(name)))
+    let mut suffix = backup.secret_suffix.as_ref();
+    let is_of_variable = |sign: char| sign.is_ascii_uppercase() || sign.is_ascii_digit() || sign == '_';
+    if let Some(wrong) =
+        suffix.take_if(|text| text.len() > LONGEST_SUFFIX || !text.chars().all(is_of_variable))
+    {
+        let error = Diagnostic::error("wrong-value", "this cannot be the end of a secret's name", wrong.span);
+        errors.push(
+            error.help(format!("write up to {LONGEST_SUFFIX} capitals, digits and `_`: `secret-suffix: DB`")),
+        );
+    }
+    let span = suffix.map_or(section.to.span, |suffix| suffix.span);
+    let suffix = suffix.map(|suffix| &suffix.value);
+    usual_names.into_iter().map(|usual| (usual, at(&secret_with(suffix, usual), span))).collect()
+}
+
+fn variable(secret: &Spanned<Name>) -> (Spanned<crate::scalar::Key>, Spanned<Environment>) {
+    let value = Environment::Model(FromModel::Secret(secret.clone()));
+    (at(secret, secret.span), Spanned::new(value, secret.span))
 }
 
 /// Returns the connections of the jobs, and adds the endpoint for them.
@@ -180,11 +203,15 @@ impl<'d> Resolver<'d> {
             for job in [save, check] {
                 topology.services[job].placement.clone_from(&nodes);
             }
+            let repository = format!("{folder}/{name}");
+            let archive = self.archive(topology, service, backup, section, &repository);
             services.push(Backup {
                 service,
                 jobs: [save, check].map(ServiceId),
                 schedule: backup.schedule.value.clone(),
-                repository: format!("{folder}/{name}"),
+                repository,
+                archive,
+                secret_suffix: backup.secret_suffix.as_deref().cloned(),
                 folders: folders(topology, service, backup.copy.is_none()),
                 exclude: backup.exclude.iter().map(|pattern| pattern.value.to_string()).collect(),
                 method,

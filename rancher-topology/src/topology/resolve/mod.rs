@@ -5,6 +5,7 @@
 mod access;
 mod acme;
 mod alerts;
+mod archives;
 mod assertions;
 mod assets;
 mod aws;

@@ -40,6 +40,23 @@ list_backups() { # SERVICE
     report_backups "$1" "$told"
 }
 
+# Like `list_backups`, for the archives of a database. The end of a closed one is in its log, which only PostgreSQL can read.
+list_spans() { # SERVICE
+    local told span data
+    data=$(process_setting "$HERE" "$1" database)
+    data=${data%/*}
+    if ! command -v pgbackrest >/dev/null || [ ! -e "/usr/lib/postgresql/${data##*/}/bin/pg_waldump" ]; then
+        if [ -n "$DRY" ]; then report pull true && return; fi
+        install_packages "pgbackrest openssh-client postgresql-${data##*/}"
+    fi
+    find_member_program "$1"
+    told=$(run_with_secrets sh "$MEMBER_PROGRAM" spans 2>&1 </dev/null) ||
+        die "the archive of $1 cannot be read. Check the server, its login and the password: $(printf %s "$told" | without_secrets)"
+    while IFS= read -r span; do
+        if [[ $span == '{'* ]]; then report_item spans "$span"; fi
+    done <<<"$told"
+}
+
 # restic tries a silent server for up to a quarter of an hour, and a deployment waits meanwhile.
 SEARCH_SECONDS=60
 
@@ -154,6 +171,8 @@ load_backup() { # SERVICE
         take_lead "$1"
         note="the files of the old version of $1 stay in their place, until you remove them"
     fi
+    # An undo now concerns this load, and no earlier return to a point in time.
+    forget_aside "$1"
     call_backup "$1 to load its dump" load "$1" </dev/null
     case $? in
     0) report changed true && say "  note: $note" ;;
@@ -174,12 +193,18 @@ refuse_unfinished_restores() {
 
 # The node can have the only copy of the password that the repositories know.
 backups_stay_readable() {
-    local service
-    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
+    local service password
+    if [ -z "${REPLACED_VALUES[*]-}" ]; then return; fi
     for service in $(services_with last); do
-        if [ ! -e "$HERE/backups/$service" ] || run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
+        [ -e "$HERE/backups/$service" ] || continue
+        password=BACKUP_PASSWORD$(backup_setting "$HERE" "$service" SECRET_SUFFIX)
+        [ -n "${REPLACED_VALUES[$password]-}" ] || continue
+        if [ -n "$(backup_setting "$ETC" "$service" HAS_ARCHIVE 2>/dev/null)" ] && refuses backup-password; then
+            die "the archive of $service cannot get a new $password, and nothing was changed. To begin a new archive, move its folder in the storage away, and add: --accept backup-password"
+        fi
+        if run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
         refuses backup-password || continue
-        die "the new BACKUP_PASSWORD does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
+        die "the new $password does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
 To replace the password anyway, add: --accept backup-password"
     done
 }

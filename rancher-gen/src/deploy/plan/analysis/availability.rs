@@ -124,6 +124,7 @@ impl<'a> Transition<'a> {
                 matches!(interruption.thing, Thing::Service(id) if schedule.managed_quorums.contains(&id));
             !is_managed || interruption.reason != Reason::VotersChange
         });
+        outline.losing_voters.retain(|id| !schedule.refounded_quorums.contains(id));
         // After the loss of all members, a restore founds a new quorum.
         outline.losing_voters.retain(|id| {
             schedule.managed_quorums.contains(id)

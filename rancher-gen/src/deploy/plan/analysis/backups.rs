@@ -53,7 +53,7 @@ fn may_follow(input: PlanInput<'_>, interrupted: Option<Choice>) -> bool {
     let Some(restore) = input.request.restore() else { return false };
     match (&restore.source, interrupted) {
         (Source::Backups, None | Some(Choice::Backup { .. }))
-        | (Source::Environment(_) | Source::File(_), _)
+        | (Source::Environment(_) | Source::File(_) | Source::Time(_), _)
         | (Source::SetAside, Some(Choice::Undo))
         | (Source::LastDump, Some(Choice::Upgrade)) => true,
         (Source::Backups, _) => !restore.backups.is_empty(),
@@ -182,22 +182,23 @@ pub(in crate::deploy::plan) fn other_images(input: PlanInput<'_>) -> Option<Obst
 /// Returns the notes for backups that no node has yet.
 pub(super) fn first_backups(input: PlanInput<'_>) -> Vec<String> {
     let PlanInput { topology, request, survey, .. } = input;
-    if request.restores_from(&Source::Backups) {
+    if request.restores_own_backups() {
         return Vec::new();
     }
-    let mut new_jobs = Vec::new();
+    let (mut new_jobs, mut passwords) = (Vec::new(), BTreeSet::new());
     for backup in topology.all_backups() {
         let name = topology[backup.jobs[0]].name.as_str();
         let mut installed_jobs = survey.machines.iter().flat_map(|machine| &machine.state.jobs);
         if !installed_jobs.any(|job| job.name == name) {
             new_jobs.push(name);
+            passwords.insert(backup.secret(Backups::PASSWORD));
         }
     }
     let Some(first) = new_jobs.first() else { return Vec::new() };
     vec![
         format!(
             "keep {} outside the cluster too. Without it, nobody can restore a backup",
-            Backups::PASSWORD
+            listed(&Vec::from_iter(passwords))
         ),
         format!(
             "the storage gets nothing before the first run of {}. To try it now: rancher-gen run FILE {first}",

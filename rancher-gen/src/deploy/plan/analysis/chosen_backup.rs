@@ -2,13 +2,15 @@
 
 use rancher_topology::topology::ServiceId;
 
+use super::archive_choice;
 use super::backup_choice::Repository;
 use crate::deploy::history::Terms;
 use crate::deploy::plan::PlanInput;
-use crate::deploy::refusal::{Obstacle, Refusal};
+use crate::deploy::refusal::{Advice, AdviceEffect, Obstacle, Refusal};
 use crate::deploy::report::{Backup, Plan, time_in_words};
-use crate::deploy::request::{Restore, Source};
+use crate::deploy::request::{PointInTime, Restore, Source};
 use crate::remote::protocol::backups::{Choice, Snapshot};
+use crate::remote::protocol::database::ArchiveSpan;
 
 #[derive(Clone)]
 pub(in crate::deploy::plan) struct ChosenBackup<'a> {
@@ -18,6 +20,10 @@ pub(in crate::deploy::plan) struct ChosenBackup<'a> {
     pub(super) source: &'a Source,
     /// `None` if the source has no list, if the choice is refused, or in a dry run on a node without restic.
     pub(super) snapshot: Option<&'a Snapshot>,
+    /// The same for a time in an archive.
+    span: Option<&'a ArchiveSpan>,
+    /// True if each member of a database gets a new data folder, and loads no dump.
+    pub(in crate::deploy::plan) replaces_members: bool,
 }
 
 impl ChosenBackup<'_> {
@@ -32,6 +38,11 @@ impl ChosenBackup<'_> {
             Source::File(path) => path.display().to_string(),
             Source::SetAside => "the data from before the last restore or upgrade".to_owned(),
             Source::LastDump => "that dump".to_owned(),
+            Source::Time(PointInTime::LATEST) => match self.span {
+                Some(span) => format!("the data of {}", PointInTime::from_seconds(span.end)),
+                None => "the data at the end of the archive".to_owned(),
+            },
+            Source::Time(time) => format!("the data of {time}"),
         }
     }
 
@@ -45,6 +56,10 @@ impl ChosenBackup<'_> {
             Source::File(_) => Choice::File,
             Source::SetAside => Choice::Undo,
             Source::LastDump => Choice::Upgrade,
+            Source::Time(time) => Choice::Time {
+                archive: self.span.map(|span| span.archive.clone()).unwrap_or_default(),
+                time: time.microseconds,
+            },
         }
     }
 }
@@ -59,25 +74,38 @@ pub(super) fn choose_all<'a>(
     let mut chosen = Vec::new();
     for backup in request.restored_backups(topology) {
         let service = topology[backup.service].name.as_str();
-        let snapshot =
-            survey.backups.get(service).filter(|_| restore.source.has_list()).and_then(|snapshots| {
-                let terms = if restore.source == Source::Backups {
-                    survey.backup_terms(service)
-                } else {
-                    Terms::default()
-                };
-                choose_and_list(input, restore, &Repository { service, snapshots, terms }, plan)
-            });
+        let source = restore.source_for(backup);
+        let snapshot = survey.backups.get(service).filter(|_| source.has_list()).and_then(|snapshots| {
+            let terms =
+                if *source == Source::Backups { survey.backup_terms(service) } else { Terms::default() };
+            choose_and_list(input, restore, &Repository { service, snapshots, terms }, plan)
+        });
+        let mut span = None;
+        if let Source::Time(time) = source {
+            span = archive_choice::choose(input, service, *time, &restore.backups, plan);
+        } else if *source == Source::Backups && backup.archive.is_some() && restore.backups.is_empty() {
+            plan.refuse(refuse_newest_dump(restore, service));
+        }
+        let has_folder_to_undo = *source == Source::SetAside
+            && topology.database_cluster_of(backup.service).is_some()
+            && survey.members().any(|(_, machine)| machine.state.undoable.iter().any(|name| name == service));
         chosen.push(ChosenBackup {
             service: backup.service,
             is_in_place: backup.is_in_place(),
-            source: &restore.source,
+            source,
             snapshot,
+            span,
+            replaces_members: matches!(source, Source::Time(_)) || has_folder_to_undo,
         });
     }
 
-    let unknown_id = restore.backups.iter().find(|id| plan.backups.iter().all(|backup| backup.id != **id));
-    if restore.source.has_list() && restore.services.iter().any(|name| !survey.backups.contains_key(name)) {
+    let is_archive = |id: &String| survey.spans.values().flatten().any(|span| span.archive == *id);
+    let is_listed = |id: &String| is_archive(id) || plan.backups.iter().any(|backup| backup.id == *id);
+    let unknown_id = restore.backups.iter().find(|id| !is_listed(id));
+    let lacks_list = |backup: &ChosenBackup<'_>| {
+        backup.source.has_list() && !survey.backups.contains_key(topology[backup.service].name.as_str())
+    };
+    if chosen.iter().any(lacks_list) {
         plan.notes.push(
             "a node lacks restic, so a dry run cannot list its backups. A real run lists them before it asks"
                 .to_owned(),
@@ -93,6 +121,22 @@ pub(super) fn choose_all<'a>(
         }
     }
     chosen
+}
+
+/// The newest dump can lack a day of the writes that the archive has.
+fn refuse_newest_dump(restore: &Restore, service: &str) -> Obstacle {
+    let reason = format!(
+        "{service} has an archive, which has later writes than its dumps.\n\
+         Choose a time with --at, or one of the dumps with --backup."
+    );
+    let mut words: Vec<&str> = restore.services.iter().map(String::as_str).collect();
+    words.extend(["--at", "latest", "--dry-run"]);
+    Obstacle::new(Refusal::BackupChoice, reason).advising(Advice::run(
+        "To see how far it reaches",
+        AdviceEffect::Looks,
+        "restore",
+        &words,
+    ))
 }
 
 fn choose_and_list<'s>(

@@ -1,5 +1,6 @@
 //! The questions behind a plan: what changes on each node, in which order, and what that endangers. Nothing here adds a step.
 
+pub(super) mod archive_choice;
 pub(super) mod availability;
 mod backup_choice;
 pub(super) mod backups;

@@ -7,6 +7,7 @@ use rancher_topology::Topology;
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Consent, Obstacle, Refusal};
+use crate::deploy::survey::Machine;
 use crate::remote::protocol::failure::{Failure, Problem};
 
 /// Returns why nodes could not say what would change. Nodes with the same reason share a text.
@@ -20,7 +21,9 @@ pub(in crate::deploy::plan) fn problems(input: PlanInput<'_>) -> Vec<Obstacle> {
     for (failure, nodes) in &problems.failures {
         obstacles.push(failed_nodes(failure, nodes));
     }
-    if !problems.unreachable.is_empty() {
+    if let Some(obstacle) = mistyped_address(input) {
+        obstacles.push(obstacle);
+    } else if !problems.unreachable.is_empty() {
         obstacles.push(unreachable_nodes(input, &problems.unreachable));
     }
     for (holder, seconds) in &problems.locks {
@@ -120,6 +123,33 @@ fn failed_nodes(failure: &SharedFailure<'_>, nodes: &[&str]) -> Obstacle {
         obstacle.option = Some(Consent::Accept(ids.iter().copied().map(str::to_owned).collect()));
     }
     obstacle
+}
+
+/// With `--skip`, the deployment would uninstall the machine that works, and install none in its place.
+fn mistyped_address(PlanInput { survey, request, .. }: PlanInput<'_>) -> Option<Obstacle> {
+    if !request.installs_version() {
+        return None;
+    }
+    let mut lines = Vec::new();
+    for former in survey.machines.iter().filter(|machine| machine.node.is_none() && machine.state.installed) {
+        let is_silent_successor = |machine: &&Machine| {
+            machine.node.is_some()
+                && machine.host.name == former.host.name
+                && matches!(machine.problem, Some(Problem::Unreachable(_)))
+        };
+        if let Some(Machine { host, .. }) = survey.machines.iter().find(is_silent_successor) {
+            lines.push(format!(
+                "{} does not answer at {}, its address in this file. It still runs at {}.\n",
+                host.name, host.address, former.host.address
+            ));
+        }
+    }
+    if lines.is_empty() {
+        return None;
+    }
+    let remedy =
+        "Check the address in the file. If a new machine is to replace the node, start that machine first";
+    Some(Obstacle::new(Refusal::Unreachable, lines.concat() + remedy))
 }
 
 fn unreachable_nodes(input: PlanInput<'_>, nodes_by_text: &BTreeMap<String, NodeNames<'_>>) -> Obstacle {

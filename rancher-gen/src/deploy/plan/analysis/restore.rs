@@ -70,6 +70,7 @@ impl<'a> Restoration<'a> {
                 Some(Obstacle::new(Refusal::Undeployed, reason))
             }
             // The server itself keeps the earlier data.
+            Source::SetAside if backup.replaces_members => None,
             Source::SetAside if backup.is_in_place && !self.lacks_server(backup) => None,
             Source::SetAside => {
                 let Some(folder) = survey.set_aside.get(name).and_then(|folders| folders.first()) else {
@@ -94,7 +95,7 @@ impl<'a> Restoration<'a> {
                         .unless_accepted("If this one can read that data"),
                 )
             }
-            Source::Backups | Source::Environment(_) | Source::File(_) => None,
+            Source::Backups | Source::Environment(_) | Source::File(_) | Source::Time(_) => None,
         }
     }
 
@@ -128,6 +129,14 @@ impl<'a> Restoration<'a> {
     pub(in crate::deploy::plan) fn lacks_server(&self, backup: &ChosenBackup<'_>) -> bool {
         let PlanInput { topology, survey, .. } = self.input;
         let name = &topology[backup.service].name;
+        // Its members can be broken, as long as they have an etcd.
+        if let Some(cluster) =
+            topology.database_cluster_of(backup.service).filter(|_| backup.replaces_members)
+        {
+            return !survey
+                .members()
+                .any(|(_, machine)| machine.state.health.runs(&topology[cluster.store].name));
+        }
         // A container of that name, or another major version, is not the server that gets the dump.
         let folder = topology
             .database_cluster_of(backup.service)
@@ -153,6 +162,18 @@ impl<'a> Restoration<'a> {
         }
         let mut nodes = service.placement.clone();
         nodes.retain(|node| !survey.of(*node).is_skipped);
+        if backup.replaces_members {
+            // It has the folder for an undo, or an interrupted restore has begun there. A leader can still archive its last writes.
+            let rank = |node: &NodeId| {
+                let state = &survey.of(*node).state;
+                let has_folder =
+                    *backup.source == Source::SetAside && state.undoable.contains(&service.name.to_string());
+                let has_begun =
+                    state.unfinished_choices.iter().any(|record| record.service == service.name.as_str());
+                (!has_folder, !has_begun, !state.database.as_ref().is_some_and(|member| member.leads))
+            };
+            return Vec::from_iter(nodes.into_iter().min_by_key(rank));
+        }
         if backup.is_in_place && !self.lacks_server(backup) {
             nodes.retain(|node| survey.of(*node).state.health.runs(&service.name));
         }
@@ -163,6 +184,10 @@ impl<'a> Restoration<'a> {
     pub(in crate::deploy::plan) fn marked_nodes(&self, backup: &ChosenBackup<'_>) -> Vec<NodeId> {
         if backup.is_in_place && *backup.source == Source::LastDump {
             return self.input.topology[backup.service].placement.clone();
+        }
+        if backup.replaces_members {
+            let members = self.input.topology[backup.service].placement.iter().copied();
+            return members.filter(|node| !self.input.survey.of(*node).is_skipped).collect();
         }
         self.targets(backup)
     }

@@ -64,6 +64,7 @@ impl<'a> Rollout<'a> {
         indexes::check(input, &data.moves, &mut schedule.plan);
         let members = Members::of(input, &mut schedule.plan);
         schedule.managed_quorums.clone_from(&members.managed);
+        schedule.refounded_quorums.clone_from(&members.refounded);
         let restoration = Restoration::choose(input, &mut schedule.plan);
 
         // The order depends on the services that stop, so the changes are complete before it.

@@ -14,6 +14,10 @@ pub(in crate::deploy::plan) fn connect_and_prepare(rollout: &Rollout<'_>, schedu
         mesh::connect(rollout.input, schedule);
         prepare(rollout, schedule);
     }
+    // A member copies its data through the tunnel.
+    for step in &rollout.members.repairs {
+        schedule.append(rollout.input.topology, step.clone());
+    }
 }
 
 fn prepare(rollout: &Rollout<'_>, schedule: &mut Schedule) {

@@ -40,6 +40,13 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
             schedule.append(topology, step);
         }
     }
+    // A load that lacks a locale would fail while the site is down.
+    for backup in chosen.iter().filter(|backup| is_upgrade && backup.is_in_place) {
+        let work = marks(&restoration, std::slice::from_ref(backup), |service| RestoreAction::CheckLocales {
+            service,
+        });
+        schedule.append(topology, RestoreStep { work, ..RestoreStep::default() });
+    }
     if let Some(stop) = stop_clients(&restoration) {
         rollout.restoration.stop_number = Some(schedule.append(topology, stop));
     }
@@ -64,7 +71,7 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
         }
     }
     // A single replacement protects itself. Between two steps, the data would be a mix, or empty.
-    if chosen.len() + empty_starts.len() > 1 {
+    if chosen.len() + empty_starts.len() > 1 || chosen.iter().any(|backup| backup.replaces_members) {
         let work = marks(&restoration, chosen, |service| RestoreAction::Begin { service });
         schedule.append(topology, RestoreStep { work, ..RestoreStep::default() });
     }
@@ -77,24 +84,50 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
             let pending_jobs = rollout.due_jobs.keys().copied().collect();
             installations::install(rollout, changes, Vec::new(), &pending_jobs, schedule);
         }
-        let mut step = step_for(&restoration, backup, |service, choice| {
-            if backup.is_in_place {
-                RestoreAction::Load { service, choice }
-            } else {
-                RestoreAction::Replace { service, choice }
+        let mut steps = replacement(&restoration, backup);
+        let end = |backups| marks(&restoration, backups, |service| RestoreAction::End { service });
+        if let Some(last_step) = steps.last_mut() {
+            // After the upgrade of a container, the installed version cannot read the data. So only the installation removes the mark.
+            if position + 1 == in_order.len() && !is_upgrade {
+                last_step.marks = end(chosen);
+            } else if is_upgrade && backup.is_in_place {
+                last_step.marks = end(std::slice::from_ref(backup));
             }
-        });
-        step.replaces = Some(topology[backup.service].name.to_string());
-        // After the upgrade of a container, the installed version cannot read the data. So only the installation removes the mark.
-        if position + 1 == in_order.len() && !is_upgrade {
-            step.marks = marks(&restoration, chosen, |service| RestoreAction::End { service });
-        } else if is_upgrade && backup.is_in_place {
-            step.marks =
-                marks(&restoration, std::slice::from_ref(backup), |service| RestoreAction::End { service });
         }
-        let number = schedule.append(topology, step);
-        rollout.restoration.replacement_numbers.insert(backup.service, number);
+        for step in steps {
+            let replaces_data = step.replaces.is_some();
+            let number = schedule.append(topology, step);
+            if replaces_data {
+                rollout.restoration.replacement_numbers.insert(backup.service, number);
+            }
+        }
     }
+}
+
+/// Returns the steps that give a service the staged data.
+fn replacement(restoration: &Restoration<'_>, backup: &ChosenBackup<'_>) -> Vec<RestoreStep> {
+    let mut step = step_for(restoration, backup, |service, choice| {
+        if backup.replaces_members {
+            RestoreAction::Exchange { service, choice }
+        } else if backup.is_in_place {
+            RestoreAction::Load { service, choice }
+        } else {
+            RestoreAction::Replace { service, choice }
+        }
+    });
+    step.replaces = Some(restoration.input.topology[backup.service].name.to_string());
+    if !backup.replaces_members {
+        return vec![step];
+    }
+    // The other members stop first, so that none takes the lead with the present data. They keep it until the new leader runs.
+    let on_other_members = |action: fn(String) -> RestoreAction| {
+        let mut work = marks(restoration, std::slice::from_ref(backup), action);
+        work.retain(|node, _| !step.work.contains_key(node));
+        RestoreStep { work, ..RestoreStep::default() }
+    };
+    let halt = on_other_members(|service| RestoreAction::Halt { service });
+    let renew = on_other_members(|service| RestoreAction::Renew { service });
+    [halt, step, renew].into_iter().filter(|step| !step.work.is_empty()).collect()
 }
 
 /// Returns a step for all nodes that get a backup. `action` gets the name of the service and the choice.
@@ -104,7 +137,11 @@ fn step_for(
     action: impl Fn(String, Choice) -> RestoreAction,
 ) -> RestoreStep {
     let service = &restoration.input.topology[backup.service].name;
-    let mut step = RestoreStep { backup: backup.describe(), ..RestoreStep::default() };
+    let mut step = RestoreStep {
+        backup: backup.describe(),
+        replaces_members: backup.replaces_members,
+        ..RestoreStep::default()
+    };
     for node in restoration.targets(backup) {
         step.work.insert(node, vec![action(service.to_string(), backup.choice())]);
         if !restoration.input.survey.of(node).state.installed {

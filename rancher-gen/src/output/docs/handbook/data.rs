@@ -101,6 +101,9 @@ pub(super) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
 pub(super) fn loss_in_words(hours: Option<u32>, backup: Option<&Backup>) -> String {
     match hours {
         None => EVERYTHING.to_owned(),
+        Some(_) if backup.is_some_and(|backup| backup.archive.is_some()) => {
+            "up to a minute of writes".to_owned()
+        }
         Some(hours) if backup.is_some_and(|backup| !backup.exclude.is_empty()) => {
             format!("up to {hours} h of writes and all excluded files")
         }
@@ -234,7 +237,11 @@ fn of_database(topology: &Topology, database: &Database) -> StoreRow {
 fn backup_row(topology: &Topology, backup: &Backup) -> BackupRow {
     BackupRow {
         service: topology[backup.service].name.to_string(),
-        method: if matches!(backup.method, BackupMethod::Copy(_)) { "a copy of the files" } else { "a dump" },
+        method: match backup.method {
+            BackupMethod::Copy(_) => "a copy of the files",
+            _ if backup.archive.is_some() => "a dump, a base backup and the continuous log",
+            _ => "a dump",
+        },
         stops_service: stops_service(backup),
         schedule: backup.schedule.to_string(),
         repository: backup.repository.clone(),

@@ -252,10 +252,11 @@ fn restores(topology: &Topology, lines: &Lines) -> Result<Vec<Restore>, Unquotab
     let mut restores = Vec::new();
     for backup in topology.all_backups().iter().take(many::HANDFUL) {
         let service = topology[backup.service].name.as_str();
+        let newest = if backup.archive.is_some() { vec![service, "--at", "latest"] } else { vec![service] };
         restores.push(Restore {
             service: service.to_owned(),
-            list: lines.of("restore", &[service, "--dry-run"])?,
-            newest: lines.of("restore", &[service])?,
+            list: lines.of("restore", &[&newest[..], &["--dry-run"]].concat())?,
+            newest: lines.of("restore", &newest)?,
             undo: lines.of("restore", &[service, "--undo"])?,
             stops_service: stops_service(backup),
             back_up: lines.of("run", &[&topology[backup.jobs[0]].name])?,

@@ -1,10 +1,10 @@
 //! The mistakes in a database with `placement`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Placed, nodes_of};
 use crate::diagnostic::{Diagnostic, Span};
-use crate::document::{Database, Document, Provider, Spanned};
+use crate::document::{Database, DatabaseReplication, Document, Provider, Spanned};
 use crate::topology::{DatabaseCluster, Topology};
 
 /// This leaves room for `check-backup-` and for the suffixes of the derived entries.
@@ -72,6 +72,12 @@ pub(super) fn keys_that_need_placement(document: &Document, spec: &Database, err
             Some("remove the key: AWS installs all extensions that it offers"),
         ),
         ("backup", span_of(&spec.backup), Some("remove the key: AWS keeps daily backups for `backup-days`")),
+        ("locale", span_of(&spec.locale), Some("remove the key: RDS sorts like `en_US.UTF-8`")),
+        (
+            "slots",
+            span_of(spec.users.values().flat_map(|user| user.slots.keys())),
+            Some("remove the key, and create the slot as the administrator"),
+        ),
     ];
     for (key, span, help_on_aws) in keys {
         let Some(span) = span else { continue };
@@ -118,7 +124,9 @@ pub(super) fn database(document: &Document, database: &Placed, errors: &mut Vec<
     errors.extend(size(document, database));
     names(document, database, errors);
     keys_of_providers(&database.spec, errors);
-    settings(&database.spec, errors);
+    settings(database, errors);
+    errors.extend(locale(&database.spec));
+    slots(document, database, errors);
 }
 
 fn engine(database: &Placed) -> Option<Diagnostic> {
@@ -147,12 +155,17 @@ fn size(document: &Document, database: &Placed) -> Option<Diagnostic> {
         return Some(error.help("name a node outside `placement`, or remove `witness`"));
     }
     let voters = data_nodes.len() + witnesses.len();
-    let (problem, help) = if data_nodes.len() < 2 {
+    let (problem, help) = if database.is_single && voters > 1 {
         (
-            "has only one node for its data",
-            "name three nodes; on a single one, run the image `postgres` under `services`",
+            "has only one node for its data, so a witness has nothing to vote on",
+            "remove `witness`, or add a node to `placement`",
         )
-    } else if voters < 3 {
+    } else if database.is_single && *database.replication() == DatabaseReplication::Strict {
+        (
+            "has only one node, so `replication: strict` would confirm no write",
+            "remove `replication`, or name three nodes",
+        )
+    } else if voters == 2 {
         (
             "has two nodes, and one alone is no majority",
             "add a third node to `placement`, or name a small one as `witness`",
@@ -224,13 +237,63 @@ fn keys_of_providers(spec: &Database, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-fn settings(spec: &Database, errors: &mut Vec<Diagnostic>) {
-    for (key, value) in &spec.settings {
+fn locale(spec: &Database) -> Option<Diagnostic> {
+    let locale = spec.locale.as_ref()?;
+    let text = locale.to_string();
+    let is_known = match text.strip_suffix(".UTF-8").and_then(|name| name.split_once('_')) {
+        Some((language, country)) => {
+            (2..=3).contains(&language.len())
+                && language.bytes().all(|letter| letter.is_ascii_lowercase())
+                && country.len() == 2
+                && country.bytes().all(|letter| letter.is_ascii_uppercase())
+        }
+        None => text == "C.UTF-8",
+    };
+    if !is_known {
+        let error = wrong(format!("`{}` is no locale of the system", locale.value), locale.span);
+        return Some(error.help("write a language and a country, as in `en_US.UTF-8`, or `C.UTF-8`"));
+    }
+    if spec.users.is_empty() {
+        let error = wrong("`locale` has no effect without `users`", locale.span);
+        return Some(error.help("add a user: each one gets a database with that locale"));
+    }
+    None
+}
+
+/// Source: PostgreSQL, "Replication Slots". Patroni gives each member a slot with its name.
+fn slots(document: &Document, database: &Placed, errors: &mut Vec<Diagnostic>) {
+    let is_plain = |text: &str| {
+        let is_allowed = |sign: u8| sign.is_ascii_lowercase() || sign.is_ascii_digit() || sign == b'_';
+        (1..=63).contains(&text.len()) && text.bytes().all(is_allowed)
+    };
+    let members = nodes_of(document, &database.spec.placement);
+    let mut taken: BTreeSet<String> =
+        members.iter().map(|member| member.to_ascii_lowercase().replace(['-', '.'], "_")).collect();
+    for (slot, plugin) in database.spec.users.values().flat_map(|user| &user.slots) {
+        if !is_plain(slot) || !is_plain(plugin) {
+            let error = wrong(format!("`{}` cannot be a slot with this plugin", slot.value), slot.span);
+            errors.push(
+                error.help("write both with small letters, digits and `_`: `slots: {search: pgoutput}`"),
+            );
+        } else if !taken.insert(slot.to_string()) {
+            let error = wrong(format!("a member or another user has the slot `{}`", slot.value), slot.span);
+            errors.push(error.help("choose another name"));
+        }
+    }
+}
+
+fn settings(database: &Placed, errors: &mut Vec<Diagnostic>) {
+    let derived = super::configuration::derived_settings(database);
+    for (key, value) in &database.spec.settings {
         let name = key.to_ascii_lowercase();
         let help = if let Some((_, help)) =
             FIXED_SETTINGS.iter().find(|(names, _)| names.contains(&name.as_str()))
         {
             help
+        } else if name.starts_with("archive_") && database.has_archive() {
+            "remove it: `archive` sets up the archive"
+        } else if name == "wal_level" && derived.get(&name).is_some_and(|needed| needed != value) {
+            "remove it: `slots` needs `logical`"
         } else if !name.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_' || sign == '.') {
             "write the name as PostgreSQL does, with underscores: `work_mem`"
         } else if value.contains("${{") || value.contains(char::is_control) {

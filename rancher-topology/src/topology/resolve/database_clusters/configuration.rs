@@ -2,12 +2,14 @@
 //!
 //! No path and no key in etcd has the name of the database, so a renamed one finds its data.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value, json};
 
 use super::Placed;
 use crate::document::DatabaseReplication;
 use crate::scalar::Name;
-use crate::topology::DatabaseCluster;
+use crate::topology::{Archive, DatabaseCluster};
 
 pub(super) const REPLICATOR: &str = "replicator";
 
@@ -22,6 +24,72 @@ const DEFAULT_PARAMETERS: [(&str, &str); 4] = [
     // After a switch, commits wait until a replica has connected to the new leader.
     ("wal_retrieve_retry_interval", "500ms"),
 ];
+
+/// The extensions that work only with a library of the same name in `shared_preload_libraries`. Source: the manual of each.
+/// Citus has to be the first library, and the two that build on `pg_stat_statements` have to follow it.
+const PRELOADED: [&str; 11] = [
+    "citus",
+    "timescaledb",
+    "pg_stat_statements",
+    "pg_stat_kcache",
+    "pg_stat_monitor",
+    "pg_cron",
+    "pg_qualstats",
+    "pg_squeeze",
+    "pg_wait_sampling",
+    "pgaudit",
+    "pglogical",
+];
+
+pub(super) fn derived_settings(database: &Placed) -> BTreeMap<String, String> {
+    let mut settings = BTreeMap::new();
+    if let Some(libraries) = preloaded_libraries(database) {
+        settings.insert("shared_preload_libraries".to_owned(), libraries);
+    }
+    if database.spec.users.values().any(|user| !user.slots.is_empty()) {
+        settings.insert("wal_level".to_owned(), "logical".to_owned());
+    }
+    if database.has_archive() {
+        // pgBackRest makes no base backup unless the command has its name.
+        settings.insert("archive_mode".to_owned(), "on".to_owned());
+        settings
+            .insert("archive_command".to_owned(), format!("{}/run pgbackrest-push %p", DatabaseCluster::MEMBER_PROGRAM));
+        settings.insert("archive_timeout".to_owned(), format!("{}s", Archive::TIMEOUT));
+    }
+    settings
+}
+
+/// Returns `None` if `settings` has each library that the extensions need.
+fn preloaded_libraries(database: &Placed) -> Option<String> {
+    let written = database.written_settings().remove("shared_preload_libraries").unwrap_or_default();
+    let mut libraries: Vec<&str> =
+        written.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+    let count = libraries.len();
+    for library in PRELOADED {
+        let is_needed = database.spec.extensions.iter().any(|extension| extension.as_str() == library);
+        if is_needed && !libraries.iter().any(|known| known.trim_matches('"').ends_with(library)) {
+            libraries.insert(if library == "citus" { 0 } else { libraries.len() }, library);
+        }
+    }
+    if libraries.len() == count { None } else { Some(libraries.join(",")) }
+}
+
+fn parameters(database: &Placed) -> Map<String, Value> {
+    let settings = database.written_settings().into_iter().chain(derived_settings(database));
+    settings.map(|(name, value)| (name, json!(value))).collect()
+}
+
+/// Patroni creates these slots on the leader, and keeps a copy of each on the replicas.
+fn slots(database: &Placed) -> Map<String, Value> {
+    let mut slots = Map::new();
+    for (name, user) in &database.spec.users {
+        let owned = user.database.as_ref().unwrap_or(name).as_str();
+        for (slot, plugin) in &user.slots {
+            slots.insert(slot.to_string(), json!({"type": "logical", "database": owned, "plugin": plugin}));
+        }
+    }
+    slots
+}
 
 /// Containers reach other nodes under their node's address, so only a certificate tells a member from an application.
 pub(super) fn etcd(database: &Placed) -> Vec<(&'static str, String)> {
@@ -76,15 +144,13 @@ pub(super) fn patroni(database: &Placed) -> String {
     let settings: Vec<String> =
         cluster_settings(database).iter().map(|(key, value)| format!("{key}: {value}")).collect();
     // A restore loads its dump before the job runs, and a dump can need these.
-    let parameters =
-        database.spec.settings.iter().map(|(name, value)| (name.to_ascii_lowercase(), json!(value)));
-    let for_restore: Map<String, Value> = parameters
-        .filter(|(name, _)| name == "shared_preload_libraries" || name == "max_locks_per_transaction")
-        .collect();
+    let mut for_restore = parameters(database);
+    for_restore.retain(|name, _| name == "shared_preload_libraries" || name == "max_locks_per_transaction");
     include_str!("patroni.yml")
         .replace("@SETTINGS", &settings.join("\n    "))
         .replace("@CERTIFICATE", &certificate)
         .replace("@AUTHORITY", &authority)
+        .replace("@MEMBER", DatabaseCluster::MEMBER_PROGRAM)
         .replace("@MAJOR", &database.major().to_string())
         .replace("@PORT", &DatabaseCluster::SERVER_PORT.to_string())
         .replace("@REPLICATOR", REPLICATOR)
@@ -100,17 +166,22 @@ pub(super) fn password_variable(secret: &Name) -> String {
 
 pub(super) fn setup(database: &Placed) -> String {
     let spec = &database.spec;
-    let mut parameters: Map<String, Value> =
+    let mut all_parameters: Map<String, Value> =
         DEFAULT_PARAMETERS.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
-    parameters.extend(spec.settings.iter().map(|(name, value)| (name.to_ascii_lowercase(), json!(value))));
+    all_parameters.extend(parameters(database));
     let mut settings: Map<String, Value> =
         cluster_settings(database).into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-    settings.insert("postgresql".to_owned(), json!({"parameters": parameters}));
+    settings.insert("postgresql".to_owned(), json!({"parameters": all_parameters}));
+    let slots = slots(database);
+    if !slots.is_empty() {
+        settings.insert("slots".to_owned(), Value::Object(slots));
+    }
     let users = spec.users.iter().map(|(name, user)| {
         json!({
             "name": name.as_str(),
             "database": user.database.as_ref().unwrap_or(name).as_str(),
             "variable": password_variable(&user.password.secret),
+            "replicates": !user.slots.is_empty(),
         })
     });
     let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
@@ -120,6 +191,7 @@ pub(super) fn setup(database: &Placed) -> String {
         "certificate": certificate,
         "authority": authority,
         "settings": settings,
+        "locale": *database.locale(),
         "users": users.collect::<Vec<_>>(),
         "extensions": spec.extensions.iter().map(|name| name.as_str()).collect::<Vec<_>>(),
     });

@@ -8,7 +8,7 @@ mod clients;
 mod configuration;
 mod services;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Resolver;
@@ -25,6 +25,8 @@ pub(super) struct Placed {
     spec: Spanned<Database>,
     span: Span,
     proxies: Vec<Spanned<Name>>,
+    /// True if one node has the data.
+    is_single: bool,
 }
 
 impl Placed {
@@ -53,7 +55,31 @@ impl Placed {
 
     fn replication(&self) -> Known<DatabaseReplication> {
         let written = self.spec.replication.as_deref().copied();
+        if self.is_single {
+            return Known::or(
+                written,
+                || DatabaseReplication::Synchronous,
+                "a single node confirms each write alone",
+            );
+        }
         Known::or(written, || DatabaseReplication::Strict, "no failure of one node loses a confirmed write")
+    }
+
+    fn locale(&self) -> Known<String> {
+        let written = self.spec.locale.as_ref().map(|locale| locale.to_string());
+        Known::or(
+            written,
+            || "C.UTF-8".to_owned(),
+            "text sorts by code point, which no update of the system changes",
+        )
+    }
+
+    fn has_archive(&self) -> bool {
+        self.spec.backup.as_ref().is_some_and(|backup| super::archives::wanted(backup).is_some())
+    }
+
+    fn written_settings(&self) -> BTreeMap<String, String> {
+        self.spec.settings.iter().map(|(name, value)| (name.to_ascii_lowercase(), value.clone())).collect()
     }
 }
 
@@ -72,6 +98,7 @@ pub(super) fn expand(
                     spec: spec.clone(),
                     span: place.span,
                     proxies: Vec::new(),
+                    is_single: nodes_of(written, &spec.placement).len() == 1,
                 });
             }
             // `placement` may be a value that was dropped and reported.
@@ -111,12 +138,20 @@ fn nodes_of<'d>(document: &Document, places: impl IntoIterator<Item = &'d Spanne
 }
 
 impl Resolver<'_> {
-    /// Returns the facts of Patroni for such a database, whose proxy has PostgreSQL's usual port.
+    /// Returns the facts of a part of such a database. Its proxy has PostgreSQL's usual port, and it can have a single member.
     pub(super) fn product_behind_proxy(&self, service: &Name, facts: &Product) -> Option<Arc<Product>> {
-        let database = self.placed_databases.iter().find(|database| database.name.value == *service)?;
         let mut facts = facts.clone();
+        let is_single_voter = |database: &Placed| database.is_single && database.store().value == *service;
+        if self.placed_databases.iter().any(is_single_voter) {
+            facts.sizes = None;
+            return Some(Arc::new(facts));
+        }
+        let database = self.placed_databases.iter().find(|database| database.name.value == *service)?;
         facts.ports.0.first_mut()?.port = at(&DatabaseCluster::SERVER_PORT.to_string(), database.span);
         facts.active.as_mut()?.port = DatabaseCluster::SERVER_PORT;
+        if database.is_single {
+            facts.sizes = None;
+        }
         for row in facts.replication.0.iter_mut().filter(|row| row.setting.is_some()) {
             row.setting = "`replication: strict`".parse().ok();
         }
@@ -143,12 +178,9 @@ impl Resolver<'_> {
                 port: database.port(),
                 replication: database.replication(),
                 users: users.map(|(name, user)| DatabaseUser::new(name, user, creators.clone())).collect(),
-                settings: database
-                    .spec
-                    .settings
-                    .iter()
-                    .map(|(name, value)| (name.to_ascii_lowercase(), value.clone()))
-                    .collect(),
+                settings: database.written_settings(),
+                derived_settings: configuration::derived_settings(database),
+                locale: database.locale(),
                 server,
                 store,
                 setup,

@@ -34,6 +34,12 @@ postgresql:
   listen: 0.0.0.0:@PORT
   connect_address: ${{ address }}:@PORT
   bin_dir: /usr/lib/postgresql/@MAJOR/bin
+  # These check that no confirmed write is lost, and then start the real programs.
+  bin_name:
+    postgres: @MEMBER/bin/postgres
+    pg_ctl: @MEMBER/bin/pg_ctl
+    pg_rewind: @MEMBER/bin/pg_rewind
+  pre_promote: @MEMBER/run before-promotion
   use_unix_socket: true
   use_pg_rewind: true
   basebackup: {checkpoint: fast}

@@ -5,7 +5,6 @@ use rancher_topology::topology::{Backup, ServiceId};
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Advice, AdviceEffect, Obstacle};
-use crate::deploy::request::Source;
 use crate::deploy::survey::Machine;
 
 pub(super) fn move_instead_of_rollback(service: &str) -> String {
@@ -19,18 +18,23 @@ pub(super) fn with_restore(input: PlanInput<'_>, service: ServiceId, obstacle: O
         return obstacle;
     }
     let (mut names, mut with_data) = (Vec::new(), Vec::new());
+    let mut has_archive = false;
     for backup in topology.all_backups() {
         let name = topology[backup.service].name.as_str();
         let is_in = |names: &[String]| names.iter().any(|named| named == name);
         let is_lost = is_gone_everywhere(input, backup) && !is_in(&options.leave);
-        let is_restored = request.restores_from(&Source::Backups) && is_in(request.restored_services());
+        let is_restored = request.restores_own_backups() && is_in(request.restored_services());
         if backup.service != service && !is_lost && !is_restored {
             continue;
         }
         names.push(name);
+        has_archive |= backup.archive.is_some();
         if survey.machines.iter().any(|machine| has_files(machine, name)) {
             with_data.push(name);
         }
+    }
+    if has_archive {
+        names.extend(["--at", "latest"]);
     }
     if with_data.is_empty() {
         return obstacle.advising(Advice::run(

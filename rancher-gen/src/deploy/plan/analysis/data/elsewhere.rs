@@ -200,11 +200,8 @@ fn obstacle_with_remedy(
     }
     if let Some(cluster) = input.topology.database_cluster_of(destination.service) {
         if can_copy {
-            return advice::with_restore(
-                input,
-                cluster.server,
-                obstacle("Replace one member per deployment."),
-            );
+            let remedy = "Keep one of its present nodes in `placement` until the new members have the data.";
+            return advice::with_restore(input, cluster.server, obstacle(remedy));
         }
         let purpose = "If both versions have `backup`, this stops its clients and brings the data along";
         return obstacle("").unless(purpose, Consent::Upgrade(cluster.name.to_string()));

@@ -8,8 +8,8 @@ use rancher_topology::topology::ServiceId;
 
 use super::{Data, advice};
 use crate::deploy::plan::PlanInput;
+use crate::deploy::plan::analysis::members::last_member;
 use crate::deploy::refusal::{Advice, AdviceEffect, Consent, Obstacle, Refusal};
-use crate::deploy::request::Source;
 use crate::deploy::step::move_data::place;
 use crate::deploy::survey::Machine;
 
@@ -98,7 +98,7 @@ fn is_replaced(input: PlanInput<'_>, id: ServiceId, machine: &Machine, path: &st
         return false;
     }
     // After the loss of all nodes, only the file tells which services had data.
-    let had_data_by_file = request.restores_from(&Source::Backups) && topology.backup_of(id).is_some();
+    let had_data_by_file = request.restores_own_backups() && topology.backup_of(id).is_some();
     had_data_by_file || survey.had_data(machine.host.address, path)
 }
 
@@ -112,6 +112,9 @@ fn is_on_unmounted_disk(input: PlanInput<'_>, machine: &Machine, path: &str) -> 
 fn excuse(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> Option<&'static str> {
     if can_join_kubernetes(input, id) {
         return Some("It joins the cluster again");
+    }
+    if input.topology.database_cluster_of(id).is_some_and(|cluster| last_member(input, cluster).is_some()) {
+        return Some("It gets a copy from the last member");
     }
     let holders = other_holders(input, id, machine);
     match data_need(input.topology, id) {

@@ -1,4 +1,6 @@
-//! The key and the major version of a database with `placement`.
+//! The key, the settings and the major version of a database with `placement`.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::topology::DatabaseCluster;
 
@@ -27,7 +29,7 @@ pub(super) fn share_key(input: PlanInput<'_>, cluster: &DatabaseCluster) -> Opti
     let lacking = machines.iter().filter(|machine| key.is_none() || machine.state.member_key_digest != *key);
     let targets: Vec<_> =
         lacking.map(|machine| machine.host.clone()).filter(|host| *host != source.host).collect();
-    if targets.is_empty() {
+    if targets.is_empty() && key.is_some() {
         return None;
     }
     Some(MemberStep::ShareKey { database: cluster.name.to_string(), source: source.host.clone(), targets })
@@ -57,22 +59,76 @@ pub(super) fn check_names(input: PlanInput<'_>, cluster: &DatabaseCluster, plan:
     }
 }
 
+const LIBRARIES: &str = "shared_preload_libraries";
+
+fn settings_of(cluster: &DatabaseCluster) -> BTreeMap<&str, &str> {
+    cluster
+        .settings
+        .iter()
+        .chain(&cluster.derived_settings)
+        .map(|(name, value)| (name.as_str(), value.as_str()))
+        .collect()
+}
+
+/// A new slot reaches a replica only while that is stopped, and Patroni drops a slot that leaves the file.
+pub(super) fn describe_slots(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
+    let slots_of = |cluster: &DatabaseCluster| -> BTreeSet<[String; 3]> {
+        let users = cluster.users.iter();
+        users
+            .flat_map(|user| {
+                user.slots
+                    .iter()
+                    .map(|(slot, plugin)| [slot.clone(), plugin.clone(), user.database.to_string()])
+            })
+            .collect()
+    };
+    let (name, new_slots) = (&cluster.name, slots_of(cluster));
+    let earlier = input.survey.earlier.iter().flat_map(|old| &old.database_clusters);
+    for old_slots in earlier.filter(|old| old.name == *name && !input.request.is_rollback()).map(slots_of) {
+        for [slot, ..] in old_slots.difference(&new_slots) {
+            plan.warnings.push(format!(
+                "{name} drops the slot {slot}, with the changes that its consumer has not read"
+            ));
+        }
+        if !new_slots.is_subset(&old_slots) && input.topology[cluster.server].placement.len() > 1 {
+            plan.interrupt(
+                name,
+                None,
+                "its replicas restart for a new slot, and writes pause for some seconds".to_owned(),
+            );
+        }
+    }
+}
+
 /// Names what the job of a running database can interrupt. Only PostgreSQL knows which settings need a restart.
 pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, plan: &mut Plan) {
     let name = &cluster.name;
     let mut earlier =
         input.survey.earlier.iter().flat_map(|old| &old.database_clusters).filter(|old| old.name == *name);
     if input.request.is_rollback() {
-        if earlier.any(|old| old.settings != cluster.settings || *old.replication != *cluster.replication) {
+        if earlier
+            .any(|old| settings_of(old) != settings_of(cluster) || *old.replication != *cluster.replication)
+        {
             plan.warnings.push(format!("a rollback runs no job, so {name} keeps its present settings until you deploy the earlier file"));
         }
         return;
     }
-    let mut changed_settings = std::collections::BTreeSet::new();
-    for old in earlier {
-        let keys = old.settings.keys().chain(cluster.settings.keys());
-        changed_settings
-            .extend(keys.filter(|key| old.settings.get(*key) != cluster.settings.get(*key)).cloned());
+    let mut changed_settings = BTreeSet::new();
+    let new_settings = settings_of(cluster);
+    for old_settings in earlier.map(settings_of) {
+        let keys = old_settings.keys().chain(new_settings.keys());
+        changed_settings.extend(keys.filter(|key| old_settings.get(*key) != new_settings.get(*key)).copied());
+    }
+    // These two follow `archive_mode`, and need no restart.
+    changed_settings.retain(|key| !["archive_command", "archive_timeout"].contains(key));
+    // A member of 0.1.5 reports no state, and has derived no setting from the same file.
+    let is_of_earlier_release = |machine: &Machine| {
+        machine.state.health.runs(name) && machine.state.database.is_none() && has_our_postgresql(machine)
+    };
+    if input.survey.machines.iter().any(is_of_earlier_release)
+        && cluster.derived_settings.contains_key(LIBRARIES)
+    {
+        changed_settings.insert(LIBRARIES);
     }
     if !changed_settings.is_empty() {
         let keys = Vec::from_iter(changed_settings).join(" or ");

@@ -4,6 +4,7 @@
 //! deployment continues with what is left. All removals come first: a dead voter only raises the majority.
 
 mod databases;
+mod rebuild;
 mod replicas;
 mod upgrade;
 mod voters;
@@ -14,12 +15,14 @@ use rancher_topology::rollout::planning::member_scripts;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{DatabaseCluster, NodeId, ServiceId};
 
+pub(in crate::deploy::plan) use rebuild::last_member;
 pub(in crate::deploy::plan) use upgrade::{source_of_upgrade, upgrade_obstacle};
 
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::step::Change;
+use crate::deploy::step::database::DatabaseStep;
 use crate::deploy::step::members::{MemberStep, switching_services};
 use crate::deploy::survey::Machine;
 use crate::deploy::survey::members::listed_by;
@@ -29,11 +32,15 @@ use crate::remote::protocol::members::ListedMember;
 pub(in crate::deploy::plan) struct Members {
     /// The steps before any other change, in their order.
     pub(in crate::deploy::plan) first_steps: Vec<MemberStep>,
+    /// The steps that follow them, and give a database a leader or a member new data.
+    pub(in crate::deploy::plan) repairs: Vec<DatabaseStep>,
     /// The steps right before and right after the first installation of a node.
     pub(in crate::deploy::plan) additions: BTreeMap<NodeId, Vec<MemberStep>>,
     pub(in crate::deploy::plan) promotions: BTreeMap<NodeId, Vec<MemberStep>>,
     /// The quorums whose voters need no command of the user.
     pub(in crate::deploy::plan) managed: BTreeSet<ServiceId>,
+    /// Those among them that the last member founds anew.
+    pub(in crate::deploy::plan) refounded: BTreeSet<ServiceId>,
 }
 
 impl Members {
@@ -44,7 +51,10 @@ impl Members {
             databases::check_version(input, cluster, plan);
             databases::check_names(input, cluster, plan);
             databases::describe_setup(input, cluster, plan);
+            databases::describe_slots(input, cluster, plan);
             members.first_steps.extend(databases::share_key(input, cluster));
+            members.rebuild_from_last_member(input, cluster, plan);
+            members.repairs.extend(rebuild::renewals(input, cluster, plan));
         }
         // A switch needs the voters.
         for id in switching_services(topology) {
@@ -53,6 +63,9 @@ impl Members {
         let has_voters =
             |id: &ServiceId| member_scripts(topology, *id).is_some_and(|scripts| !scripts.add.is_empty());
         for id in topology.service_ids().filter(has_voters) {
+            if members.refounded.contains(&id) {
+                continue;
+            }
             if let Err(reason) = members.change_voters(input, id) {
                 plan.refuse(Obstacle::new(Refusal::Members, reason));
             }

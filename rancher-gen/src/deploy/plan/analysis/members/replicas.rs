@@ -1,9 +1,9 @@
-//! The members that leave a service with a leader. Joining needs no step, and no step ever rebuilds a member.
+//! The members that leave a service with a leader. Joining needs no step.
 
 use crate::answers::failure::words::listed;
 use rancher_topology::topology::ServiceId;
 
-use super::{has_survivor, is_empty, is_on, listed_by, stays};
+use super::{has_survivor, is_empty, is_on, last_member, listed_by, stays};
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
@@ -29,7 +29,9 @@ pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -
     };
     let current = staying.iter().filter(is_current).count();
     if current == 0 {
-        if !leaving.is_empty() && topology.database_cluster_of(id).is_some() && has_survivor(input, id) {
+        let keeps_majority =
+            topology.database_cluster_of(id).is_some_and(|cluster| last_member(input, cluster).is_none());
+        if !leaving.is_empty() && keeps_majority && has_survivor(input, id) {
             let names: Vec<&str> = leaving.iter().map(|machine| machine.host.name.as_str()).collect();
             let reason = format!(
                 "No member of {name} that stays is its leader or follows it, so only {} may have the newest data.\n\

@@ -1,12 +1,13 @@
 //! The difference between a quorum's list of voters and the file.
 
 use crate::answers::failure::words::listed;
-use rancher_topology::topology::ServiceId;
+use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::{Members, has_survivor, is_empty, is_on, listed_by, stays};
 use crate::deploy::plan::PlanInput;
 use crate::deploy::step::members::MemberStep;
 use crate::deploy::survey::Machine;
+use crate::remote::Host;
 use crate::remote::protocol::members::{ListedMember, Member, MemberRole};
 
 /// A quorum that has a majority.
@@ -27,6 +28,10 @@ impl Members {
         let quorum = match Quorum::find(input, id) {
             Some(quorum) if quorum.strangers().is_empty() => quorum,
             _ if !is_derived => return Ok(()),
+            // The only voter takes its new address by itself.
+            Some(quorum) if quorum.members.len() == 1 && input.topology[id].placement.len() == 1 => {
+                return Ok(());
+            }
             Some(quorum) => return Err(quorum.refuse_strangers()),
             None => return refuse_without_majority(input, id),
         };
@@ -42,31 +47,43 @@ impl Members {
             self.first_steps.push(MemberStep::Remove { voter: voter.clone(), member });
         }
         for (node, machine) in input.survey.members().filter(|(_, machine)| stays(input, id, machine)) {
-            let host = &machine.host;
             let known =
                 quorum.member_on(machine).filter(|_| !leaving.iter().any(|member| is_on(member, machine)));
-            let has_started = known.is_some_and(ListedMember::has_started);
-            let member = Member {
-                service: quorum.name.to_owned(),
-                name: host.name.clone(),
-                address: host.node_address().to_string(),
-            };
-            if !has_started {
-                let step = MemberStep::Add {
-                    voter: voter.clone(),
-                    member: member.clone(),
-                    host: host.clone(),
-                    is_known: known.is_some(),
-                };
-                self.additions.entry(node).or_default().push(step);
-            }
-            if !has_started || known.is_some_and(|member| member.role == MemberRole::Learner) {
-                let step = MemberStep::Promote { voter: voter.clone(), member, host: host.clone() };
-                self.promotions.entry(node).or_default().push(step);
-            }
+            self.join(input, id, node, voter, known);
         }
         self.managed.insert(id);
         Ok(())
+    }
+
+    /// Adds the steps that a node still needs to vote. `known` is its row in the list of the quorum.
+    pub(super) fn join(
+        &mut self,
+        input: PlanInput<'_>,
+        id: ServiceId,
+        node: NodeId,
+        voter: &Host,
+        known: Option<&ListedMember>,
+    ) {
+        let host = &input.survey.of(node).host;
+        let has_started = known.is_some_and(ListedMember::has_started);
+        let member = Member {
+            service: input.topology[id].name.to_string(),
+            name: host.name.clone(),
+            address: host.node_address().to_string(),
+        };
+        if !has_started {
+            let step = MemberStep::Add {
+                voter: voter.clone(),
+                member: member.clone(),
+                host: host.clone(),
+                is_known: known.is_some(),
+            };
+            self.additions.entry(node).or_default().push(step);
+        }
+        if !has_started || known.is_some_and(|member| member.role == MemberRole::Learner) {
+            let step = MemberStep::Promote { voter: voter.clone(), member, host: host.clone() };
+            self.promotions.entry(node).or_default().push(step);
+        }
     }
 }
 
@@ -107,6 +124,13 @@ impl<'a> Quorum<'a> {
     }
 
     fn refuse_strangers(&self) -> String {
+        if self.members.len() == 1 {
+            return format!(
+                "{} on {} gets another address, as with a new `mesh`, and new members could not reach it.\n\
+                 First deploy that change with its single node. Add the other nodes to `placement` in a second deployment.",
+                self.name, self.voter.host.name
+            );
+        }
         format!(
             "{} on {} has another address than in this file, or belongs to another cluster than on {}.\n\
              Keep the addresses of running members. To change one, replace its node with a new one. To change all, as a new `mesh` does, \
@@ -117,7 +141,7 @@ impl<'a> Quorum<'a> {
         )
     }
 
-    /// Returns the members to remove, the dead ones first. A voter that has lost its data must not vote under its old id.
+    /// Returns the members to remove, the dead ones first. A voter that has lost its data, or the end of it, must not vote under its old id.
     fn leaving(&self, owns_all_members: bool) -> Vec<&'a ListedMember> {
         let Self { input, id, .. } = *self;
         let mut leaving = self.members.clone();
@@ -126,7 +150,9 @@ impl<'a> Quorum<'a> {
                 // A written service can keep its data in another folder than the file says.
                 let is_certain =
                     owns_all_members || !machine.state.installed || !machine.state.lost_data.is_empty();
-                member.has_started() && is_certain && is_empty(input, id, machine)
+                let has_lost_end =
+                    owns_all_members && machine.state.has_crashing_voter && machine.takes_part();
+                member.has_started() && (has_lost_end || (is_certain && is_empty(input, id, machine)))
             }
             Some(machine) => {
                 owns_all_members

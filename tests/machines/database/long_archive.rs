@@ -1,0 +1,288 @@
+//! The return of a database to a point in time, over SFTP and with a real S3 server.
+
+use std::fs;
+use std::io::Write as _;
+
+use super::await_roles;
+use super::servers::{SFTP, STORAGE, Servers};
+use super::shop::SECRETS;
+use crate::support::cli::assert_says;
+use crate::support::cluster::on_machines;
+use crate::support::tools::feed;
+use crate::support::wait::eventually;
+
+const ORDERS: &str = "select string_agg(id::text, ',' order by id) from orders";
+
+fn opt_in(servers: &mut Servers) {
+    servers.edit("* * *'}", "* * *', archive: true}");
+}
+
+/// Orders 1 and 2 come before a failover, and 3 after it. Returns the second before all of them are deleted, and 4 is added.
+fn delete_after_a_failover(servers: &mut Servers) -> String {
+    servers.await_spans(1);
+    let roles = await_roles(&servers.cluster);
+    servers.sql(&roles[1], "create table orders (id int); insert into orders values (1), (2)");
+    servers.cluster.off(&roles[0]);
+    servers.cluster.wait_for(
+        &roles[1],
+        "runuser -u postgres -- psql -p 15432 -Atc 'select pg_is_in_recovery()' | grep f",
+    );
+    servers.sql(&roles[1], "insert into orders values (3)");
+    let time = servers.moment(&roles[1]);
+    servers.sql(&roles[1], "delete from orders; insert into orders values (4)");
+    servers.cluster.on(&roles[0]);
+    await_roles(&servers.cluster);
+    time
+}
+
+#[track_caller]
+fn assert_orders_on_all(servers: &Servers, expected: &str) {
+    for server in await_roles(&servers.cluster) {
+        let stored = servers
+            .cluster
+            .run(&server, &format!("runuser -u postgres -- psql -p 15432 shop -Atc \"{ORDERS}\""));
+        assert_eq!(stored, expected, "{server}");
+    }
+}
+
+#[test]
+fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
+    let mut servers = Servers::new(3, SFTP);
+    servers.deploy();
+    servers.cluster.ends_with(0, "run backup-db");
+    opt_in(&mut servers);
+    assert_says(&servers.deploy(), "the change of archive_mode needs a restart");
+    let time = delete_after_a_failover(&mut servers);
+    let (cluster, leader) = (&servers.cluster, servers.leader());
+    assert_eq!(cluster.run(STORAGE, "grep -rl orders backups | wc -l"), "0");
+
+    assert_says(
+        &cluster.ends_with(0, &format!("restore db --yes --beside --at {time}")),
+        "psql -h /var/lib/postgresql/17/copy",
+    );
+    let of_copy =
+        format!("runuser -u postgres -- psql -h /var/lib/postgresql/17/copy -p 15432 shop -Atc \"{ORDERS}\"");
+    assert_eq!(cluster.run(&leader, &of_copy), "1,2,3");
+    assert_eq!(servers.sql(&leader, ORDERS), "4");
+    assert_says(&cluster.ends_with(0, "status"), "a copy of db takes room");
+    cluster.run(&leader, "/etc/patroni/member/run remove-copy");
+
+    assert_says(&cluster.ends_with(1, "restore db --yes"), "has later writes than its dumps");
+    assert_says(
+        &cluster.ends_with(1, "restore db --yes --at 2020-01-01T00:00Z"),
+        "before its first base backup",
+    );
+    cluster.ends_with(0, &format!("restore db --yes --at {time}"));
+    assert_orders_on_all(&servers, "1,2,3");
+    servers.await_spans(2);
+    assert_says(&cluster.ends_with(0, "run check-backup-db"), "ends with the right transaction");
+
+    cluster.ends_with(0, "restore db --yes --undo");
+    assert_orders_on_all(&servers, "4");
+
+    // The dump from before the archive has no table.
+    let dump = cluster.run(&leader, "/etc/rancher-gen/backup.sh list db | cut -d' ' -f2");
+    cluster.ends_with(0, &format!("restore db --yes --backup {dump}"));
+    assert_eq!(servers.sql(&leader, "select to_regclass('orders') is null"), "t");
+    cluster.ends_with(0, "restore db --yes --undo");
+    assert_orders_on_all(&servers, "4");
+}
+
+#[test]
+fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
+    let mut servers = Servers::new(3, SFTP);
+    opt_in(&mut servers);
+    servers.deploy();
+    servers.await_spans(1);
+    let first = servers.leader();
+    servers.sql(&first, "create table orders (id int); insert into orders values (1)");
+    let before = servers.moment(&first);
+    servers.sql(&first, "insert into orders values (2)");
+    assert_says(&servers.cluster.ends_with(0, "run backup-db"), "a base backup of db is in its archive");
+
+    servers.cluster.machines[STORAGE].set_frozen(true);
+    let next_segment = "runuser -u postgres -- psql -p 15432 -c 'select txid_current()' -c 'select pg_switch_wal()' -c checkpoint";
+    servers.cluster.run(&first, next_segment);
+    assert_says(&servers.cluster.ends_with(0, "promote db --yes"), "leads db");
+    let leader = servers.leader();
+    assert_ne!(leader, first);
+    let inside = servers.moment(&leader);
+    servers.sql(&leader, "insert into orders values (3)");
+
+    // The waiting log would take more than the room that is left.
+    servers.cluster.leave_room(&leader, Some(300 << 20));
+    for _ in 0..14 {
+        servers.cluster.run(&leader, next_segment);
+    }
+    eventually("the alert", || {
+        servers
+            .cluster
+            .run(&leader, "/var/lib/rancher-gen/folder/install.sh --problems")
+            .contains("Its waiting log was dropped")
+    });
+    assert_says(&servers.cluster.ends_with(1, "status"), "the storage does not take the archive of db");
+    assert_eq!(servers.sql(&leader, &format!("insert into orders values (4); {ORDERS}")), "1,2,3,4");
+
+    servers.cluster.leave_room(&leader, None);
+    servers.cluster.machines[STORAGE].set_frozen(false);
+    servers.await_spans(2);
+    assert_says(&servers.cluster.ends_with(1, &format!("restore db --yes --at {inside}")), "inside a gap");
+    servers.cluster.ends_with(0, &format!("restore db --yes --at {before}"));
+    assert_orders_on_all(&servers, "1");
+}
+
+/// The bucket of docs/backups.md, and a second one for the rescue.
+const SETUP_OF_BUCKETS: &str = r#"
+s3 admin PUT shop-backups -H 'x-amz-bucket-object-lock-enabled: true'
+s3 admin PUT 'shop-backups?object-lock=' --data '<ObjectLockConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>365</Days></DefaultRetention></Rule></ObjectLockConfiguration>'
+s3 admin PUT 'shop-backups?policy=' --data '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", "Resource": ["arn:aws:s3:::shop-backups", "arn:aws:s3:::shop-backups/*"],
+    "Action": ["s3:DeleteObjectVersion", "s3:PutBucketVersioning", "s3:PutLifecycleConfiguration", "s3:PutBucketObjectLockConfiguration"]}]}'
+s3 admin PUT rescued-backups
+"#;
+
+/// Overwrites and deletes each file with the login of the nodes, and then tries each version, alone and in a batch.
+const DESTRUCTION: &str = r#"
+rclone lsf -R --files-only node:shop-backups | grep -E '/(config|archive.info)$' | while read -r key; do s3 node PUT "shop-backups/$key" --data junk; done
+rclone delete node:shop-backups
+s3 node GET 'shop-backups?versions=' | grep -oP '<Version><Key>\K[^<]+</Key><VersionId>[^<]+' | sed 's/<.*>/ /' >/tmp/versions
+[ -s /tmp/versions ]
+while read -r key version; do
+    s3 node DELETE "shop-backups/$key?versionId=$version" || true
+    s3 node POST 'shop-backups?delete=' --data "<Delete><Object><Key>$key</Key><VersionId>$version</VersionId></Object></Delete>"
+done </tmp/versions >/dev/null 2>&1
+[ -z "$(rclone lsf -R --files-only node:shop-backups)" ]
+"#;
+
+const S3_CLIENTS: &str = r#"
+set -e
+s3() { curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -H 'Content-Type: text/plain' -u "$1:$1-secret" -X "$2" "https://s3.example.com/$3" "${@:4}"; }
+for login in admin node; do printf '[%s]\ntype=s3\nprovider=SeaweedFS\nendpoint=https://s3.example.com\naccess_key_id=%s\nsecret_access_key=%s-secret\n' $login $login $login; done >/tmp/rclone.conf
+export RCLONE_CONFIG=/tmp/rclone.conf
+"#;
+
+fn on_s3(servers: &Servers, script: &str) {
+    feed(
+        &mut servers.cluster.machines[STORAGE].command("bash -c \"$(cat)\""),
+        &format!("{S3_CLIENTS}{script}"),
+    );
+}
+
+fn trust_s3(servers: &Servers, machine: &str) {
+    let certificate = servers.cluster.run(STORAGE, "cat /srv/s3.crt");
+    let trust = "cat >/usr/local/share/ca-certificates/s3.crt && update-ca-certificates && echo 198.51.100.201 s3.example.com >>/etc/hosts";
+    feed(&mut servers.cluster.machines[machine].command(trust), &format!("{certificate}\n"));
+}
+
+fn start_s3(servers: &Servers) {
+    let login = |name: &str, actions: &str| {
+        format!(
+            r#"{{"name": "{name}", "credentials": [{{"accessKey": "{name}", "secretKey": "{name}-secret"}}], "actions": [{actions}]}}"#
+        )
+    };
+    let logins = [login("admin", r#""Admin""#), login("node", r#""Read", "Write", "List""#)].join(", ");
+    let script = format!(
+        "apt-get update && apt-get install -y --no-install-recommends curl rclone && cd /srv && mkdir data && \
+         echo '{{\"identities\": [{logins}]}}' >s3.json && \
+         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3.example.com -addext subjectAltName=DNS:s3.example.com -keyout s3.key -out s3.crt && \
+         systemd-run {}/weed server -s3 -ip 198.51.100.201 -dir /srv/data -master.volumeSizeLimitMB 100 -volume.max 60 \
+         -s3.config /srv/s3.json -s3.port.https 443 -s3.cert.file /srv/s3.crt -s3.key.file /srv/s3.key",
+        on_machines("backup-servers")
+    );
+    servers.cluster.run(STORAGE, &script);
+    trust_s3(servers, STORAGE);
+    on_s3(servers, &format!("until s3 admin GET '' >/dev/null 2>&1; do sleep 1; done{SETUP_OF_BUCKETS}"));
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
+fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
+    let mut servers = Servers::new(3, "s3:https://s3.example.com/shop-backups");
+    start_s3(&servers);
+    servers.addresses.keys().for_each(|server| trust_s3(&servers, server));
+    servers.edit("* * *'}", "* * *', archive: true, secret-suffix: DB}");
+    let mut secrets =
+        fs::File::options().append(true).open(servers.cluster.desk().join("secrets.env")).unwrap();
+    writeln!(
+        secrets,
+        "BACKUP_PASSWORD_DB=other\nBACKUP_ACCESS_KEY_ID_DB=node\nBACKUP_SECRET_ACCESS_KEY_DB=node-secret"
+    )
+    .unwrap();
+    servers.deploy();
+    let time = delete_after_a_failover(&mut servers);
+    servers.cluster.ends_with(0, &format!("restore db --yes --at {time}"));
+    assert_orders_on_all(&servers, "1,2,3");
+
+    servers.await_spans(2);
+    servers.cluster.ends_with(0, "run backup-db");
+    let leader = servers.leader();
+    servers.sql(&leader, "insert into orders values (5)");
+    std::thread::sleep(std::time::Duration::from_secs(60));
+    let before_theft = servers.moment(&leader);
+    on_s3(&servers, DESTRUCTION);
+    servers.cluster.ends_with(1, "run backup-db");
+    let status = servers.cluster.ends_with(1, "status");
+    assert_says(&status, "1 of the backups of db have vanished");
+    assert_says(&status, "base backups of db have vanished");
+    assert!(
+        !status.lines().any(|row| row.contains(&format!(" {leader} ")) && row.contains("last proven")),
+        "{status}"
+    );
+
+    for server in servers.addresses.clone().keys() {
+        servers.discard(server);
+        let successor = servers.rent();
+        trust_s3(&servers, &successor);
+    }
+    on_s3(
+        &servers,
+        &format!(
+            "rclone copy --s3-version-at {before_theft} admin:shop-backups /srv/rescued && rclone copy /srv/rescued admin:rescued-backups"
+        ),
+    );
+    servers.edit("/shop-backups", "/rescued-backups");
+    assert_says(&servers.cluster.ends_with(1, &format!("deploy --yes {SECRETS}")), "db --at latest");
+    servers.cluster.ends_with(0, &format!("restore db --yes --at latest {SECRETS}"));
+    assert_orders_on_all(&servers, "1,2,3,5");
+    let leader = servers.leader();
+    let dump = servers.cluster.run(&leader, "/etc/rancher-gen/backup.sh list db | cut -d' ' -f2");
+    servers.cluster.ends_with(0, &format!("restore db --yes --backup {dump}"));
+    assert_orders_on_all(&servers, "1,2,3");
+}
+
+#[test]
+#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
+fn five_minutes_of_full_load_cause_no_failover() {
+    let mut servers = Servers::new(3, SFTP);
+    opt_in(&mut servers);
+    servers.deploy();
+    servers.await_spans(1);
+    let leader = servers.leader();
+    let as_postgres = |command: &str| {
+        servers.cluster.run(&leader, &format!("runuser -u postgres -- env PGPORT=15432 {command}"))
+    };
+    let timeline =
+        "psql -Atc 'select left(pg_walfile_name(pg_current_wal_lsn()), 8), pg_postmaster_start_time()'";
+    let before = as_postgres(timeline);
+    as_postgres("pgbench -i -s 10 shop");
+    let mut ratios = Vec::new();
+    for pair in 0..5 {
+        let mut rates = [0.0; 2];
+        // The order alternates, so that a trend favours neither.
+        for has_archive in [pair % 2 == 0, pair % 2 == 1] {
+            let settings = if has_archive {
+                "-c 'alter system reset all'"
+            } else {
+                "-c \"alter system set archive_command = '/bin/true'\" -c 'alter system set archive_timeout = 0'"
+            };
+            as_postgres(&format!("psql {settings} -c 'select pg_reload_conf()' -c checkpoint"));
+            let printed = as_postgres("pgbench -c 16 -j 2 -T 30 shop");
+            rates[usize::from(has_archive)] =
+                printed.split_once("tps = ").unwrap().1.split(' ').next().unwrap().parse::<f64>().unwrap();
+        }
+        println!("{:.0} transactions a second without the archive, {:.0} with it", rates[0], rates[1]);
+        ratios.push(rates[1] / rates[0]);
+    }
+    ratios.sort_by(f64::total_cmp);
+    println!("the archive costs {:.1} % in the median", 100.0 * (1.0 - ratios[2]));
+    assert_eq!(as_postgres(timeline), before);
+}
