@@ -114,7 +114,7 @@ main() { # ACTION SERVICE OPERANDS
     case $1 in
     list) list_backups ;;
     restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
-    forget) forget_known ;;
+    forget) forget_known && if [ -n "$HAS_ARCHIVE" ]; then on_member forget-vanished; fi ;;
     locales) locales ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"

@@ -83,6 +83,33 @@ fn no_advice_leads_a_client_past_the_proxy() {
 }
 
 #[test]
+fn a_single_node_confirms_alone() {
+    let file = FILE.replace("placement: data", "placement: s1");
+    let findings = validate(&file).findings;
+    assert!(findings.iter().all(|finding| !finding.id.starts_with("quorum")), "{findings:#?}");
+    assert_says(&ask(&file, "show").out, "a single node confirms each write alone");
+}
+
+#[test]
+fn an_archive_needs_a_storage_that_pgbackrest_can_use() {
+    let file = FILE.replace("placement: data", "placement: data, backup: {schedule: daily, archive: true}");
+    for (storage, problem) in [
+        ("to: 'sftp:shop@storage.example.com:backups'", None),
+        ("to: 's3:https://s3.example.com/shop'", None),
+        ("to: 's3://shop-backups', region: eu-west-1", None),
+        ("to: 's3://shop-backups'", Some("needs the region")),
+        ("to: 's3:http://s3.example.com/shop'", Some("only through HTTPS")),
+        ("to: /mnt/backups", Some("needs a bucket or an SFTP server")),
+    ] {
+        let findings = validate(&format!("{file}backups: {{{storage}}}\n")).findings;
+        match problem {
+            Some(problem) => assert_says(&format!("{findings:?}"), problem),
+            None => assert!(findings.is_empty(), "{findings:#?}"),
+        }
+    }
+}
+
+#[test]
 fn k3s_cannot_have_it_as_its_datastore() {
     let kubernetes =
         "kubernetes: {version: v1.35.7+k3s1, servers: app, address: 10.0.0.100, datastore: db}\n";
@@ -100,7 +127,11 @@ fn each_mistake_is_one_error_with_its_remedy() {
         ("postgres-17", "postgres-17.6", "write `postgres-17`"),
         ("data: {os: debian-13", "data: {os: debian-12", choices),
         ("placement: data", "placement: dta", "did you mean `data`?"),
-        ("placement: data", "placement: s1", "name three nodes"),
+        ("placement: data", "placement: s1, replication: strict", "name three nodes"),
+        ("placement: data", "placement: s1, witness: s2", "remove `witness`"),
+        ("placement: data", "placement: data, locale: english", "`en_US.UTF-8`"),
+        ("{shop: {", "{shop: {slots: {Search: pgoutput}, ", "small letters"),
+        ("{shop: {", "{shop: {slots: {s1: pgoutput}, ", "another name"),
         ("placement: data", "placement: [s1, s2]", "`witness`"),
         ("placement: data", "placement: [data, app]", "three or five"),
         ("placement: data", "placement: data, witness: s1", "outside `placement`"),

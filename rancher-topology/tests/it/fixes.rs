@@ -142,6 +142,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "listener-port-taken",
             "even-quorum",
             "quorum-majority-in-one-zone",
+            "database-replica-zone",
             "quorum-shares-node",
             "etcd-size",
             "product-size",

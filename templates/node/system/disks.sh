@@ -65,7 +65,8 @@ disks_answer() { # SECONDS FILES
     read -rt "$1" _ < <(
         exec 2>/dev/null 4>&- 5>&- 8>&- </dev/null
         for file in "${@:2}"; do
-            if [ -f "$file" ]; then : >>"$file" && sync "$file"; fi
+            # This writes the inode, and changes neither the content nor the time of the file.
+            if [ -f "$file" ]; then touch --no-create --reference="$file" "$file" && sync "$file"; fi
         done
         echo
     )

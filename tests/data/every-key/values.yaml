@@ -71,6 +71,7 @@ values:
   Database:
     placement: [app]
     witness: [app-4]
+    locale: [en_US.UTF-8]
     settings: [{work_mem: 8MB}, {work_mem: "8192"}]
     extensions: [pg_trgm]
     packages: [postgresql-17-pgvector]
@@ -87,7 +88,7 @@ values:
     maintenance-window: ["sun:03:00-sun:04:00"]
     users: [{shop: {password: {secret: DB_PASSWORD}}}]
     password: [{secret: CACHE_PASSWORD}]
-  DatabaseUser: {database: [another]}
+  DatabaseUser: {database: [another], slots: [{search: pgoutput}]}
   DatabasePassword: {secret: [ANOTHER]}
   SitePassword: {secret: [ANOTHER]}
   LoadBalancer:
@@ -190,7 +191,7 @@ values:
     restart-limit: [3]
   Health: {probe: [{tcp: 7001}], interval: [7s], timeout: [7s], unhealthy: [7], healthy: [7], start-period: [7m]}
   HttpProbe: {port: [7001], path: [/another], status: [302], host: [another.example.com]}
-  Backup: {schedule: [hourly], exclude: ["*.tmp"]}
+  Backup: {schedule: [hourly], exclude: ["*.tmp"], secret-suffix: [DB]}
   ConfigFile: {path: [/etc/another.conf], text: [level=debug], source: [app.conf]}
   Certificate: {folder: [/etc/another/tls], names: [another.example.com]}
   Logging: {driver: [local], options: [{max-size: 30m}]}

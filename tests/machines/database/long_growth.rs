@@ -12,6 +12,31 @@ const SORTED: &str =
     "select string_agg(word, ' ' order by word) from unnest(array['Zebra', 'apple', 'Émile']) word";
 
 #[test]
+fn the_archive_keeps_the_writes_that_a_single_server_has_lost_to_a_snapshot() {
+    let mut servers = Servers::new(1, SFTP);
+    servers.edit("mesh: wireguard\n", "");
+    servers.edit("* * *'}", "* * *', archive: true}");
+    servers.deploy();
+    servers.await_spans(1);
+    servers.sql("s1", "create table orders (id int); insert into orders values (1)");
+    servers.cluster.off("s1");
+    servers.cluster.on("s1");
+    servers.leader();
+    servers.await_spans(1);
+
+    servers.cluster.take_snapshot("s1");
+    servers.sql("s1", "insert into orders values (2)");
+    let time = servers.moment("s1");
+    servers.sql("s1", "insert into orders values (3)");
+    servers.cluster.ends_with(0, "run backup-db");
+    servers.cluster.boot_snapshot("s1");
+    assert_eq!(servers.sql("s1", "select sum(id) from orders"), "1");
+    servers.await_spans(2);
+    servers.cluster.ends_with(0, &format!("restore db --yes --at {time}"));
+    assert_eq!(servers.sql("s1", "select sum(id) from orders"), "3");
+}
+
+#[test]
 fn one_server_grows_to_three_with_its_writes_its_slot_and_its_sort_order() {
     let mut servers = Servers::new(1, SFTP);
     servers.edit("mesh: wireguard\n", "# no mesh\n");

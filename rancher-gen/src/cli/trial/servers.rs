@@ -33,6 +33,13 @@ pub(super) fn of(topology: &Topology) -> Vec<Server> {
     if let Some(backup) = topology.all_backups().first() {
         servers.extend(storage(&backup.repository));
     }
+    // For a bucket of AWS, pgBackRest uses the host of the region.
+    for archive in topology.all_backups().iter().filter_map(|backup| backup.archive.as_ref()) {
+        if !servers.iter().any(|server| server.host.eq_ignore_ascii_case(&archive.host)) {
+            let kind = ServerKind::Web { has_tls: true };
+            servers.push(Server { host: archive.host.clone(), port: archive.port, kind });
+        }
+    }
     let domains = topology.domains();
     servers.retain(|server| {
         !domains.contains_key(&server.host)

@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::Value;
 
-use super::{Options, Version, options, run, text, version_of};
-use crate::deploy::request::{Request, Restore, Source};
+use super::{Options, Version, options, run, run_request, text, version_of};
+use crate::deploy::request::{Promotion, Request, Restore, Source};
 use crate::deploy::simulation::machines::Machines;
 use crate::deploy::survey::healthy;
 use crate::deploy::{Plan, plan};
@@ -71,7 +71,7 @@ fn members_leave_first_and_join_one_at_a_time() {
 #[test]
 fn no_option_endangers_the_majority() {
     for (dead, after, skipped, reason) in [
-        ("12", "345", "", "db-etcd has no majority that could accept s4, s5"),
+        ("12", "345", "", "db has no majority that could accept new members"),
         ("123", "345", "s3", "db-etcd has no majority that could accept s4, s5"),
         ("3", "234", "s3", "db-etcd would lose its majority with a healthy member, because it is down on s3"),
     ] {
@@ -80,6 +80,74 @@ fn no_option_endangers_the_majority() {
         let options = Options { skip, leave: both.clone(), interrupt: both, ..options() };
         let refused = refusals(&run(&running("123", dead), &file(after, DATABASE), &options).0.schedule.plan);
         assert!(refused.contains(reason), "{dead}: {refused}");
+    }
+}
+
+#[test]
+fn the_last_member_rebuilds_the_cluster_only_with_consent_to_each_risk() {
+    let (machines, version) = (running("123", "12"), file("345", DATABASE));
+    let accepting = |ids: &[&str]| {
+        let accept = ids.iter().map(|id| (*id).to_owned()).collect();
+        run(&machines, &version, &Options { accept, ..options() }).0
+    };
+    // A simulated member has no record of the confirmed writes.
+    for ids in [&[][..], &["lost-majority"], &["lost-writes"]] {
+        let refused = refusals(&accepting(ids).schedule.plan);
+        assert!(
+            refused.contains("It is not known whether s3 has all confirmed writes"),
+            "{ids:?}: {refused}"
+        );
+    }
+    let outcome = accepting(&["lost-majority", "lost-writes"]);
+    assert_eq!(outcome.result, Some(Ok(())), "{}", refusals(&outcome.schedule.plan));
+    assert_eq!(changes(&outcome.schedule.plan), "s3 shares, s4 becomes, s4 gets, s5 becomes, s5 gets");
+    assert_eq!(changes(&accepting(&[]).schedule.plan), "");
+}
+
+#[test]
+fn promote_moves_the_lead_to_a_member_that_follows() {
+    for (dead, node, expected) in
+        [("", None, "s2"), ("", Some("s3"), "s3"), ("", Some("s1"), ""), ("23", Some("s1"), "no majority")]
+    {
+        let promotion = Promotion { node: node.map(str::to_owned), ..Promotion::new("db") };
+        let request = Request::Promote(promotion);
+        let options = Options { skip: dead.chars().map(|digit| format!("s{digit}")).collect(), ..options() };
+        let planned =
+            run_request(&running("123", dead), &file("123", DATABASE), &request, &options).0.schedule.plan;
+        let nodes: String = planned.tasks.iter().map(|task| task.node.as_str()).collect();
+        let refused = refusals(&planned);
+        assert!(
+            if refused.is_empty() { nodes == expected } else { refused.contains(expected) },
+            "{node:?}: {planned}"
+        );
+        assert_eq!(refused.is_empty(), dead.is_empty(), "{refused}");
+    }
+}
+
+#[test]
+fn a_mistyped_address_is_no_reason_to_skip_its_node() {
+    let version = edited(&file("123", DATABASE), "203.0.113.2", "203.0.113.22");
+    let machines = running("123", "");
+    let nodes = SilentAddress { machines: &machines, address: "203.0.113.22" };
+    let refused = refusals(&run(&nodes, &version, &options()).0.schedule.plan);
+    assert!(refused.contains("It still runs at 203.0.113.2") && !refused.contains("--skip"), "{refused}");
+}
+
+struct SilentAddress<'a> {
+    machines: &'a Machines,
+    address: &'a str,
+}
+
+impl Nodes for SilentAddress<'_> {
+    fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
+        if host.address.to_string() == self.address {
+            return Err(Problem::Unreachable("no route to host".to_owned()));
+        }
+        self.machines.send(host, request, on_line)
+    }
+
+    fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
+        self.machines.copy(from, to, folder)
     }
 }
 

@@ -18,7 +18,7 @@ const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
 const UNITS: &str = "/etc/systemd/system";
 
 /// The files of `templates/postgres/member`.
-const MODULES: [&str; 15] = [
+const MODULES: [&str; 16] = [
     "__main__",
     "archive",
     "disk",
@@ -32,6 +32,7 @@ const MODULES: [&str; 15] = [
     "recovery",
     "report",
     "repository",
+    "slots",
     "spans",
     "store",
 ];

@@ -17,7 +17,7 @@ pub(super) const LINT: Lint = Lint {
     bad: "\
 security-groups: {}
 nodes:
-  data: {count: 3, first-address: {a: 10.0.1.50, b: 10.0.2.50}, os: debian-13, engine: none}
+  data: {count: 5, first-address: {a: 10.0.1.50, b: 10.0.2.50, c: 10.0.3.50}, os: debian-13, engine: none}
 databases:
   store: {engine: postgres-17, placement: data}
 ",

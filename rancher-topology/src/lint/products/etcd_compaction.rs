@@ -1,7 +1,7 @@
 //! An etcd for Patroni that keeps every revision.
 
 use super::{product_of, servers};
-use crate::diagnostic::Severity;
+use crate::diagnostic::{Edit, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::topology::{EnvironmentValue, Service, TrafficTarget};
 
@@ -15,14 +15,16 @@ pub(super) const LINT: Lint = Lint {
              etcd, but Patroni does not. The retention is no default, because a new variable restarts the members.",
     source: "etcd, \"Maintenance\".",
     bad: "\
+security-groups: {}
 services:
   etcd: {unit: etcd, product: etcd, placement: node}
-  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd}
+  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd, health: {probe: {command: [pg_isready]}}}
 ",
     good: "\
+security-groups: {}
 services:
   etcd: {unit: etcd, product: etcd, placement: node, environment: {ETCD_AUTO_COMPACTION_RETENTION: 1h}}
-  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd}
+  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd, health: {probe: {command: [pg_isready]}}}
 ",
     found: Found::Whole(check),
     ..Lint::DEFAULTS
@@ -38,11 +40,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if needs.facts.title.as_str() != "etcd" || !is_store || can_have_retention(needs.service) {
             continue;
         }
-        let name = &needs.service.name;
+        let name = needs.service.name.as_str();
         findings.push(
             LINT.finding(format!("nothing compacts `{name}`"), product_of(written))
                 .why("it keeps every revision that Patroni writes, until it refuses all writes at 2 GB")
-                .help(format!("write `{VARIABLE}: 1h` under `environment`")),
+                .help(format!("write `{VARIABLE}: 1h` under `environment`"))
+                .suggest(vec![Edit::set(None, ["services", name, "environment", VARIABLE], "1h")]),
         );
     }
 }

@@ -6,11 +6,13 @@
 #   backup.sh list SERVICE           print each backup, this cluster's newest first: time, id, data, bytes, KiB on disk, kind,
 #                                    cluster, term, number, node, machine, and `own` or `other`
 #   backup.sh restic SERVICE WORDS   run restic on the service's repository
+#   backup.sh forget SERVICE         accept that backups are gone from the storage
 #
 # For install.sh:
+#   backup.sh locales SERVICE        print the locales of the installed PostgreSQL
 #   backup.sh receive SERVICE        keep the dump on standard input, as the choice `file`
 #   backup.sh freeze SERVICE         dump the stopped service with its installed image, as the choice `upgrade`
-#   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, `file`, `undo` or `upgrade`
+#   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, at:ARCHIVE:TIME, `file`, `undo` or `upgrade`
 #   backup.sh load SERVICE           load the staged dump into the running server; exits 3 on a standby
 #
 # install.sh can set ACCEPTS_DIFFERENCES, LENIENT, PINNED_IMAGE, and OTHER_STORAGE: a file with the settings of another environment.
@@ -20,6 +22,7 @@ set -uo pipefail
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 # From backups/SERVICE/backup.conf, which names at least one folder.
 REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
+SECRET_SUFFIX='' FORMAT='' HAS_ARCHIVE=''
 declare -A SCRIPTS=()
 
 die() {
@@ -409,16 +412,18 @@ sftp_command() { # KEY-FILE
 
 run_restic() ( # WORDS
     set -- --repo "$REPOSITORY" --cache-dir "$WORK/cache" "$@"
-    [ -n "${BACKUP_PASSWORD-}" ] || installed_secrets
-    export RESTIC_PASSWORD=${BACKUP_PASSWORD-}
+    local password=BACKUP_PASSWORD$SECRET_SUFFIX ssh_key=BACKUP_SSH_KEY$SECRET_SUFFIX
+    local key_id=BACKUP_ACCESS_KEY_ID$SECRET_SUFFIX access_key=BACKUP_SECRET_ACCESS_KEY$SECRET_SUFFIX
+    [ -n "${!password-}" ] || installed_secrets
+    export RESTIC_PASSWORD=${!password-}
     # The keys of an application must not replace the role of the node.
     unset "${!AWS_@}"
     if [ -n "$REGION" ]; then export AWS_DEFAULT_REGION=$REGION; fi
-    if [ -n "${BACKUP_ACCESS_KEY_ID-}" ]; then export AWS_ACCESS_KEY_ID=$BACKUP_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY=${BACKUP_SECRET_ACCESS_KEY-}; fi
+    if [ -n "${!key_id-}" ]; then export AWS_ACCESS_KEY_ID=${!key_id} AWS_SECRET_ACCESS_KEY=${!access_key-}; fi
     if [[ $REPOSITORY == sftp:* ]]; then
         key=$(mktemp /run/rancher-gen-backup-key.XXXXXX) || exit
         trap 'rm -f "$key"' EXIT
-        printf '%s\n' "${BACKUP_SSH_KEY-}" >"$key"
+        printf '%s\n' "${!ssh_key-}" >"$key"
         set -- -o "sftp.command=$(sftp_command "$key")" "$@"
     fi
     restic "$@"
@@ -502,7 +507,8 @@ open_repository() {
         with_restic --quiet unlock
         return
     fi
-    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD. If the cluster or its environment has a new name, rename its folder in the storage. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
+    note_missing_repository "$told"
+    ! knows_backups || die "the backups in $REPOSITORY cannot be read: $told"$'\n'"Check the server, its login and BACKUP_PASSWORD$SECRET_SUFFIX. If the cluster or its environment has a new name, rename its folder in the storage. Only if you have deleted the backups on purpose, remove $WORK/last to start anew"
     [[ $REPOSITORY != /* || -d ${REPOSITORY%/*/*} ]] || die "${REPOSITORY%/*/*} is no folder. Create it, or mount its disk"
     with_restic --quiet init >/dev/null || die "$REPOSITORY can neither be read nor created: $told"
 }
@@ -632,6 +638,38 @@ report_jump() { # TIME of the new backup, LIST before it
     before=$(own_backups <<<"$2" | sed -n '1s/ .*//p')
     if [ "${before:-0}" -le "$1" ]; then return; fi
     echo "warning: the clock has jumped, because the backup before this one has the later date $(date -ud "@$before" '+%F %R') UTC. No backup expires because of that"
+}
+
+# --- backups that vanish from the storage -----------------------------------------------------------------------------------
+# The file `known` has the repository, and then the time of each own backup that this node has seen. One that is gone stays
+# in it until it would have expired, so the alert ends when it comes back.
+
+known_times() { [ "$(head -n1 "$WORK/known" 2>/dev/null)" != "$REPOSITORY" ] || tail -n +2 "$WORK/known"; }
+
+# Prints the known times that the list lacks, and that were not due to expire.
+vanished_times() { # LIST
+    known_times | awk -v listed=" $(cut -d' ' -f1 <<<"$1" | paste -sd' ') " -v oldest="$(($(date +%s) - KEEP_DAYS * 86400))" \
+        '$1 > oldest && !index(listed, " " $1 " ")'
+}
+
+compare_with_known() { # LIST
+    local vanished proven count
+    vanished=$(vanished_times "$1")
+    if proven=$(recorded_time proven) && ! grep -q "^$proven " <<<"$1"; then rm -f "$WORK/proven"; fi
+    { echo "$REPOSITORY" && { own_backups <<<"$1" | cut -d' ' -f1 && echo "$vanished"; } | grep . | sort -un; } >"$WORK/known.new"
+    mv -f "$WORK/known.new" "$WORK/known"
+    if [ -z "$vanished" ]; then rm -f "$WORK/vanished" && return; fi
+    count=$(wc -l <<<"$vanished")
+    if [ "$(recorded_time vanished)" != "$count" ]; then echo "warning: $count of the backups of $SERVICE have vanished from $REPOSITORY"; fi
+    record vanished "$count"
+}
+
+# A person has deleted backups on purpose.
+forget_known() { rm -f "$WORK/known" "$WORK/vanished"; }
+
+note_missing_repository() { # MESSAGES of restic
+    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
+    if knows_backups && [[ $1 =~ $pattern ]]; then compare_with_known ''; fi
 }
 
 # --- room on the disks ------------------------------------------------------------------------------------------------
@@ -796,6 +834,36 @@ load_dump() {
     return "$code"
 }
 
+# --- a database with `placement` --------------------------------------------------------------------------------------------
+# Its program works on the archive, and converts the files of pg_dump.
+
+# An empty machine has no program installed. /run can forbid the start of a file, so `sh` reads it.
+on_member() { # WORDS
+    local installed=/etc/patroni/member/run program
+    program=$HERE/processes/$SERVICE/files$installed
+    [ -e "$program" ] || program=$installed
+    sh "$program" "$@" 4>&- 5>&- 6>&- 7>&-
+}
+
+# The load exchanges the names at its end, like that of a backup.
+convert_file() {
+    local name
+    mv "$WORK/scratch/dump" "$WORK/scratch/file" || exit 1
+    on_member convert <"$WORK/scratch/file" >"$WORK/scratch/dump" 2>"$WORK/scratch/messages" ||
+        die "the file is no dump that $SERVICE can load: $(tail -n 5 "$WORK/scratch/messages")"
+    rm "$WORK/scratch/file"
+    name=$(sed -n '/^-- The database / { s///p; q; }' "$WORK/scratch/dump")
+    # shellcheck disable=SC2016 # the other shell expands it
+    sh -ec "${SCRIPTS[setup]}"$'\n''exchange "$0" "$1" && echo "-- The dump is complete"' "array['$name']" "array['restoring-1']" >>"$WORK/scratch/dump" &&
+        find_facts "$WORK/scratch"
+}
+
+# Prints the locales of the installed version. One that is stopped has been asked before an interruption.
+locales() {
+    SCRIPTS[locales]='sql -c "select datcollate from pg_database where datallowconn union select datctype from pg_database where datallowconn"'
+    if is_running; then on_server locales </dev/null; fi
+}
+
 # --- making a backup ----------------------------------------------------------------------------------------------------
 
 real_path_of() { # FOLDER|VOLUME
@@ -818,6 +886,11 @@ identity_of_data() { # PATHS
 
 # Files can vanish while they are counted.
 size_of() { du -sc "$@" 2>/dev/null | tail -n1 | cut -f1; } # OPTIONS PATHS
+
+# The folder of a database also has the data that restores have set aside, and its copies.
+size_of_data() { # PATH: prints KiB
+    if [ -n "$FORMAT" ]; then size_of -k --exclude=set-aside --exclude=staged --exclude=copy "$1"; else size_of -k "$1"; fi
+}
 
 is_unit() { [[ $1 == *.service || $1 == *.timer ]]; } # WRITER
 
@@ -979,15 +1052,26 @@ needs_check() {
     can_prove && ! { proven=$(recorded_time proven) && [ "$proven" -le "$(date +%s)" ]; }
 }
 
+# A dump and a base backup do not depend on each other, so the failure of one leaves the other.
 save() {
-    local folder path paths=() kib total=0 all time data bytes maker facts mark=$RANDOM$RANDOM
+    local problem=''
+    if [ -n "$HAS_ARCHIVE" ] && [ ! -e "$WORK/restoring" ] && wait_for_service && ! is_standby; then
+        on_member back-up </dev/null || problem="the archive of $SERVICE has got no base backup"
+    fi
+    save_with_restic
+    [ -z "$problem" ] || die "$problem"
+}
+
+save_with_restic() {
+    local folder path paths=() kib total=0 all listed time data bytes maker facts mark=$RANDOM$RANDOM
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
     if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
     if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     begin_between_migrations
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
     if is_standby; then
-        record_times "$(list_backups 2>/dev/null)"
+        # The active member reports what has vanished, and knows what was deleted on purpose.
+        if all=$(list_backups 2>/dev/null); then forget_known && compare_with_known "$all" && record_times "$all"; fi
         echo "this member of $SERVICE is a standby, and the active one makes the backup"
         return
     fi
@@ -995,11 +1079,12 @@ save() {
     for folder in "${FOLDERS[@]}"; do # never empty
         { path=$(real_path_of "$folder") && [ -e "$path" ]; } || die "$folder is missing, and no backup was stored"
         paths+=("$path")
-        kib=$(size_of -k "$path") total=$((total + kib))
+        kib=$(size_of_data "$path") total=$((total + kib))
         printf '%s\t%s\t%s\n' "$folder" "$path" "$kib" >>"$WORK/new/folders" || exit 1
     done
     open_repository
     all=$(list_backups) || die "the backups in $REPOSITORY cannot be listed"
+    compare_with_known "$all"
     refuse_after_takeover "$all"
     knows_backups || touch "$WORK/unchecked"
     maker=$(next_maker "$all") time=$(date +%s)
@@ -1021,12 +1106,13 @@ save() {
 
     all=$(snapshots)
     [[ $all == *"\"made-by=$maker\""* ]] || die "$REPOSITORY does not list the new backup"
-    record_times "$(finished <<<"$all" | in_order)" || die "$WORK cannot be written"
+    listed=$(finished <<<"$all" | in_order)
+    { record_times "$listed" && compare_with_known "$listed"; } || die "$WORK cannot be written"
     echo "the backup of $SERVICE ($(numfmt --to=iec-i --suffix=B "$bytes" | sed 's/[A-Z]/ &/')) is in $REPOSITORY"
     remove_expired "$all" || die "the backup is stored, but the expired ones cannot be removed"
     if needs_check; then
         echo 'no check has proven this data or schema yet, so this backup is checked now'
-        check
+        check_with_restic
     fi
 }
 
@@ -1292,13 +1378,25 @@ can_prove() { [[ $METHOD != in-place || -n ${SCRIPTS[start-scratch]-} ]]; }
 is_proof() { [[ ($METHOD != in-place || -e $WORK/scratch/has-server) && -z $LENIENT${ACCEPTS_DIFFERENCES-} ]]; }
 
 check() {
+    if [ -n "$HAS_ARCHIVE" ] && wait_for_service && ! is_standby; then
+        on_member check </dev/null || { check_with_restic; die "the archive of $SERVICE cannot be restored"; }
+    fi
+    check_with_restic
+}
+
+check_with_restic() {
     local all
     if ! knows_backups; then echo "$SERVICE has no backup yet" && return; fi
     if [ -e "$WORK/staged" ] && running_deployment >/dev/null; then echo "a restore of $SERVICE uses the scratch copy, so this check is left out" && return; fi
     if [ "$METHOD" = in-place ]; then wait_for_service; fi
     if is_standby; then echo "this member of $SERVICE is a standby, and the active one makes the check" && return; fi
     exec 5>"$WORK/../check.lock" && lock 5 'the check of another service'
-    all=$(list_backups | own_backups) || die "the backups in $REPOSITORY cannot be listed"
+    if ! all=$(list_backups 2>"$WORK/messages"); then
+        note_missing_repository "$(<"$WORK/messages")"
+        die "the backups in $REPOSITORY cannot be listed: $(<"$WORK/messages")"
+    fi
+    compare_with_known "$all"
+    all=$(own_backups <<<"$all")
     [ -n "$all" ] || die "$REPOSITORY lists no backup of the present data of $SERVICE"
     build_scratch "${all%%$'\n'*}" 50
     rm -f "$WORK/unchecked"
@@ -1308,11 +1406,15 @@ check() {
 }
 
 # --- the data that a restore can choose -------------------------------------------------------------------------------------
-# A backup of this or another environment, a file, the last dump before an upgrade, or the folders that a restore has set aside.
+# A backup of this or another environment, a time in an archive, a file, the last dump before an upgrade, or the folders that a restore has set aside.
 
 stage() { # CHOICE
-    local size
+    local size archive time
     case $1 in
+    at:*)
+        IFS=: read -r _ archive time <<<"$1"
+        on_member stage "$archive" "$time" </dev/null || exit 1
+        ;;
     file)
         SUBJECT="the file for $SERVICE" size=$(size_of -b "$WORK/file")
         build_scratch "0 file - $size $((size / 1024)) dump" 90 restore
@@ -1324,7 +1426,11 @@ stage() { # CHOICE
         ;;
     undo)
         SUBJECT="the earlier data of $SERVICE"
-        [ "$METHOD" = in-place ] || build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
+        if [ "$METHOD" != in-place ]; then
+            build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
+        elif [[ -n $FORMAT && -e $WORK/aside ]]; then
+            on_member stage-folder "$(cut -f2 "$WORK/aside")" </dev/null || exit 1
+        fi
         ;;
     *) stage_snapshot "$1" ;;
     esac
@@ -1364,6 +1470,10 @@ take_file() {
         return
     fi
     rm -f "$WORK/scratch/facts"
+    if [ -n "$FORMAT" ]; then
+        convert_file
+        return
+    fi
     [[ $METHOD == dump && -n ${SCRIPTS[import]-} ]] || die "the file is incomplete, or does not come from \`restore --fetch\`"
 }
 
@@ -1469,16 +1579,18 @@ main() { # ACTION SERVICE OPERANDS
     PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     SERVICE=${2-} WORK=/var/lib/rancher-gen/backups/${2-}
     # The data has the format of the installed image.
-    if [ "${1-}" = freeze ]; then HERE=/etc/rancher-gen; fi
+    if [[ ${1-} == freeze || ${1-} == locales ]]; then HERE=/etc/rancher-gen; fi
     # shellcheck source=/dev/null
-    if [[ ! ${1-} =~ ^(save|check|list|restic|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
         sed -n 's/^#   //p' "$0" >&2
         exit 2
     fi
     if [ -n "${OTHER_STORAGE-}" ]; then use_other_storage; fi
     case $1 in
     list) list_backups ;;
-    restic) run_restic "${@:3}" ;;
+    restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
+    forget) forget_known ;;
+    locales) locales ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"

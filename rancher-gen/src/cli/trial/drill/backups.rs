@@ -2,7 +2,7 @@
 //!
 //! The empty nodes belong to a second trial with a copy of the storage, so the first one keeps its data.
 
-use rancher_gen::deploy::Cluster;
+use rancher_gen::deploy::{Cluster, PointInTime, Source};
 use rancher_topology::topology::Backup;
 
 use super::{Check, CheckKind, Context, Finding, progress, visits};
@@ -60,6 +60,10 @@ fn restore(context: &Context<'_>, spare: &Trial, services: &[String]) -> Result<
 
     let mut options = context.options.clone();
     options.restore = services.to_vec();
+    let is_restored = |backup: &&Backup| services.contains(&topology[backup.service].name.to_string());
+    if topology.all_backups().iter().filter(is_restored).any(|backup| backup.archive.is_some()) {
+        options.source = Source::Time(PointInTime::LATEST);
+    }
     let cluster = Cluster::open(topology, spare.access(), |_| {})?;
     let report = cluster.deploy(context.version, &context.secrets, &options, |_| Ok(true))?;
     if !report.is_success() {

@@ -8,7 +8,9 @@ use rancher_topology::document::{FolderCopy, Provider};
 use rancher_topology::failure::{Durability, Thing, Writes};
 use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{Backup, BackupMethod, Database, Kubernetes, ServiceId, StartedBy};
+use rancher_topology::topology::{
+    Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId, StartedBy,
+};
 use serde::Serialize;
 
 use super::{NodeClass, node_names};
@@ -24,6 +26,7 @@ pub(super) struct DataPage {
     stores: Vec<StoreRow>,
     backups: Vec<BackupRow>,
     keep_days: Option<u16>,
+    passwords: IndexSet<String>,
     is_storage_on_node: bool,
 }
 
@@ -86,6 +89,7 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> DataPage {
         stores,
         backups: topology.all_backups().iter().map(|backup| backup_row(topology, backup)).collect(),
         keep_days: topology.backups.as_ref().map(|backups| backups.keep.count()),
+        passwords: topology.all_backups().iter().map(|backup| backup.secret(Backups::PASSWORD)).collect(),
         is_storage_on_node: topology.backups.as_ref().is_some_and(|backups| backups.to.is_folder()),
     }
 }

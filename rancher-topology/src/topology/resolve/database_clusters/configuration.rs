@@ -52,8 +52,10 @@ pub(super) fn derived_settings(database: &Placed) -> BTreeMap<String, String> {
     if database.has_archive() {
         // pgBackRest makes no base backup unless the command has its name.
         settings.insert("archive_mode".to_owned(), "on".to_owned());
-        settings
-            .insert("archive_command".to_owned(), format!("{}/run pgbackrest-push %p", DatabaseCluster::MEMBER_PROGRAM));
+        settings.insert(
+            "archive_command".to_owned(),
+            format!("{}/run pgbackrest-push %p", DatabaseCluster::MEMBER_PROGRAM),
+        );
         settings.insert("archive_timeout".to_owned(), format!("{}s", Archive::TIMEOUT));
     }
     settings

@@ -400,6 +400,19 @@ missing_mount_of_docker() {
     is_empty "$root" && missing_mount_of "$root"
 }
 
+# Fails if a disk with one of these files has not answered in time. No signal ends such a wait, so its process keeps none of our output.
+disks_answer() { # SECONDS FILES
+    local file
+    read -rt "$1" _ < <(
+        exec 2>/dev/null 4>&- 5>&- 8>&- </dev/null
+        for file in "${@:2}"; do
+            # This writes the inode, and changes neither the content nor the time of the file.
+            if [ -f "$file" ]; then touch --no-create --reference="$file" "$file" && sync "$file"; fi
+        done
+        echo
+    )
+}
+
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 

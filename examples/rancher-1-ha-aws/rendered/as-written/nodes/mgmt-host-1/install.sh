@@ -87,10 +87,13 @@
 #                                `revert` a new port or endpoint, or `leave` the mesh
 #   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
-#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, receive, freeze, begin or end
-#                                SERVICE; stage, replace or load SERVICE CHOICE; stop or resume NAMES
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, spans, locales, receive,
+#                                freeze, halt, renew, begin or end SERVICE; stage, replace, exchange or load SERVICE CHOICE; stop or
+#                                resume NAMES
 #   --members WORDS              a change of members, as one argument: add, promote or remove SERVICE MEMBER ADDRESS; stop, reset or
 #                                join SERVICE; export-key or import-key
+#   --database WORDS             a change of a member of a database, as one argument: lead or renew SERVICE; found SERVICE STORE; copy
+#                                SERVICE CHOICE
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
@@ -319,6 +322,7 @@ declare -A ACTIONS=(
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
     [members]='1 members_option changes'
+    [database]='1 database_option changes'
     [await-servers]='1 await_servers changes'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'
@@ -1686,6 +1690,19 @@ missing_mount_of_docker() {
     is_empty "$root" && missing_mount_of "$root"
 }
 
+# Fails if a disk with one of these files has not answered in time. No signal ends such a wait, so its process keeps none of our output.
+disks_answer() { # SECONDS FILES
+    local file
+    read -rt "$1" _ < <(
+        exec 2>/dev/null 4>&- 5>&- 8>&- </dev/null
+        for file in "${@:2}"; do
+            # This writes the inode, and changes neither the content nor the time of the file.
+            if [ -f "$file" ]; then touch --no-create --reference="$file" "$file" && sync "$file"; fi
+        done
+        echo
+    )
+}
+
 # --- Docker ----------------------------------------------------------------------------------------------------------
 # Owns the one way to ask it. A question has three results: an answer, "there is no such thing", and "cannot tell".
 
@@ -2124,6 +2141,13 @@ newest_postgresql_folder() {
         if [ "$path" -nt "$newest" ]; then newest=$path; fi
     done
     [ -n "$newest" ] && echo "${newest%/global/pg_control}"
+}
+
+# A full disk ends etcd too, but a new membership would not help there.
+has_just_panicked() { # UNIT
+    local lines
+    lines=$(journalctl -q -u "$1" --since=-20s -o cat 2>/dev/null)
+    [[ $'\n'$lines == *$'\npanic: '* && $lines != *'no space left'* ]]
 }
 
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
@@ -2847,6 +2871,16 @@ first_aside() { # SERVICE FOLDER
 aside_to_undo() { # SERVICE
     if [ -e "$BACKUPS/$1/aside.next" ] && ! grep -qsx undo "$BACKUPS/$1/chosen"; then echo "$BACKUPS/$1/aside.next"; else echo "$BACKUPS/$1/aside"; fi
 }
+
+forget_aside() { remove_file "$BACKUPS/$1/aside" && remove_file "$BACKUPS/$1/aside.next"; } # SERVICE
+
+# backup.sh counts the backups that are gone from the storage.
+count_of_vanished() { # SERVICE REPOSITORY
+    local count repository
+    read -r count repository 2>/dev/null <"$BACKUPS/$1/vanished" && [ "$repository" = "$2" ] && echo "$count"
+}
+
+has_vanished_backups() { [ -e "$BACKUPS/$1/vanished" ]; } # SERVICE
 
 begin_restore() { write_file "$BACKUPS/$1/restoring" yes; } # SERVICE
 
@@ -4432,6 +4466,7 @@ report_restores() {
     local service
     if ! has_backup_records; then return; fi
     for service in $(unfinished_restores); do report_text restoring "$service"; done
+    for service in $(services_with aside && services_with aside.next); do report_text undoable "$service"; done
     for service in $(services_with chosen); do report_row unfinished-choices "$service" "$(chosen_backup "$service")"; done
 }
 
@@ -4858,6 +4893,21 @@ waits_for_data() {
 data_missing_for() { # JOB
     waits_for_data | awk -F"$TAB" -v names=" $1 $(job_field "$1" 4) " 'index(names, " " $1 " ") { print $2 }' | grep -m1 .
 }
+
+# --- the member of a database with `placement` -----------------------------------------------------------------------
+# Owns the place of its program, which templates/postgres/member describes.
+
+INSTALLED_MEMBER_PROGRAM=/etc/patroni/member/run
+
+# Sets MEMBER_PROGRAM. An empty machine or an earlier release has none installed, so this folder comes first.
+find_member_program() { # SERVICE
+    MEMBER_PROGRAM=$HERE/processes/$1/files$INSTALLED_MEMBER_PROGRAM
+    [ -e "$MEMBER_PROGRAM" ] || MEMBER_PROGRAM=$INSTALLED_MEMBER_PROGRAM
+}
+
+is_installed_database() { find_process_setting "$ETC" "$1" database && [ -n "$PROCESS_SETTING" ]; } # PROCESS
+
+print_member_report() { timeout -k 1 20 sh "$INSTALLED_MEMBER_PROGRAM" report 2>/dev/null </dev/null; }
 
 # --- health ----------------------------------------------------------------------------------------------------------
 # Owns the judgement of one service, and its report.
@@ -6350,6 +6400,7 @@ CHECKS=(
     'check_data deploy'
     'check_builds deploy'
     'check_timers deploy'
+    'check_database deploy'
     'check_members deploy'
     'check_backups status'
     'check_disks status'
@@ -6375,7 +6426,7 @@ lacks_backup() { # SERVICE TEXT
 }
 
 check_backups() {
-    local path service repository overdue proven AGE
+    local path service repository overdue proven count AGE
     for path in "$ETC"/backups/*/backup.conf; do
         [ -e "$path" ] || continue
         service=${path%/*} service=${service##*/}
@@ -6389,6 +6440,9 @@ check_backups() {
             AGE=0
         elif [ "$AGE" -gt "$overdue" ]; then
             lacks_backup "$service" "the last backup of $service is $((AGE / 3600)) hours old"
+        fi
+        if has_vanished_backups "$service" && count=$(count_of_vanished "$service" "$repository"); then
+            problem vanished "$service" "$count of the backups of $service have vanished from the storage. If that was on purpose, run on $NODE: $ETC/backup.sh forget $service"
         fi
         if has_later_backups "$service"; then
             broken_promise data "backup-$service" "$service has backups that are later than its data, as after a reset to a snapshot. It gets no further ones" \
@@ -6540,6 +6594,49 @@ refuse_missing_disk_of_docker() {
     die "$mount is not mounted, so Docker lacks its containers and volumes, and nothing was changed. Attach the disk, and run there: $(command_to_mount "$mount")"
 }
 
+# --- the member and the voter of a database with `placement` ---------------------------------------------------------
+# Owns the problems that the program of the member reports, and the crashes of the voter.
+
+# The leader before this one, and the fault of its disk if it has given up the lead for that.
+PREDECESSOR='' FAULT_OF_PREDECESSOR=''
+
+check_database() {
+    local name
+    for name in $INSTALLED_PROCESSES; do
+        if is_installed_database "$name"; then
+            check_data_member "$name"
+        elif find_process_setting "$ETC" "$name" votes-for && [ -n "$PROCESS_SETTING" ]; then
+            check_voter "$name"
+        fi
+    done
+}
+
+check_data_member() { # PROCESS
+    local lines key kind text command effect
+    if ! lines=$(print_member_report); then
+        for kind in member archive vanished-archive; do undecided "$kind" "$1"; done
+        return
+    fi
+    while IFS=$TAB read -r key kind text command effect; do
+        case $key in
+        state) report database "$kind" ;;
+        predecessor) PREDECESSOR=$kind FAULT_OF_PREDECESSOR=$text ;;
+        problem) problem "$kind" "$1" "$text" ;;
+        advice) advise_on "$kind" "$1" "$text" "$command" "$effect" ;;
+        operator-advice) advise_on "$kind" "$1" "$text" "$(operator_command "${command%% *}" "$(cut -s -d' ' -f2- <<<"$command")")" "$effect" ;;
+        esac
+    done <<<"$lines"
+}
+
+# The leader of etcd knows how much a voter has stored. With less, as after a reset to a snapshot, the voter panics at each start.
+check_voter() { # PROCESS
+    find_process_setting "$ETC" "$1" unit
+    if [[ $PROBLEM_LINES != *"problem${TAB}service$TAB$1$TAB"* ]] || ! has_just_panicked "$PROCESS_SETTING"; then return; fi
+    report has-crashing-voter true
+    problem member "$1" "$1 keeps crashing on its data, as after a reset to a snapshot"
+    advise_on member "$1" 'To set that data aside, and let it join again' "$(operator_command deploy)" repairs
+}
+
 # --- full disks ------------------------------------------------------------------------------------------------------
 # Owns their check.
 
@@ -6662,10 +6759,11 @@ check_synchronous_replica() { # PROCESS ROWS
 }
 
 check_failover() { # PROCESS, TIME of its promotion
-    local now
-    [ "$2" -gt "$(time_of_last_switch)" ] || return 0
+    local now cause=${FAULT_OF_PREDECESSOR:+, because the disk of $PREDECESSOR $FAULT_OF_PREDECESSOR}
+    # A leader that starts again is promoted too.
+    [[ $PREDECESSOR != "$NODE" && $2 -gt $(time_of_last_switch) ]] || return 0
     printf -v now '%(%s)T' -1
-    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC" \
+    past_event "$((now - $2))" failover "$1" "$1 has failed over to $NODE at $(date -ud "@$2" '+%F %T') UTC$cause" \
         'To see why' "$(operator_command logs "$1")" looks
 }
 
@@ -6941,6 +7039,23 @@ list_backups() { # SERVICE
     report_backups "$1" "$told"
 }
 
+# Like `list_backups`, for the archives of a database. The end of a closed one is in its log, which only PostgreSQL can read.
+list_spans() { # SERVICE
+    local told span data
+    data=$(process_setting "$HERE" "$1" database)
+    data=${data%/*}
+    if ! command -v pgbackrest >/dev/null || [ ! -e "/usr/lib/postgresql/${data##*/}/bin/pg_waldump" ]; then
+        if [ -n "$DRY" ]; then report pull true && return; fi
+        install_packages "pgbackrest openssh-client postgresql-${data##*/}"
+    fi
+    find_member_program "$1"
+    told=$(run_with_secrets sh "$MEMBER_PROGRAM" spans 2>&1 </dev/null) ||
+        die "the archive of $1 cannot be read. Check the server, its login and the password: $(printf %s "$told" | without_secrets)"
+    while IFS= read -r span; do
+        if [[ $span == '{'* ]]; then report_item spans "$span"; fi
+    done <<<"$told"
+}
+
 # restic tries a silent server for up to a quarter of an hour, and a deployment waits meanwhile.
 SEARCH_SECONDS=60
 
@@ -7055,6 +7170,8 @@ load_backup() { # SERVICE
         take_lead "$1"
         note="the files of the old version of $1 stay in their place, until you remove them"
     fi
+    # An undo now concerns this load, and no earlier return to a point in time.
+    forget_aside "$1"
     call_backup "$1 to load its dump" load "$1" </dev/null
     case $? in
     0) report changed true && say "  note: $note" ;;
@@ -7075,12 +7192,18 @@ refuse_unfinished_restores() {
 
 # The node can have the only copy of the password that the repositories know.
 backups_stay_readable() {
-    local service
-    if [ -z "${REPLACED_VALUES[BACKUP_PASSWORD]-}" ]; then return; fi
+    local service password
+    if [ -z "${REPLACED_VALUES[*]-}" ]; then return; fi
     for service in $(services_with last); do
-        if [ ! -e "$HERE/backups/$service" ] || run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
+        [ -e "$HERE/backups/$service" ] || continue
+        password=BACKUP_PASSWORD$(backup_setting "$HERE" "$service" SECRET_SUFFIX)
+        [ -n "${REPLACED_VALUES[$password]-}" ] || continue
+        if [ -n "$(backup_setting "$ETC" "$service" HAS_ARCHIVE 2>/dev/null)" ] && refuses backup-password; then
+            die "the archive of $service cannot get a new $password, and nothing was changed. To begin a new archive, move its folder in the storage away, and add: --accept backup-password"
+        fi
+        if run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
         refuses backup-password || continue
-        die "the new BACKUP_PASSWORD does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
+        die "the new $password does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
 To replace the password anyway, add: --accept backup-password"
     done
 }
@@ -10320,6 +10443,95 @@ prepare() {
     provide_assets
 }
 
+# --- changes of the member of a database with `placement` ------------------------------------------------------------
+# Owns the order in which its program and its units work. Its data is set aside, and never deleted.
+
+# Passes the notes of the program on. /run can forbid the start of a file, so `sh` reads it.
+call_member() { # SERVICE SUBJECT, WORDS for the program
+    local told note
+    find_member_program "$1"
+    waiting_for "$2" '' change_quietly run_with_secrets sh "$MEMBER_PROGRAM" "${@:3}" </dev/null || die "$(printf %s "$told" | without_secrets)"
+    while IFS= read -rd '' note; do say "  note: $note"; done < <(notes_in <<<"$told")
+}
+
+control_member() { # start|stop SERVICE
+    local unit
+    unit=$(process_setting "$HERE" "$2" unit)
+    run systemctl "$1" "$unit"
+}
+
+# One level less would look like the data of a member.
+new_place_aside() { # SERVICE
+    local data
+    data=$(process_setting "$HERE" "$1" database)
+    echo "${data%/*}/set-aside/$(date +%Y-%m-%d-%H%M%S)"
+}
+
+renew_member() { # SERVICE
+    control_member stop "$1"
+    call_member "$1" "the data of $1" set-aside "$(new_place_aside "$1")"
+    control_member start "$1"
+    call_member "$1" "$1 to copy the data of its leader" await-copy
+}
+
+# The member leads with the data that it has.
+start_as_leader() { # SERVICE
+    call_member "$1" "$1" choose
+    control_member start "$1"
+    call_member "$1" "$1 to take the lead" await-lead
+}
+
+# The record of the folder comes first, so that an interruption cannot lose its place.
+exchange_member() { # SERVICE
+    local aside data
+    aside=$(new_place_aside "$1") data=$(process_setting "$HERE" "$1" database)
+    call_member "$1" "the archive of $1" close-archive
+    control_member stop "$1"
+    forget_staged "$1"
+    record_aside "$1" "$data" "$aside"
+    call_member "$1" "the exchange of $data" exchange "$aside"
+    start_as_leader "$1"
+    say "  note: \`restore --undo\` brings back the data that $1 had before"
+    report changed true
+}
+
+# The old etcd has no majority, and Patroni can write all its keys again. With the variables first, a boot founds the same cluster.
+found_from_member() { # SERVICE STORE, with the variables of the store on standard input
+    record_applied "$2" join.env "$(cat)"
+    control_member stop "$1"
+    set_member_data_aside "$2"
+    control_member start "$2"
+    record_applied "$2" join.env ''
+    start_as_leader "$1"
+}
+
+start_copy_of_member() { # SERVICE at:ARCHIVE:TIME
+    local archive time
+    IFS=: read -r _ archive time <<<"$2"
+    call_member "$1" "the copy of $1" start-copy "$archive" "$time"
+}
+
+# Prints locales in the one form that the C library compares.
+normalised_locales() { sed 's/\.[Uu][Tt][Ff]-\?8$/.utf8/' | sort -u; }
+
+# A member without a locale refuses all connections to a database that has it.
+check_locales() { # SERVICE
+    local told wanted used locale
+    find_member_program "$1"
+    change_quietly sh "$MEMBER_PROGRAM" create-locales </dev/null || die "$told"
+    if [ -n "$DRY" ]; then return; fi
+    wanted=$({ backup_setting "$HERE" "$1" LOCALE && echo en_US.UTF-8; } | normalised_locales)
+    for locale in $wanted; do
+        has_line "$(locale -a | normalised_locales)" "$locale" || die "$NODE lacks the locale $locale, and no client was stopped. Check \`locale\` of $1"
+    done
+    [ -e "$ETC/backups/$1/backup.conf" ] || return 0
+    used=$(run_with_secrets bash "$HERE/backup.sh" locales "$1" 2>&1 </dev/null) || die "$1 does not tell its locales, and no client was stopped: $used"
+    for locale in $(normalised_locales <<<"$used"); do
+        if [[ $locale =~ ^(C|POSIX|C\.utf8)$ ]] || has_line "$wanted" "$locale"; then continue; fi
+        die "$1 has a database with the locale $locale, which its new members would lack. No client was stopped. Add to $1: \`locale: ${locale%%.*}.UTF-8\`"
+    done
+}
+
 # --- changes of the members of a host process ------------------------------------------------------------------------
 # Owns the switch before a planned stop, and the steps of a member that joins or leaves.
 
@@ -11227,17 +11439,25 @@ backup_action() { # ACTION OPERANDS
     search/2) load_secrets && search_backups "$2" ;;
     stage/3) stage_backup "$2" "$3" ;;
     aside/2) report_aside "$2" ;;
+    spans/2) load_secrets && list_spans "$2" ;;
+    locales/2) load_secrets && check_locales "$2" ;;
+    halt/2) control_member stop "$2" ;;
+    renew/2) load_secrets && forget_aside "$2" && renew_member "$2" ;;
     receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
     freeze/2) load_secrets && make_last_dump "$2" ;;
     begin/2) begin_restore "$2" ;;
     end/2) end_restore "$2" ;;
-    replace/3 | load/3)
+    replace/3 | load/3 | exchange/3)
         if [ -n "$DRY" ]; then return; fi
         load_secrets
         pause_jobs
         # The weekly check uses the same folders.
         is_staged "$2" "$3" || die "the scratch copy of $2 is gone, and its data was not changed"
-        if [ "$1" = load ]; then load_backup "$2"; else replace_data "$2"; fi
+        case $1 in
+        load) load_backup "$2" ;;
+        exchange) exchange_member "$2" ;;
+        *) replace_data "$2" ;;
+        esac
         ;;
     *) usage ;;
     esac
@@ -11247,6 +11467,24 @@ backup_option() { # WORDS
     local words=()
     read -ra words <<<"$1"
     backup_action ${words[@]+"${words[@]}"}
+}
+
+# --- install.sh --database -------------------------------------------------------------------------------------------
+# Owns the requests for the member of a database with `placement`, apart from those of a restore.
+
+database_option() { # WORDS
+    local action name operand
+    if ! live || [ -n "$DRY" ]; then die "--database is for the running host, without --root and --dry-run"; fi
+    read -r action name operand <<<"$1"
+    [[ $name != */* && -n $(process_setting "$HERE" "$name" database) ]] || die "--database needs an action, and a database with data on $NODE"
+    load_secrets
+    case $action in
+    lead) call_member "$name" "$name to take the lead" take-lead ${operand:+"$operand"} ;;
+    renew) renew_member "$name" ;;
+    found) found_from_member "$name" "${operand:?}" ;;
+    copy) start_copy_of_member "$name" "${operand:?}" ;;
+    *) usage ;;
+    esac
 }
 
 # --- install.sh --drain, --undrain and --follow ----------------------------------------------------------------------
@@ -12132,9 +12370,18 @@ report_records() {
     if is_installed; then report installed true && report_history; fi
 }
 
+# Each later question could wait for minutes. The second file is on the disk of a database.
+refuse_hung_disk() {
+    local seconds=10
+    if ! live || disks_answer "$seconds" "$ETC/guard.sh" /var/lib/postgresql/*/.rancher-gen-probe; then return; fi
+    report has-hung-disk true
+    die "its disk hangs: it has taken no write within $seconds s"
+}
+
 status_all() {
     # A deployment also asks former nodes, whose addresses can belong to another cluster by now.
     if [ -z "$HOLDER" ]; then right_environment; fi
+    refuse_hung_disk
     report_state
     report_details
     report_installed_secrets

@@ -7,14 +7,20 @@ use crate::deploy::report::time_in_words;
 
 impl Data {
     pub(super) fn check_first_starts(&mut self, input: PlanInput<'_>) {
-        let PlanInput { options, survey, .. } = input;
+        let PlanInput { topology, options, survey, .. } = input;
         let new_services = self.new_services_with_backup(input);
         let last_backup = |name: &str| survey.backups.get(name)?.iter().max_by_key(|snapshot| snapshot.time);
         let (saved, unsaved): (Vec<&str>, Vec<&str>) =
             new_services.iter().copied().partition(|name| last_backup(name).is_some());
 
         // A restore has to name each service with `backup` that lacks its data.
+        let has_archive = topology.all_backups().iter().any(|backup| {
+            backup.archive.is_some() && saved.contains(&topology[backup.service].name.as_str())
+        });
         let mut words = saved;
+        if has_archive {
+            words.extend(["--at", "latest"]);
+        }
         let left = unsaved.iter().copied().filter(|name| survey.backups.contains_key(*name));
         for name in left.chain(options.leave.iter().map(String::as_str)) {
             words.extend(["--leave", name]);

@@ -79,7 +79,8 @@ fn ask_for_consent(input: PlanInput<'_>, cluster: &DatabaseCluster, last: &Machi
     let holder = member.filter(|member| writes.is_holder(*member));
     let extent = match (member, holder.and(writes.confirmed)) {
         (_, Some(record)) => format!(
-            "{name} has all writes that {database} had confirmed when {name} last saw a leader, at {}.",
+            "{name} has all writes that {database} had confirmed when {name} last saw a leader, at {}. \
+             If the other servers ran after that time, it lacks their later writes.",
             PointInTime::from_seconds(record.time)
         ),
         (Some(member), None) => writes.describe_loss(member),

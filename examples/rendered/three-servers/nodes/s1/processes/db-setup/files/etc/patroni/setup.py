@@ -27,8 +27,9 @@ set log_statement = none; set log_min_error_statement = panic; set log_min_durat
 set pg_stat_statements.track_utility = off;
 select format('create role %I', :'name') where not exists (select from pg_roles where rolname = :'name') \gexec
 -- The dump of a container makes its user a superuser, who could read the keys of the members.
-alter role :"name" login nosuperuser noreplication nocreaterole password :'password';
-select format('create database %I owner %I', :'database', :'name'), format('revoke all on database %I from public', :'database')
+alter role :"name" login nosuperuser :replication nocreaterole password :'password';
+select format('create database %I owner %I template template0 locale %L', :'database', :'name', :'locale'),
+        format('revoke all on database %I from public', :'database')
     where not exists (select from pg_database where datname = :'database') \gexec
 alter database :"database" owner to :"name";
 """
@@ -214,10 +215,32 @@ def check_limits(cluster: Cluster, parameters: Json) -> None:
             raise SetupError(f"Patroni has set {name} to {value}, and not to {parameters[name]}. Write a higher value")
 
 
+def check_locale(locale: str) -> None:
+    """The monitor of each member creates it, which takes some seconds."""
+    for _ in range(30):
+        names = subprocess.run(["/usr/bin/locale", "-a"], capture_output=True, text=True, check=False).stdout.split()
+        if locale.replace(".UTF-8", ".utf8") in names:
+            return
+        time.sleep(1)
+    raise SetupError(f"the system has no locale {locale}. /usr/share/i18n/SUPPORTED lists those that `locale` can name")
+
+
+def await_slots(cluster: Cluster, slots: Json) -> None:
+    """Only a slot that each replica has survives a change of the leader."""
+    present = "select slot_name from pg_replication_slots where slot_type = 'logical'"
+
+    def all_have_them() -> bool:
+        members = [member for member in cluster.members() if member["state"] != "stopped"]
+        return all(slots.keys() <= set(cluster.sql(member, present).split()) for member in members)
+
+    wait_for(f"the slots {', '.join(slots)} on all members. Does their plugin exist?", all_have_them)
+
+
 def main() -> None:
     wanted = json.loads(Path(sys.argv[1]).read_text(encoding="utf-8"))
     parameters = wanted["settings"]["postgresql"]["parameters"]
     check_parameters(wanted["programs"], parameters)
+    check_locale(wanted["locale"])
     cluster = Cluster(wanted)
     wait_for("a leader", cluster.leader)
     apply_settings(cluster, wanted["settings"])
@@ -225,9 +248,13 @@ def main() -> None:
     check_limits(cluster, parameters)
     leader = cluster.leader()
     for user in wanted["users"]:
-        cluster.sql(leader, USER, "postgres", os.environ[user["variable"]], name=user["name"], database=user["database"])
+        values = {"name": user["name"], "database": user["database"], "locale": wanted["locale"]}
+        values["replication"] = "replication" if user["replicates"] else "noreplication"
+        cluster.sql(leader, USER, "postgres", os.environ[user["variable"]], **values)
         for extension in wanted["extensions"]:
             cluster.sql(leader, EXTENSION, user["database"], name=extension)
+    if "slots" in wanted["settings"]:
+        await_slots(cluster, wanted["settings"]["slots"])
 
 
 if __name__ == "__main__":

@@ -42,6 +42,12 @@ postgresql:
   listen: 0.0.0.0:15432
   connect_address: 10.213.119.153:15432
   bin_dir: /usr/lib/postgresql/17/bin
+  # These check that no confirmed write is lost, and then start the real programs.
+  bin_name:
+    postgres: /etc/patroni/member/bin/postgres
+    pg_ctl: /etc/patroni/member/bin/pg_ctl
+    pg_rewind: /etc/patroni/member/bin/pg_rewind
+  pre_promote: /etc/patroni/member/run before-promotion
   use_unix_socket: true
   use_pg_rewind: true
   basebackup: {checkpoint: fast}

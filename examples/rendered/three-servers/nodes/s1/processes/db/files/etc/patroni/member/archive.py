@@ -1,0 +1,257 @@
+"""Sends the log to the storage, and keeps the archive usable. Rendered by rancher-gen.
+
+An archive has one history. So a restore or an accepted loss begins a new one, and the earlier ones stay until they expire.
+"""
+
+import contextlib
+import fcntl
+import os
+import secrets
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import positions
+import spans
+import store
+from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, free_bytes, log, read_record, sql, wait_for, write_record
+from positions import Member
+from repository import ARCHIVE, Repository, open_repository
+
+# This copy of the key `archive` works without etcd. It has the `name`, the `former` archives, the `spans`, the labels of
+# the base `backups`, and the time at which some have `vanished`. `is-closed` is set when etcd has lost the key.
+RECORD = DATA / "rancher-gen.archive"
+STATUS = DATA / "pg_wal/archive_status"
+
+# It has the `last` segment that is dropped, and the time `since` which log is missing.
+DROPPED = MARKS / "dropped"
+# These exist from the first failure until the next success.
+PUSH_FAILS, EXAMINATION_FAILS = MARKS / "push-fails", MARKS / "examination-fails"
+
+MOST_WAITING_BYTES = 4096 * MEBIBYTE
+PUSH_SECONDS, SHUTDOWN_SECONDS = 120, 5
+FULL_BACKUP_DAYS = 7
+SECONDS_OF_A_DAY = 86400
+# pgBackRest has another file under this name. A retry would block all later ones.
+DUPLICATE = 45
+
+
+def waiting_files() -> list[str]:
+    return sorted(path.stem for path in STATUS.glob("*.ready"))
+
+
+def waiting_segments() -> list[str]:
+    return [name for name in waiting_files() if spans.SEGMENT.fullmatch(name)]
+
+
+def first_unarchived(leader: Member) -> str:
+    return min(waiting_segments(), default=spans.segment_name(leader.timeline, leader.lsn // spans.SEGMENT_BYTES))
+
+
+def waiting_since() -> float | None:
+    """Returns the time at which the oldest waiting segment was complete."""
+    for name in waiting_segments():
+        with contextlib.suppress(FileNotFoundError):
+            return (STATUS / f"{name}.ready").stat().st_mtime
+    return None
+
+
+def open_record() -> Json | None:
+    record = read_record(RECORD)
+    return record if ARCHIVE and record and not record.get("is-closed") else None
+
+
+def remember(keys: store.Keys) -> None:
+    present = read_record(RECORD)
+    wanted = keys.record("archive") or (present and {**present, "is-closed": True})
+    if wanted and wanted != present:
+        write_record(RECORD, wanted)
+
+
+def take_over(keys: store.Keys) -> None:
+    """A replica takes each segment for archived. The last leader may not have got that far."""
+    remember(keys)
+    confirmed = keys.record("confirmed")
+    if not open_record() or not confirmed:
+        return
+    for path in STATUS.glob("*.done"):
+        if spans.SEGMENT.fullmatch(path.stem) and path.stem >= confirmed["unarchived"]:
+            path.rename(path.with_suffix(".ready"))
+
+
+def is_dropped(name: str) -> bool:
+    """Gives up all waiting log at the limit, or before it takes more room than the disk has left."""
+    dropped = read_record(DROPPED)
+    if dropped and name <= dropped["last"]:
+        return True
+    waiting = waiting_segments()
+    if len(waiting) < 2 or len(waiting) * spans.SEGMENT_BYTES <= min(MOST_WAITING_BYTES, free_bytes()):
+        return False
+    write_record(DROPPED, {"last": waiting_files()[-1], "since": dropped["since"] if dropped else waiting_since() or time.time()})
+    log(f"{len(waiting)} segments cannot be archived in time, and are dropped. A new base backup follows when the storage works")
+    return True
+
+
+def server_is_ready() -> bool:
+    with contextlib.suppress(FileNotFoundError):
+        return (DATA / "postmaster.pid").read_text(encoding="utf-8").split()[-1:] == ["ready"]
+    return False
+
+
+def push(path: str) -> None:
+    """PostgreSQL runs this for each file, and waits for it before it stops."""
+    record, name = open_record(), Path(path).name
+    # Log before the first base backup is of no use.
+    if record is None or is_dropped(name):
+        return
+    if not server_is_ready() and PUSH_FAILS.exists():
+        raise MemberError("the storage fails, and the server does not wait for it")
+    try:
+        with open_repository() as repository:
+            send(repository, record["name"], path)
+    except MemberError:
+        if not PUSH_FAILS.exists():
+            PUSH_FAILS.touch()
+        raise
+
+
+def send(repository: Repository, archive: str, path: str) -> None:
+    command = ["pgbackrest", "archive-push", f"--stanza={archive}", path]
+    deadline = time.monotonic() + PUSH_SECONDS
+    with subprocess.Popen(command, env={**PLAIN_VARIABLES, **repository.variables}) as process:
+        try:
+            while time.monotonic() < deadline:
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    if process.wait(timeout=1) not in (0, DUPLICATE):
+                        raise MemberError(f"{path} cannot be archived")
+                    PUSH_FAILS.unlink(missing_ok=True)
+                    return
+                if is_dropped(Path(path).name):
+                    return
+                if not server_is_ready():
+                    deadline = min(deadline, time.monotonic() + SHUTDOWN_SECONDS)
+        finally:
+            process.send_signal(signal.SIGKILL)
+    raise MemberError(f"the storage has not taken {path} in time")
+
+
+def commit() -> str:
+    """Writes a transaction into the log, and returns its id."""
+    return sql("set synchronous_commit = local", "select pg_current_xact_id()")[0]
+
+
+def flush() -> None:
+    """Returns when the archive has all writes so far, and a later transaction at which a recovery can stop."""
+    commit()
+    last = sql("select pg_walfile_name(pg_switch_wal())")[0]
+    wait_for("the archive", 90, lambda: (STATUS / f"{last}.done").exists() or not (DATA / "pg_wal" / last).exists())
+
+
+def needs_examination() -> bool:
+    dropped = read_record(DROPPED)
+    if dropped:
+        return all(name > dropped["last"] for name in waiting_files())
+    return PUSH_FAILS.exists() or open_record() is None
+
+
+def all_spans(repository: Repository, archives: dict[str, list[Json]]) -> list[spans.Span]:
+    own, record = positions.try_to_ask(), open_record()
+    found = []
+    for name, backups in archives.items():
+        is_written = own is not None and own.leads and record is not None and record["name"] == name
+        unarchived = first_unarchived(own) if own and is_written else None
+        found += spans.find(repository, name, backups, unarchived, time.time())
+    return sorted(found, key=lambda span: span.start)
+
+
+def own_names(record: Json | None) -> list[str]:
+    return [record["name"], *record["former"]] if record else []
+
+
+def save(record: Json) -> None:
+    store.put_as_leader("archive", record)
+    write_record(RECORD, record)
+
+
+def begin(repository: Repository, earlier: Json | None) -> Json:
+    name = f"{time.strftime('%Y%m%d-%H%M', time.gmtime())}-{secrets.token_hex(2)}"
+    repository.call("stanza-create", f"--stanza={name}")
+    record: Json = {"name": name, "former": own_names(earlier), "spans": [], "backups": {}, "vanished": (earlier or {}).get("vanished")}
+    save(record)
+    return record
+
+
+def back_up(repository: Repository, archive: str, backups: list[Json]) -> None:
+    days = min(FULL_BACKUP_DAYS, ARCHIVE["keep-days"])
+    # The margin keeps a daily schedule from slipping by a day.
+    oldest = time.time() - days * SECONDS_OF_A_DAY + 3600
+    has_recent_full = any(backup["type"] == "full" and backup["timestamp"]["start"] > oldest for backup in backups)
+    repository.call("backup", f"--stanza={archive}", f"--type={'diff' if has_recent_full else 'full'}", seconds=None)
+    log(f"a base backup of {SERVICE} is in its archive {archive}")
+
+
+def expire_former(repository: Repository, record: Json, found: list[spans.Span]) -> None:
+    oldest = time.time() - ARCHIVE["keep-days"] * SECONDS_OF_A_DAY
+    for name in record["former"]:
+        ends = [span.end for span in found if span.archive == name]
+        if ends and max(ends) < oldest:
+            repository.call("stop", f"--stanza={name}")
+            repository.call("stanza-delete", f"--stanza={name}", "--force", seconds=None)
+        elif ends:
+            repository.call("expire", f"--stanza={name}", seconds=None)
+
+
+def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
+    keys = store.Keys()
+    remember(keys)
+    record, archives = keys.record("archive"), repository.archives()
+    vanished = None
+    if record:
+        oldest = time.time() - ARCHIVE["keep-days"] * SECONDS_OF_A_DAY
+        stored = {backup["label"] for backup in archives.get(record["name"], [])}
+        if any(label not in stored and made > oldest for label, made in record["backups"].items()):
+            vanished = record["vanished"] = int(time.time())
+            log(f"warning: base backups of {SERVICE} have vanished from the storage")
+    # A new archive leaves the folder of the deleted files alone, so that they can come back.
+    if record is None or vanished or record["name"] not in archives:
+        record = begin(repository, record or read_record(RECORD))
+    name = record["name"]
+    # A recovery needs this file, which can have been dropped, or be older than the archive.
+    newest_history = max(DATA.glob("pg_wal/*.history"), default=None)
+    if newest_history:
+        repository.call("archive-push", f"--stanza={name}", str(newest_history))
+
+    def own_spans() -> list[spans.Span]:
+        return all_spans(repository, {known: archives[known] for known in own_names(record) if known in archives})
+
+    found = own_spans()
+    if is_scheduled or not any(span.is_open for span in found):
+        back_up(repository, name, archives.get(name, []))
+        expire_former(repository, record, found)
+        archives = repository.archives()
+        found = own_spans()
+    if not any(span.is_open for span in found):
+        raise MemberError("the archive lacks log since its last base backup")
+    record["former"] = [former for former in record["former"] if former in archives]
+    record["backups"] = {backup["label"]: backup["timestamp"]["stop"] for backup in archives[name]}
+    record["spans"] = [span.as_json() for span in found]
+    save(record)
+
+
+def examine(is_scheduled: bool) -> None:
+    """Runs on the leader. It makes a base backup if one is due, or if the log since the last one has a gap."""
+    os.nice(10)
+    with (MARKS / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        dropped = read_record(DROPPED)
+        try:
+            with open_repository() as repository:
+                bring_up_to_date(repository, is_scheduled)
+        except MemberError:
+            if not EXAMINATION_FAILS.exists():
+                EXAMINATION_FAILS.touch()
+            raise
+        EXAMINATION_FAILS.unlink(missing_ok=True)
+        if dropped and dropped == read_record(DROPPED) and all(name > dropped["last"] for name in waiting_files()):
+            DROPPED.unlink()

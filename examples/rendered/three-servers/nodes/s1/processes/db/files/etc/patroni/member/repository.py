@@ -1,0 +1,143 @@
+"""The calls of pgBackRest. Rendered by rancher-gen.
+
+Its settings are variables of its process, so no file and no command line has a secret. Each archive is a stanza.
+"""
+
+import json
+import os
+import re
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from node import DATA, MARKS, PORT, SETTINGS, SOCKETS, Json, MemberError, run
+
+ARCHIVE: Json = SETTINGS["archive"] or {}
+SECRETS = Path("/etc/patroni/archive")
+# pgBackRest needs an absolute path, and the file can have one in the home folder of the SFTP account.
+SFTP_HOME = MARKS / "sftp-home"
+ANSWER_SECONDS = 300
+
+
+def secret(file: str) -> str:
+    """An empty machine has no file yet, so install.sh passes the values."""
+    return os.environ.get(ARCHIVE["secrets"][file]) or (SECRETS / file).read_text(encoding="utf-8")
+
+
+def known_host() -> Path:
+    """Trusts the first keys that it sees. It takes all kinds, because pgBackRest prefers another one than ssh."""
+    path = Path(f"/var/lib/pgbackrest/known-host-{ARCHIVE['host']}-{ARCHIVE['port']}")
+    if not path.exists() or not path.stat().st_size:
+        try:
+            path.write_text(run(["ssh-keyscan", "-p", str(ARCHIVE["port"]), ARCHIVE["host"]], seconds=20), encoding="utf-8")
+        except MemberError as error:
+            raise MemberError(f"{ARCHIVE['host']} does not answer on port {ARCHIVE['port']}") from error
+    return path
+
+
+def sftp_home(key_file: str) -> str:
+    account = f"{ARCHIVE['user']}@{ARCHIVE['host']}"
+    if SFTP_HOME.exists():
+        known_account, _, home = SFTP_HOME.read_text(encoding="utf-8").partition("\n")
+        if known_account == account and home:
+            return home
+    options = ["BatchMode=yes", "IdentitiesOnly=yes", "ConnectTimeout=10", "LogLevel=ERROR", f"UserKnownHostsFile={known_host()}"]
+    command = ["sftp", "-b", "-", "-i", key_file, "-P", str(ARCHIVE["port"]), *(f"-o{option}" for option in options), account]
+    home = run(command, seconds=20, text="pwd\n").rpartition("Remote working directory: ")[2].strip()
+    SFTP_HOME.write_text(f"{account}\n{home}", encoding="utf-8")
+    return home
+
+
+def sftp_options(key_file: str) -> Json:
+    path = ARCHIVE["path"]
+    if not path.startswith("/"):
+        path = os.path.normpath(os.path.join(sftp_home(key_file), path))
+    return {
+        "repo1-type": "sftp",
+        "repo1-path": path,
+        "repo1-sftp-host": ARCHIVE["host"],
+        "repo1-sftp-host-port": ARCHIVE["port"],
+        "repo1-sftp-host-user": ARCHIVE["user"],
+        "repo1-sftp-private-key-file": key_file,
+        "repo1-sftp-host-key-hash-type": "sha256",
+        "repo1-sftp-known-host": known_host(),
+    }
+
+
+def s3_options() -> Json:
+    return {
+        "repo1-type": "s3",
+        "repo1-path": ARCHIVE["path"],
+        "repo1-s3-endpoint": ARCHIVE["host"],
+        "repo1-storage-port": ARCHIVE["port"],
+        "repo1-s3-bucket": ARCHIVE["bucket"],
+        "repo1-s3-region": ARCHIVE["region"],
+        "repo1-s3-uri-style": "path",
+        "repo1-s3-key": secret("access-key-id"),
+        "repo1-s3-key-secret": secret("secret-access-key"),
+    }
+
+
+class Repository:
+    def __init__(self, storage: Json) -> None:
+        options = {
+            **storage,
+            "config": "/dev/null",
+            "repo1-cipher-type": "aes-256-cbc",
+            "repo1-cipher-pass": secret("password"),
+            "repo1-bundle": "y",
+            "repo1-retention-full-type": "time",
+            "repo1-retention-full": ARCHIVE["keep-days"],
+            "pg1-path": DATA,
+            "pg1-port": PORT,
+            "pg1-socket-path": SOCKETS,
+            "pg1-user": "postgres",
+            "compress-type": "zst",
+            "compress-level": 1,
+            "start-fast": "y",
+            "io-timeout": 20,
+            "archive-timeout": ANSWER_SECONDS,
+            "lock-path": MARKS,
+            "spool-path": MARKS / "spool",
+            "log-level-file": "off",
+            "log-level-console": "off",
+            "log-level-stderr": "error",
+            "log-timestamp": "n",
+        }
+        self.variables = {f"PGBACKREST_{name.upper().replace('-', '_')}": str(value) for name, value in options.items()}
+
+    def call(self, *words: str, seconds: float | None = ANSWER_SECONDS) -> str:
+        return run(["pgbackrest", *words], self.variables, seconds)
+
+    def archives(self) -> dict[str, list[Json]]:
+        """Returns the base backups of each archive that this major version can read, the oldest first."""
+        archives = {}
+        # `info` prints its errors as a status, and takes a storage that it cannot list for an empty one.
+        self.files("")
+        for stanza in json.loads(self.call("info", "--output=json")):
+            status = stanza["repo"][0]["status"]
+            if re.search(r"CryptoError|FormatError", status["message"]):
+                password = ARCHIVE["secrets"]["password"]
+                raise MemberError(f"{password} does not open the archive {stanza['name']}. Move its folder away, or use the earlier value")
+            if status["code"] == 99:
+                raise MemberError(status["message"])
+            if any(database["version"] == str(SETTINGS["major"]) for database in stanza["db"]):
+                archives[stanza["name"]] = stanza["backup"]
+        return archives
+
+    def files(self, folder: str) -> list[str]:
+        words = ["--recurse", folder] if folder else []
+        return [path.rpartition("/")[2] for path in self.call("repo-ls", *words, seconds=3 * ANSWER_SECONDS).splitlines()]
+
+
+@contextmanager
+def open_repository() -> Iterator[Repository]:
+    if not ARCHIVE:
+        raise MemberError("this database has no `archive`")
+    if "bucket" in ARCHIVE:
+        yield Repository(s3_options())
+        return
+    with tempfile.NamedTemporaryFile("w", dir=MARKS, prefix="ssh-key-") as key_file:
+        print(secret("ssh-key").strip(), file=key_file, flush=True)
+        yield Repository(sftp_options(key_file.name))

@@ -1,0 +1,110 @@
+"""Finds the times to which an archive can return, from the files that the storage really has. Rendered by rancher-gen."""
+
+import re
+import subprocess
+import tempfile
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+
+from node import MEBIBYTE, PLAIN_VARIABLES, PROGRAMS, Json
+from positions import parse_history
+from repository import Repository
+
+SEGMENT_BYTES = 16 * MEBIBYTE
+SEGMENT = re.compile("[0-9A-F]{24}")
+# The search for the last commit ends after so many segments.
+MOST_SEARCHED = 64
+
+
+@dataclass
+class Span:
+    """Base backups, and the log without a gap from the first of them on."""
+
+    archive: str
+    timeline: int
+    backups: list[Json]
+    segments: list[str]
+    end: float = 0
+    # True if the running database still adds to it.
+    is_open: bool = False
+
+    @property
+    def start(self) -> float:
+        return usable_from(self.backups[0])
+
+    def as_json(self) -> Json:
+        return {"archive": self.archive, "start": int(self.start), "end": int(self.end), "is-open": self.is_open}
+
+
+def usable_from(backup: Json) -> float:
+    # pgBackRest drops the fraction of the second.
+    return float(backup["timestamp"]["stop"] + 1)
+
+
+def segment_name(timeline: int, number: int) -> str:
+    return f"{timeline:08X}{number >> 8:08X}{number & 0xFF:08X}"
+
+
+def number_of(segment: str) -> int:
+    return int(segment[8:16], 16) << 8 | int(segment[16:24], 16)
+
+
+def connect(archive: str, backups: list[Json], stored: set[str], timeline: int, forks: dict[int, int]) -> list[Span]:
+    """Follows the log from each base backup along the newest timeline. `forks` has the ends of the earlier ones."""
+
+    # The segment in which a timeline ends is complete only on the next one.
+    def name_on_path(number: int) -> str:
+        earlier = [known for known, lsn in forks.items() if number < lsn // SEGMENT_BYTES]
+        return segment_name(min(earlier, default=timeline), number)
+
+    spans: list[Span] = []
+    for backup in backups:
+        first, last = backup["archive"]["start"], backup["archive"]["stop"]
+        if name_on_path(number_of(last)) != last:
+            continue
+        if spans and number_of(last) <= number_of(spans[-1].segments[-1]):
+            spans[-1].backups.append(backup)
+            continue
+        segments: list[str] = []
+        while (name := name_on_path(number_of(first) + len(segments))) in stored:
+            segments.append(name)
+        if last in segments:
+            spans.append(Span(archive, timeline, [backup], segments))
+    return spans
+
+
+def last_commit(repository: Repository, span: Span, folder: str) -> float:
+    """Recovery to a time has to find a later transaction. The time of a file says nothing about that."""
+    for segment in reversed(span.segments[-MOST_SEARCHED:]):
+        path = Path(folder, segment)
+        repository.call("archive-get", f"--stanza={span.archive}", segment, str(path))
+        # It fails at the end of the segment.
+        command = [str(PROGRAMS / "pg_waldump"), "--rmgr=Transaction", str(path)]
+        printed = subprocess.run(command, env=PLAIN_VARIABLES, capture_output=True, text=True, errors="replace", check=False).stdout
+        path.unlink()
+        times = re.findall(r"desc: (?:COMMIT|ABORT) (\S+ \S+) UTC", printed)
+        if times:
+            return datetime.fromisoformat(f"{times[-1]}+00:00").timestamp()
+    return 0
+
+
+def find(repository: Repository, archive: str, backups: list[Json], unarchived: str | None, now: float) -> list[Span]:
+    """Returns the spans of an archive, the oldest first. `unarchived` is the next segment of a leader that adds to it."""
+    if not backups:
+        return []
+    files = repository.files(f"archive/{archive}")
+    # A complete segment has its checksum after a hyphen.
+    stored = {file[:24] for file in files if SEGMENT.match(file) and file[24:25] == "-" and not file.endswith(".tmp")}
+    timelines = [int(file[:8], 16) for file in files if file.endswith(".history")]
+    timeline = max(timelines + [int(backup["archive"]["stop"][:8], 16) for backup in backups])
+    with tempfile.TemporaryDirectory() as folder:
+        history = Path(folder, "history")
+        history.touch()
+        if timeline in timelines:
+            repository.call("archive-get", f"--stanza={archive}", f"{timeline:08X}.history", str(history))
+        spans = connect(archive, backups, stored, timeline, parse_history(history.read_text(encoding="utf-8").splitlines()))
+        for span in spans:
+            span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= number_of(unarchived)
+            span.end = max(span.start, now if span.is_open else last_commit(repository, span, folder))
+    return spans

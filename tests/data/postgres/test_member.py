@@ -1,0 +1,148 @@
+"""The decisions of the program beside Patroni. tests/tools/member.rs puts its modules on the path."""
+
+import random
+import unittest
+
+import dumps
+import fence
+import monitor
+import spans
+from node import MemberError
+from positions import Member
+
+
+def member(name, lsn, timeline=1, forks=None):
+    return Member(name=name, system="1", leads=False, timeline=timeline, lsn=lsn, forks=forks or {}, record=None)
+
+
+def record(lsn, holders=("s1", "s2"), timeline=1, inherited=None):
+    return {"system": "1", "timeline": timeline, "lsn": lsn, "leader": holders[0], "holders": list(holders), "inherited": inherited}
+
+
+class Fence(unittest.TestCase):
+    def test_only_a_member_with_all_confirmed_writes_leads(self):
+        # s1 has led, and s2 was its synchronous replica. They have confirmed up to 100. The first member asks.
+        for positions, is_synchronous, expected in [
+            ({"s2": 100}, True, "s2"),
+            ({"s1": 100}, True, "s1"),
+            ({"s1": 50}, True, None),
+            ({"s1": 50, "s3": 90}, True, None),
+            ({"s1": 50, "s2": 100}, True, "s2"),
+            # The snapshot is younger than the record.
+            ({"s1": 100, "s2": 120}, True, "s2"),
+            # s1 and s2 can have confirmed more since the record.
+            ({"s3": 100}, True, None),
+            ({"s1": 50, "s3": 100}, True, None),
+            ({"s1": 50, "s2": 60, "s3": 100}, True, "s3"),
+            ({"s3": 110, "s2": 100}, True, "s3"),
+            ({"s3": 100}, False, "s3"),
+            ({"s1": 50, "s3": 100}, False, "s3"),
+        ]:
+            own, *peers = (member(name, lsn) for name, lsn in positions.items())
+            leader = fence.rightful_leader(own, peers, record(100), is_synchronous)
+            self.assertEqual(leader and leader.name, expected, positions)
+
+    def test_no_leader_lacks_the_record(self):
+        numbers = random.Random(1)
+        for _ in range(2000):
+            names = numbers.sample(["s1", "s2", "s3"], numbers.randint(1, 3))
+            own, *peers = (member(name, numbers.randint(97, 103)) for name in names)
+            leader = fence.rightful_leader(own, peers, record(100), numbers.random() < 0.5)
+            self.assertTrue(leader is None or leader.lsn >= 100, (own, peers))
+
+    def test_a_later_timeline_has_only_the_writes_before_its_fork(self):
+        for fork, expected in [(99, False), (100, True)]:
+            self.assertEqual(member("s3", 500, timeline=2, forks={1: fork}).has(record(100)), expected)
+
+    def test_a_disk_has_gone_back_if_another_member_has_its_later_record(self):
+        of_successor = record(200, ("s2", "s3"), timeline=2, inherited=record(100))
+        for own, others, expected in [
+            (record(100), [record(100), None], False),
+            (record(100), [record(90)], False),
+            (record(90), [record(100)], True),
+            (None, [record(100)], True),
+            (record(100), [of_successor], False),
+            (record(90), [of_successor], True),
+        ]:
+            self.assertEqual(fence.has_gone_back(own, others), expected, (own, others))
+
+    def test_only_a_copy_confirms_a_write_of_a_leader_that_waits(self):
+        replica = {"name": "s2", "flushed": 90, "replayed": 80}
+        for state, expected in [
+            ({"waits": True, "replica": replica}, (90, ["s1", "s2"])),
+            ({"waits": True, "replica": {**replica, "flushed": monitor.PAGE_BYTES}}, (80, ["s1", "s2"])),
+            ({"waits": True, "replica": None}, (0, ["s1"])),
+            ({"waits": False, "replica": None}, (100, ["s1"])),
+        ]:
+            self.assertEqual(monitor.confirmed_end(member("s1", 100), state), expected)
+
+
+def segment(text):
+    timeline, number = text.split(":")
+    return spans.segment_name(int(timeline), int(number))
+
+
+class Spans(unittest.TestCase):
+    def test_a_span_is_a_base_backup_and_its_log_without_a_gap(self):
+        # A segment is TIMELINE:NUMBER, and each backup lies within one. Timeline 1 ends in the segment `fork`.
+        for backups, stored, fork, expected in [
+            ("1:2", "1:1 1:2 1:3", None, ["1:2 1:3"]),
+            ("1:2 1:3", "1:2 1:3 1:4", None, ["1:2 1:3 1:4"]),
+            ("1:2", "1:2 1:4", None, ["1:2"]),
+            ("1:2 1:5", "1:2 1:3 1:5 1:6", None, ["1:2 1:3", "1:5 1:6"]),
+            ("1:2", "1:3", None, []),
+            ("1:255", "1:255 1:256", None, ["1:255 1:256"]),
+            ("1:2", "1:2 1:3 2:3 2:4", 3, ["1:2 2:3 2:4"]),
+            ("1:2", "1:2 1:3 2:4", 3, ["1:2"]),
+            # The former leader has made the second backup after the fork.
+            ("1:2 1:4", "1:2 1:3 1:4 2:3", 3, ["1:2 2:3"]),
+        ]:
+            made = [{"archive": {"start": segment(text), "stop": segment(text)}} for text in backups.split()]
+            forks = {1: fork * spans.SEGMENT_BYTES + 100} if fork else {}
+            found = spans.connect("a", made, set(map(segment, stored.split())), 2 if fork else 1, forks)
+            self.assertEqual([span.segments for span in found], [list(map(segment, text.split())) for text in expected], stored)
+
+    def test_an_archive_that_goes_on_after_a_member_has_another_history(self):
+        # The member has stopped inside the segment 2:5.
+        for stored, expected in [("1:3 2:4", False), ("1:6 2:4", False), ("2:5", True), ("2:6", True), ("3:4", True)]:
+            files = [f"{segment(text)}-checksum.zst" for text in stored.split()] + ["00000002.history", "archive.info"]
+            self.assertEqual(spans.goes_beyond(files, 2, 5 * spans.SEGMENT_BYTES + 100), expected, stored)
+        self.assertTrue(spans.goes_beyond(["00000003.history"], 2, 100))
+
+
+DUMP = b"""SET client_encoding = 'UTF8';
+-- Name: notes; Type: TABLE; Schema: public; Owner: -
+CREATE TABLE public.notes (text text);
+-- Data for Name: notes; Type: TABLE DATA; Schema: public; Owner: -
+COPY public.notes (text) FROM stdin;
+DROP DATABASE shop;
+-- Name: x; Type: EXTENSION; Schema: -; Owner: -
+\\.
+-- PostgreSQL database dump complete
+"""
+
+
+def converted(text):
+    return b"".join(dumps.convert(text.splitlines(keepends=True)))
+
+
+class Dumps(unittest.TestCase):
+    def test_rows_stay_as_they_are(self):
+        rows = DUMP[DUMP.index(b"COPY") : DUMP.index(b"\\.\n")]
+        self.assertIn(rows, converted(DUMP))
+
+    def test_a_file_cannot_leave_its_temporary_database(self):
+        head = b"-- Name: old; Type: DATABASE; Schema: -; Owner: -\nDROP DATABASE old;\nCREATE DATABASE old WITH TEMPLATE = template0;\n\\connect old\n"
+        self.assertNotIn(b" old", converted(head + DUMP).replace(b"Name: old", b""))
+
+    def test_another_file_is_refused(self):
+        for text, reason in [
+            (DUMP[:-40], "complete output"),
+            (b"", "complete output"),
+            (b"-- PostgreSQL database cluster dump\n" + DUMP, "pg_dumpall"),
+        ]:
+            with self.assertRaisesRegex(MemberError, reason):
+                converted(text)
+
+
+unittest.main()
