@@ -3,7 +3,6 @@
 import contextlib
 import ctypes
 import json
-import re
 import subprocess
 import sys
 import threading
@@ -15,8 +14,9 @@ import archive
 import disk
 import fence
 import positions
+import slots
 import store
-from node import MARKS, MEMBERS, NAME, SETTINGS, Json, MemberError, log, sql, write_record
+from node import MARKS, NAME, SETTINGS, Json, MemberError, log, sql, write_record
 from positions import Member
 
 ROUND_SECONDS = 2
@@ -156,15 +156,6 @@ class Archivist:
         time.sleep(20)
 
 
-def release_log_of_former_members() -> None:
-    """Patroni keeps the slot of an absent member for days, and cannot know that it has left the file."""
-    slots = ", ".join(f"'{re.sub('[-.]', '_', name.lower())}'" for name in MEMBERS)
-    sql(
-        "select pg_replication_slot_advance(slot_name, pg_current_wal_flush_lsn()) from pg_replication_slots "
-        f"where not pg_is_in_recovery() and slot_type = 'physical' and not active and restart_lsn is not null and slot_name not in ({slots})"
-    )
-
-
 def repeat(seconds: float, work: Callable[[], None]) -> None:
     last_problem = ""
     while True:
@@ -187,7 +178,8 @@ def run_forever() -> None:
         (1, own_disk.probe),
         (1, own_disk.judge),
         (ROUND_SECONDS, recorder.round),
-        (30, release_log_of_former_members),
+        (30, slots.release_log_of_former_members),
+        (10, slots.fetch_log_of_consumers),
     ]
     if len(SETTINGS["voters"]) == 1:
         tasks.append((3600, store.follow_new_address))

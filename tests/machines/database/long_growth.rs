@@ -46,7 +46,7 @@ fn one_server_grows_to_three_with_its_writes_its_slot_and_its_sort_order() {
     servers.await_spans(1);
     assert_eq!(servers.sql("s1", SORTED), "apple Émile Zebra");
     assert_eq!(servers.sql("s1", "select count(*) > 0 from pg_stat_statements"), "t");
-    servers.sql("s1", "create table orders (id serial primary key); insert into orders default values");
+    servers.sql("s1", "create table orders (id int primary key); insert into orders values (1)");
 
     servers.cluster.off("s1");
     servers.cluster.on("s1");
@@ -66,14 +66,14 @@ fn one_server_grows_to_three_with_its_writes_its_slot_and_its_sort_order() {
     servers.deploy();
     assert_eq!(await_roles(&servers.cluster).len(), 3);
 
-    servers.sql("s1", "insert into orders default values");
+    servers.sql("s1", "insert into orders values (2)");
     let replica = await_roles(&servers.cluster).remove(2);
     assert_says(
         &servers.cluster.ends_with(0, &format!("promote db {replica} --yes")),
         &format!("{replica} leads db"),
     );
     assert_eq!(servers.leader(), replica);
-    servers.sql(&replica, "insert into orders default values");
+    servers.sql(&replica, "insert into orders values (3)");
     let changes = servers.sql(
         &replica,
         "select data from pg_logical_slot_get_changes('search', null, null) where data like 'table%'",
@@ -83,7 +83,14 @@ fn one_server_grows_to_three_with_its_writes_its_slot_and_its_sort_order() {
         ["1", "2", "3"]
     );
     assert_eq!(servers.sql(&replica, SORTED), "apple Émile Zebra");
+}
 
+#[test]
+fn a_consumer_and_an_ordinary_dump_work_as_with_any_postgresql() {
+    let mut servers = Servers::new(3, SFTP);
+    servers.edit("DB_PASSWORD}}}", "DB_PASSWORD}, slots: {search: test_decoding}}}");
+    servers.deploy();
+    servers.sql(&servers.leader(), "create table orders (id serial primary key)");
     a_logical_consumer_confirms_no_write(&servers);
     an_ordinary_dump_replaces_the_database(&servers);
 }
@@ -99,7 +106,7 @@ fn a_logical_consumer_confirms_no_write(servers: &Servers) {
         "runuser -u postgres -- psql -p 15432 -Atc 'show synchronous_standby_names' | grep -v '^s[0-9]'",
     );
     let write = format!(
-        "timeout 8 env {CLIENT} -c 'insert into orders default values'; echo $?; grep -c 'id.*:4' /tmp/changes"
+        "timeout 8 env {CLIENT} -c 'insert into orders default values'; echo $?; grep -c 'id.*:1' /tmp/changes"
     );
     assert_eq!(cluster.run(&roles[0], &write), "124\n1");
     cluster.run(&roles[0], "systemctl stop consumer");

@@ -71,7 +71,7 @@ fn members_leave_first_and_join_one_at_a_time() {
 #[test]
 fn no_option_endangers_the_majority() {
     for (dead, after, skipped, reason) in [
-        ("12", "345", "", "db has no majority that could accept new members"),
+        ("12", "345", "", "db-etcd has no majority that could accept s4, s5"),
         ("123", "345", "s3", "db-etcd has no majority that could accept s4, s5"),
         ("3", "234", "s3", "db-etcd would lose its majority with a healthy member, because it is down on s3"),
     ] {
@@ -100,14 +100,17 @@ fn the_last_member_rebuilds_the_cluster_only_with_consent_to_each_risk() {
     }
     let outcome = accepting(&["lost-majority", "lost-writes"]);
     assert_eq!(outcome.result, Some(Ok(())), "{}", refusals(&outcome.schedule.plan));
-    assert_eq!(changes(&outcome.schedule.plan), "s3 shares, s4 becomes, s4 gets, s5 becomes, s5 gets");
+    assert_eq!(
+        changes(&outcome.schedule.plan),
+        "s3 shares, s3 founds, s4 becomes, s4 gets, s5 becomes, s5 gets"
+    );
     assert_eq!(changes(&accepting(&[]).schedule.plan), "");
 }
 
 #[test]
 fn promote_moves_the_lead_to_a_member_that_follows() {
     for (dead, node, expected) in
-        [("", None, "s2"), ("", Some("s3"), "s3"), ("", Some("s1"), ""), ("23", Some("s1"), "no majority")]
+        [("", None, "s3"), ("", Some("s2"), "s2"), ("", Some("s1"), ""), ("23", Some("s1"), "no majority")]
     {
         let promotion = Promotion { node: node.map(str::to_owned), ..Promotion::new("db") };
         let request = Request::Promote(promotion);

@@ -16,15 +16,19 @@ pub(super) const LINT: Lint = Lint {
     source: "etcd, \"Maintenance\".",
     bad: "\
 security-groups: {}
+nodes:
+  data: {count: 3, first-address: {a: 10.0.1.50, b: 10.0.2.50, c: 10.0.3.50}, os: debian-13, engine: none}
 services:
-  etcd: {unit: etcd, product: etcd, placement: node}
-  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd, health: {probe: {command: [pg_isready]}}}
+  etcd: {unit: etcd, product: etcd, placement: data}
+  db: {unit: patroni, product: patroni, placement: data, traffic-to: etcd, allow: {product-health: The example is about etcd}}
 ",
     good: "\
 security-groups: {}
+nodes:
+  data: {count: 3, first-address: {a: 10.0.1.50, b: 10.0.2.50, c: 10.0.3.50}, os: debian-13, engine: none}
 services:
-  etcd: {unit: etcd, product: etcd, placement: node, environment: {ETCD_AUTO_COMPACTION_RETENTION: 1h}}
-  db: {unit: patroni, product: patroni, placement: node, traffic-to: etcd, health: {probe: {command: [pg_isready]}}}
+  etcd: {unit: etcd, product: etcd, placement: data, environment: {ETCD_AUTO_COMPACTION_RETENTION: 1h}}
+  db: {unit: patroni, product: patroni, placement: data, traffic-to: etcd, allow: {product-health: The example is about etcd}}
 ",
     found: Found::Whole(check),
     ..Lint::DEFAULTS

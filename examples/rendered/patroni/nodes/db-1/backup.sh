@@ -1055,7 +1055,10 @@ needs_check() {
 # A dump and a base backup do not depend on each other, so the failure of one leaves the other.
 save() {
     local problem=''
-    if [ -n "$HAS_ARCHIVE" ] && [ ! -e "$WORK/restoring" ] && wait_for_service && ! is_standby; then
+    [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
+    if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
+    if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
+    if [ -n "$HAS_ARCHIVE" ] && wait_for_service && ! is_standby; then
         on_member back-up </dev/null || problem="the archive of $SERVICE has got no base backup"
     fi
     save_with_restic
@@ -1064,9 +1067,6 @@ save() {
 
 save_with_restic() {
     local folder path paths=() kib total=0 all listed time data bytes maker facts mark=$RANDOM$RANDOM
-    [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
-    if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
-    if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     begin_between_migrations
     if [ "$(kind_of_backup)" = dump ]; then wait_for_service; fi
     if is_standby; then
@@ -1589,7 +1589,7 @@ main() { # ACTION SERVICE OPERANDS
     case $1 in
     list) list_backups ;;
     restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
-    forget) forget_known ;;
+    forget) forget_known && if [ -n "$HAS_ARCHIVE" ]; then on_member forget-vanished; fi ;;
     locales) locales ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"

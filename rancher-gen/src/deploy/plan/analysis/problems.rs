@@ -134,7 +134,7 @@ fn mistyped_address(PlanInput { survey, request, .. }: PlanInput<'_>) -> Option<
     for former in survey.machines.iter().filter(|machine| machine.node.is_none() && machine.state.installed) {
         let is_silent_successor = |machine: &&Machine| {
             machine.node.is_some()
-                && machine.host.name == former.host.name
+                && former.host.name.split_once('@').is_some_and(|(name, _)| name == machine.host.name)
                 && matches!(machine.problem, Some(Problem::Unreachable(_)))
         };
         if let Some(Machine { host, .. }) = survey.machines.iter().find(is_silent_successor) {

@@ -74,7 +74,13 @@ fn subjects(topology: &Topology, kind: &str) -> Option<Vec<ServiceId>> {
         ),
         "service" => services(&|id| !topology[id].is_job() && !topology[id].is_in_pods()),
         "job" => services(&|id| topology[id].is_job()),
-        "backup" | "restore" => services(&|id| topology.backup_of(id).is_some()),
+        "backup" | "restore" | "vanished" => services(&|id| topology.backup_of(id).is_some()),
+        "archive" | "vanished-archive" => {
+            services(&|id| topology.backup_of(id).is_some_and(|backup| backup.archive.is_some()))
+        }
+        "member" => {
+            services(&|id| topology.database_cluster_of(id).is_some_and(|cluster| cluster.server == id))
+        }
         "data" | "copy" => services(&|id| !stored_data(topology, id).is_empty()),
         "mount" => services(&|id| topology[id].is_container() && !stored_data(topology, id).is_empty()),
         "replica" => services(&|id| without_replica(topology, id).is_some()),

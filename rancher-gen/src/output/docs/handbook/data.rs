@@ -8,9 +8,7 @@ use rancher_topology::document::{FolderCopy, Provider};
 use rancher_topology::failure::{Durability, Thing, Writes};
 use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{
-    Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId, StartedBy,
-};
+use rancher_topology::topology::{Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId, StartedBy};
 use serde::Serialize;
 
 use super::{NodeClass, node_names};

@@ -75,6 +75,8 @@ def perform(words: list[str]) -> None:
             archive.push(path)
         case ["examine" | "back-up" as action]:
             archive.examine(is_scheduled=action == "back-up")
+        case ["forget-vanished"]:
+            archive.forget_vanished()
         case ["check"]:
             recovery.check()
         case ["spans"]:

@@ -15,7 +15,7 @@ from pathlib import Path
 import positions
 import spans
 import store
-from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, free_bytes, log, read_record, sql, wait_for, write_record
+from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, free_bytes, is_copy_of_machine, log, read_record, sql, wait_for, write_record
 from positions import Member
 from repository import ARCHIVE, Repository, open_repository
 
@@ -29,11 +29,14 @@ DROPPED = MARKS / "dropped"
 # These exist from the first failure until the next success.
 PUSH_FAILS, EXAMINATION_FAILS = MARKS / "push-fails", MARKS / "examination-fails"
 
+# It has the `timeline` and the `lsn` from which this member has led after a boot, until they are compared with the storage.
+MAY_HAVE_FORKED = MARKS / "may-have-forked"
+
 MOST_WAITING_BYTES = 4096 * MEBIBYTE
 PUSH_SECONDS, SHUTDOWN_SECONDS = 120, 5
 FULL_BACKUP_DAYS = 7
 SECONDS_OF_A_DAY = 86400
-# pgBackRest has another file under this name. A retry would block all later ones.
+# pgBackRest has another file under this name, so the storage has another history.
 DUPLICATE = 45
 
 
@@ -64,6 +67,9 @@ def open_record() -> Json | None:
 
 def remember(keys: store.Keys) -> None:
     present = read_record(RECORD)
+    # An archive can have begun since these keys were read.
+    if present != keys.record("archive"):
+        keys = store.Keys()
     wanted = keys.record("archive") or (present and {**present, "is-closed": True})
     if wanted and wanted != present:
         write_record(RECORD, wanted)
@@ -78,6 +84,12 @@ def take_over(keys: store.Keys) -> None:
     for path in STATUS.glob("*.done"):
         if spans.SEGMENT.fullmatch(path.stem) and path.stem >= confirmed["unarchived"]:
             path.rename(path.with_suffix(".ready"))
+
+
+def doubt_history(timeline: int, lsn: int) -> None:
+    """A disk from a snapshot, or a copy of it, must not add its history to an archive that has gone on without it."""
+    if open_record() and not MAY_HAVE_FORKED.exists():
+        write_record(MAY_HAVE_FORKED, {"timeline": timeline, "lsn": lsn})
 
 
 def is_dropped(name: str) -> bool:
@@ -101,9 +113,14 @@ def server_is_ready() -> bool:
 
 def push(path: str) -> None:
     """PostgreSQL runs this for each file, and waits for it before it stops."""
-    record, name = open_record(), Path(path).name
+    if is_dropped(Path(path).name):
+        return
+    wait_for("the examination of the archive", PUSH_SECONDS, lambda: not MAY_HAVE_FORKED.exists() or not server_is_ready())
+    if MAY_HAVE_FORKED.exists():
+        raise MemberError("the archive is not examined yet, and the server does not wait for that")
+    record = open_record()
     # Log before the first base backup is of no use.
-    if record is None or is_dropped(name):
+    if record is None:
         return
     if not server_is_ready() and PUSH_FAILS.exists():
         raise MemberError("the storage fails, and the server does not wait for it")
@@ -123,7 +140,9 @@ def send(repository: Repository, archive: str, path: str) -> None:
         try:
             while time.monotonic() < deadline:
                 with contextlib.suppress(subprocess.TimeoutExpired):
-                    if process.wait(timeout=1) not in (0, DUPLICATE):
+                    if process.wait(timeout=1) == DUPLICATE:
+                        doubt_history(timeline=0, lsn=0)
+                    if process.returncode != 0:
                         raise MemberError(f"{path} cannot be archived")
                     PUSH_FAILS.unlink(missing_ok=True)
                     return
@@ -150,9 +169,9 @@ def flush() -> None:
 
 def needs_examination() -> bool:
     dropped = read_record(DROPPED)
-    if dropped:
+    if dropped and not MAY_HAVE_FORKED.exists():
         return all(name > dropped["last"] for name in waiting_files())
-    return PUSH_FAILS.exists() or open_record() is None
+    return PUSH_FAILS.exists() or MAY_HAVE_FORKED.exists() or open_record() is None
 
 
 def all_spans(repository: Repository, archives: dict[str, list[Json]]) -> list[spans.Span]:
@@ -213,9 +232,18 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
         if any(label not in stored and made > oldest for label, made in record["backups"].items()):
             vanished = record["vanished"] = int(time.time())
             log(f"warning: base backups of {SERVICE} have vanished from the storage")
+    fork = read_record(MAY_HAVE_FORKED)
+    if fork and is_copy_of_machine():
+        # The earlier archives belong to the original.
+        record = begin(repository, None)
     # A new archive leaves the folder of the deleted files alone, so that they can come back.
-    if record is None or vanished or record["name"] not in archives:
+    elif record is None or vanished or record["name"] not in archives:
         record = begin(repository, record or read_record(RECORD))
+    elif fork and spans.goes_beyond(repository.files(f"archive/{record['name']}"), fork["timeline"], fork["lsn"]):
+        log(f"warning: the archive {record['name']} has later writes than this member, as after a reset to a snapshot. `restore --at` reaches them")
+        record = begin(repository, record)
+    if fork:
+        MAY_HAVE_FORKED.unlink()
     name = record["name"]
     # A recovery needs this file, which can have been dropped, or be older than the archive.
     newest_history = max(DATA.glob("pg_wal/*.history"), default=None)
@@ -237,6 +265,12 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
     record["backups"] = {backup["label"]: backup["timestamp"]["stop"] for backup in archives[name]}
     record["spans"] = [span.as_json() for span in found]
     save(record)
+
+
+def forget_vanished() -> None:
+    record = store.Keys().record("archive")
+    if record and record["vanished"]:
+        save({**record, "vanished": None})
 
 
 def examine(is_scheduled: bool) -> None:

@@ -118,7 +118,9 @@ def text_of_input() -> Iterator[Iterable[bytes]]:
     if not is_custom:
         yield sys.stdin.buffer
         return
-    with subprocess.Popen([PROGRAMS / "pg_restore", "--create", "--file=-"], stdout=subprocess.PIPE, env=PLAIN_VARIABLES) as process:
+    # This format keeps the owners and their rights despite the options of pg_dump.
+    command = [str(PROGRAMS / "pg_restore"), "--create", "--no-owner", "--no-privileges", "--file=-"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env=PLAIN_VARIABLES) as process:
         yield process.stdout or []
 
 

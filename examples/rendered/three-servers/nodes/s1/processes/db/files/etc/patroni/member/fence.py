@@ -4,6 +4,7 @@ Patroni elects the leader, and assumes that no disk forgets anything. These chec
 """
 
 import contextlib
+import os
 import time
 
 import archive
@@ -119,17 +120,16 @@ def before_promotion() -> None:
     else:
         keys = store.Keys()
         check_position(keys)
+    if not HAS_FOLLOWED.exists():
+        archive.doubt_history(*positions.ask().position)
     # A full disk must not prevent a failover. The leader finds any gap in the archive later.
     with contextlib.suppress(OSError):
         archive.take_over(keys)
 
 
-def leader_lacks(record: Json) -> bool:
-    keys = store.Keys()
-    if not keys.is_synchronous:
+def leader_lacks(keys: store.Keys, record: Json | None) -> bool:
+    if record is None or keys.leader is None or not keys.is_synchronous:
         return False
-    if keys.leader is None or keys.leader == NAME:
-        raise MemberError("no other member leads")
     # A member that has missed a deployment can have a leader that its settings lack.
     url = (keys.record(f"members/{keys.leader}") or {}).get("conn_url", "")
     MEMBERS.setdefault(keys.leader, url.removeprefix("postgres://").partition(":")[0])
@@ -139,10 +139,20 @@ def leader_lacks(record: Json) -> bool:
 
 def before_rewind() -> None:
     """Waits for as long as this member has confirmed writes that the leader lacks. PostgreSQL is stopped meanwhile."""
-    record = positions.own_record()
-    while record and leader_lacks(record):
-        if not KEEPS_LATER_WRITES.exists():
-            log(f"{NAME} has confirmed writes that the leader lacks, and keeps them. See: rancher-gen status")
-        KEEPS_LATER_WRITES.touch()
-        time.sleep(3)
+    record, caller = positions.own_record(), os.getppid()
+    # When Patroni stops, it ends only the script that has started this program.
+    while os.getppid() == caller:
+        # Patroni tries no second rewind after a failure, so a missing answer is asked for again.
+        with contextlib.suppress(MemberError):
+            keys = store.Keys()
+            if keys.leader in (None, NAME):
+                break
+            if not leader_lacks(keys, record):
+                KEEPS_LATER_WRITES.unlink(missing_ok=True)
+                return
+            if not KEEPS_LATER_WRITES.exists():
+                log(f"{NAME} has confirmed writes that the leader lacks, and keeps them. See: rancher-gen status")
+            KEEPS_LATER_WRITES.touch()
+        time.sleep(2)
     KEEPS_LATER_WRITES.unlink(missing_ok=True)
+    raise MemberError("no other member leads, or Patroni has stopped")

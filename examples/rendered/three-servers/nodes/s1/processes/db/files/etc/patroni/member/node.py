@@ -1,5 +1,6 @@
 """The settings and the folders of this member, and the calls of its programs. Rendered by rancher-gen."""
 
+import hashlib
 import http.client
 import json
 import os
@@ -141,6 +142,18 @@ def age_of(path: Path) -> float | None:
         return time.time() - path.stat().st_mtime
     except FileNotFoundError:
         return None
+
+
+def is_copy_of_machine() -> bool:
+    """The same rule as `is_other_machine` in install.sh, which writes this record."""
+    try:
+        digest, *address = Path("/var/lib/rancher-gen/machine").read_text(encoding="utf-8").split()
+    except (OSError, ValueError):
+        return False
+    if address and address[0] not in run(["ip", "-o", "address", "show", "to", address[0]]):
+        return True
+    machine_id = Path("/etc/machine-id").read_text(encoding="utf-8").strip()
+    return hashlib.sha256(f"rancher-gen\0{machine_id}\0".encode()).hexdigest() != digest
 
 
 def free_bytes() -> int:

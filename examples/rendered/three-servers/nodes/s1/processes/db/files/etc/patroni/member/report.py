@@ -53,6 +53,14 @@ def report_later_writes(record: Json) -> None:
     line("operator-advice", "member", "To set those writes aside, and copy the data of the leader", "deploy --accept lost-writes", "discards")
 
 
+def keeps_later_writes(keys: store.Keys, record: Json) -> bool:
+    """Without an answer of the leader, `report_stalled` advises no new copy either."""
+    try:
+        return fence.leader_lacks(keys, record)
+    except MemberError:
+        return False
+
+
 def report_stalled(own: Member | None, leader: str) -> bool:
     """Returns true if a new copy would repair it."""
     if own and sql("select pg_is_wal_replay_paused() or current_setting('recovery_min_apply_delay') <> '0'") == ["t"]:
@@ -129,7 +137,11 @@ def print_all() -> None:
             line("problem", "member", f"the monitor of {SERVICE} is stopped, so a snapshot or a failed disk can go unnoticed")
             line("advice", "member", "To start it, run there", "systemctl start rancher-gen-database", "repairs")
     elif keys and keys.leader and is_older(age_of(monitor.KEEPS_UP), STALLED_SECONDS):
-        state["needs-copy"] = report_stalled(own, keys.leader)
+        if record and keeps_later_writes(keys, record):
+            state["keeps-later-writes"] = True
+            report_later_writes(record)
+        else:
+            state["needs-copy"] = report_stalled(own, keys.leader)
 
     if own and own.leads and keys:
         report_predecessor(own, keys, recorded)

@@ -50,6 +50,17 @@ def number_of(segment: str) -> int:
     return int(segment[8:16], 16) << 8 | int(segment[16:24], 16)
 
 
+def goes_beyond(files: list[str], timeline: int, lsn: int) -> bool:
+    """True if an archive has a later timeline, or the end of the segment in which a member has stopped."""
+    end = segment_name(timeline, lsn // SEGMENT_BYTES)
+    return any(file[:24] >= end for file in files if is_segment(file)) or any(int(file[:8], 16) > timeline for file in files if file.endswith(".history"))
+
+
+def is_segment(file: str) -> bool:
+    """A complete segment has its checksum after a hyphen."""
+    return bool(SEGMENT.match(file)) and file[24:25] == "-" and not file.endswith(".tmp")
+
+
 def connect(archive: str, backups: list[Json], stored: set[str], timeline: int, forks: dict[int, int]) -> list[Span]:
     """Follows the log from each base backup along the newest timeline. `forks` has the ends of the earlier ones."""
 
@@ -94,8 +105,7 @@ def find(repository: Repository, archive: str, backups: list[Json], unarchived: 
     if not backups:
         return []
     files = repository.files(f"archive/{archive}")
-    # A complete segment has its checksum after a hyphen.
-    stored = {file[:24] for file in files if SEGMENT.match(file) and file[24:25] == "-" and not file.endswith(".tmp")}
+    stored = {file[:24] for file in files if is_segment(file)}
     timelines = [int(file[:8], 16) for file in files if file.endswith(".history")]
     timeline = max(timelines + [int(backup["archive"]["stop"][:8], 16) for backup in backups])
     with tempfile.TemporaryDirectory() as folder:
@@ -106,5 +116,5 @@ def find(repository: Repository, archive: str, backups: list[Json], unarchived: 
         spans = connect(archive, backups, stored, timeline, parse_history(history.read_text(encoding="utf-8").splitlines()))
         for span in spans:
             span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= number_of(unarchived)
-            span.end = max(span.start, now if span.is_open else last_commit(repository, span, folder))
+            span.end = max(usable_from(span.backups[-1]), now if span.is_open else last_commit(repository, span, folder))
     return spans
