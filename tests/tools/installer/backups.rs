@@ -168,7 +168,7 @@ fn only_a_complete_dump_is_stored() {
         date() { echo 7; }
         with_restic() { printf '%s ' "${*:2:1}" >&3; }
         next_maker() { echo -:0:1:n:m; }
-        check() { echo check; }
+        check_with_restic() { echo check; }
         snapshots() { printf '%s\n' '"backup=7:a:1:1:dump" "made-by=-:0:1:n:m" "short_id":"b"' '"unfinished='$(writer)'-1" "short_id":"c"'; }"#;
     let refusal = "backup.sh: the dump of db has failed or is incomplete, and no backup was stored";
     check(

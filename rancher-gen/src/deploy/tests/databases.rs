@@ -110,7 +110,7 @@ fn the_last_member_rebuilds_the_cluster_only_with_consent_to_each_risk() {
 #[test]
 fn promote_moves_the_lead_to_a_member_that_follows() {
     for (dead, node, expected) in
-        [("", None, "s3"), ("", Some("s2"), "s2"), ("", Some("s1"), ""), ("23", Some("s1"), "no majority")]
+        [("", None, "s3"), ("", Some("s1"), "s1"), ("", Some("s2"), ""), ("23", Some("s1"), "no majority")]
     {
         let promotion = Promotion { node: node.map(str::to_owned), ..Promotion::new("db") };
         let request = Request::Promote(promotion);

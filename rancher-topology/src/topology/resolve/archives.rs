@@ -62,7 +62,7 @@ impl Resolver<'_> {
 fn locate(section: &document::Backups, repository: &str) -> Result<Archive, (&'static str, &'static str)> {
     const NO_SERVER: (&str, &str) =
         ("an archive needs a bucket or an SFTP server", "change `to` under `backups`, or remove `archive`");
-    let region = section.region.as_ref().map(|region| region.to_string());
+    let region = section.region.as_ref().map(ToString::to_string);
     let folder: Repository = format!("{repository}/archive").parse().or(Err(NO_SERVER))?;
     let path = folder.path();
     let (bucket, in_bucket) = path.split_once('/').unwrap_or((path, ""));

@@ -66,7 +66,7 @@ impl Placed {
     }
 
     fn locale(&self) -> Known<String> {
-        let written = self.spec.locale.as_ref().map(|locale| locale.to_string());
+        let written = self.spec.locale.as_ref().map(ToString::to_string);
         Known::or(
             written,
             || "C.UTF-8".to_owned(),

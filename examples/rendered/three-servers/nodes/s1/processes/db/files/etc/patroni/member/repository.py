@@ -3,15 +3,18 @@
 Its settings are variables of its process, so no file and no command line has a secret. Each archive is a stanza.
 """
 
+import ctypes
 import json
 import os
 import re
+import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from node import DATA, MARKS, PORT, SETTINGS, SOCKETS, Json, MemberError, run
+from node import DATA, MARKS, PLAIN_VARIABLES, PORT, SETTINGS, SOCKETS, Json, MemberError, run
 
 ARCHIVE: Json = SETTINGS["archive"] or {}
 SECRETS = Path("/etc/patroni/archive")
@@ -126,9 +129,37 @@ class Repository:
                 archives[stanza["name"]] = stanza["backup"]
         return archives
 
-    def files(self, folder: str) -> list[str]:
+    def files(self, folder: str) -> dict[str, str]:
+        """Returns the paths by the names of their files."""
         words = ["--recurse", folder] if folder else []
-        return [path.rpartition("/")[2] for path in self.call("repo-ls", *words, seconds=3 * ANSWER_SECONDS).splitlines()]
+        paths = self.call("repo-ls", *words, seconds=3 * ANSWER_SECONDS).splitlines()
+        # In a versioned bucket, SeaweedFS takes a folder for a file. The list of the newest versions is right.
+        if paths == ["."] and "bucket" in ARCHIVE:
+            tomorrow = time.strftime("%F %T+00", time.gmtime(time.time() + 86400))
+            paths = self.call("repo-ls", *words, "--repo=1", f"--repo-target-time={tomorrow}", seconds=3 * ANSWER_SECONDS).splitlines()
+        return {path.rpartition("/")[2]: f"{folder}/{path}" for path in paths}
+
+    def read(self, path: str, most_bytes: int) -> bytes:
+        """Unlike `archive-get`, this needs no data of the same database on this node."""
+        try:
+            command = ["pgbackrest", "repo-get", path]
+            result = subprocess.run(command, env={**PLAIN_VARIABLES, **self.variables}, capture_output=True, timeout=ANSWER_SECONDS, check=False)
+        except subprocess.TimeoutExpired as error:
+            raise MemberError(f"the storage has not sent {path} in time") from error
+        if result.returncode != 0:
+            raise MemberError(result.stderr.decode(errors="replace").strip())
+        return decompress(result.stdout, most_bytes) if path.endswith(".zst") else result.stdout
+
+
+def decompress(packed: bytes, most_bytes: int) -> bytes:
+    """The library comes with pgBackRest, and the program `zstd` does not."""
+    function = ctypes.CDLL("libzstd.so.1").ZSTD_decompress
+    function.restype = ctypes.c_ssize_t
+    content = ctypes.create_string_buffer(most_bytes)
+    size = function(content, ctypes.c_size_t(most_bytes), packed, ctypes.c_size_t(len(packed)))
+    if size < 0:
+        raise MemberError("a file of the archive is damaged")
+    return content.raw[:size]
 
 
 @contextmanager

@@ -3,6 +3,7 @@
 import re
 import subprocess
 import tempfile
+from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -50,7 +51,7 @@ def number_of(segment: str) -> int:
     return int(segment[8:16], 16) << 8 | int(segment[16:24], 16)
 
 
-def goes_beyond(files: list[str], timeline: int, lsn: int) -> bool:
+def goes_beyond(files: Collection[str], timeline: int, lsn: int) -> bool:
     """True if an archive has a later timeline, or the end of the segment in which a member has stopped."""
     end = segment_name(timeline, lsn // SEGMENT_BYTES)
     return any(file[:24] >= end for file in files if is_segment(file)) or any(int(file[:8], 16) > timeline for file in files if file.endswith(".history"))
@@ -85,15 +86,15 @@ def connect(archive: str, backups: list[Json], stored: set[str], timeline: int, 
     return spans
 
 
-def last_commit(repository: Repository, span: Span, folder: str) -> float:
+def last_commit(repository: Repository, span: Span, paths: dict[str, str]) -> float:
     """Recovery to a time has to find a later transaction. The time of a file says nothing about that."""
     for segment in reversed(span.segments[-MOST_SEARCHED:]):
-        path = Path(folder, segment)
-        repository.call("archive-get", f"--stanza={span.archive}", segment, str(path))
-        # It fails at the end of the segment.
-        command = [str(PROGRAMS / "pg_waldump"), "--rmgr=Transaction", str(path)]
-        printed = subprocess.run(command, env=PLAIN_VARIABLES, capture_output=True, text=True, errors="replace", check=False).stdout
-        path.unlink()
+        with tempfile.TemporaryDirectory() as folder:
+            path = Path(folder, segment)
+            path.write_bytes(repository.read(paths[segment], SEGMENT_BYTES))
+            # It fails at the end of the segment.
+            command = [str(PROGRAMS / "pg_waldump"), "--rmgr=Transaction", str(path)]
+            printed = subprocess.run(command, env=PLAIN_VARIABLES, capture_output=True, text=True, errors="replace", check=False).stdout
         times = re.findall(r"desc: (?:COMMIT|ABORT) (\S+ \S+) UTC", printed)
         if times:
             return datetime.fromisoformat(f"{times[-1]}+00:00").timestamp()
@@ -105,16 +106,12 @@ def find(repository: Repository, archive: str, backups: list[Json], unarchived: 
     if not backups:
         return []
     files = repository.files(f"archive/{archive}")
-    stored = {file[:24] for file in files if is_segment(file)}
-    timelines = [int(file[:8], 16) for file in files if file.endswith(".history")]
-    timeline = max(timelines + [int(backup["archive"]["stop"][:8], 16) for backup in backups])
-    with tempfile.TemporaryDirectory() as folder:
-        history = Path(folder, "history")
-        history.touch()
-        if timeline in timelines:
-            repository.call("archive-get", f"--stanza={archive}", f"{timeline:08X}.history", str(history))
-        spans = connect(archive, backups, stored, timeline, parse_history(history.read_text(encoding="utf-8").splitlines()))
-        for span in spans:
-            span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= number_of(unarchived)
-            span.end = max(usable_from(span.backups[-1]), now if span.is_open else last_commit(repository, span, folder))
+    segments = {file[:24]: path for file, path in files.items() if is_segment(file)}
+    histories = {int(file[:8], 16): path for file, path in files.items() if file.endswith(".history")}
+    timeline = max([*histories, *(int(backup["archive"]["stop"][:8], 16) for backup in backups)])
+    history = repository.read(histories[timeline], SEGMENT_BYTES).decode(errors="replace") if timeline in histories else ""
+    spans = connect(archive, backups, set(segments), timeline, parse_history(history.splitlines()))
+    for span in spans:
+        span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= number_of(unarchived)
+        span.end = max(usable_from(span.backups[-1]), now if span.is_open else last_commit(repository, span, segments))
     return spans
