@@ -190,10 +190,15 @@ impl Cluster {
 
     /// Boots a machine with [`Disk::Loop`] from that snapshot, which can be of another machine.
     pub fn boot_snapshot(&mut self, machine: &str) {
+        self.load_snapshot(machine);
+        self.on(machine);
+    }
+
+    /// Like [`Self::boot_snapshot`], and leaves the machine off.
+    pub fn load_snapshot(&mut self, machine: &str) {
         self.machines.get_mut(machine).unwrap().off();
         run(self.machines[machine].loop_disk("load").arg(self.desk().join("snapshot")));
         self.remove_bridges(machine);
-        self.on(machine);
     }
 
     /// Lets each write to a [`Disk::Loop`] wait, until the result is dropped.
@@ -307,6 +312,13 @@ impl Cluster {
         let machine = self.machines.get_mut(machine).unwrap();
         machine.on();
         machine.wait_until_up();
+    }
+
+    /// Switches a machine on, and waits only for ssh. The boot of a voter does not end without a majority.
+    pub fn on_without_majority(&mut self, machine: &str) {
+        let machine = self.machines.get_mut(machine).unwrap();
+        machine.on();
+        machine.wait_for("systemctl is-active ssh ssh.socket");
     }
 
     /// Switches a machine on, and gives it its address only when a command succeeds there.

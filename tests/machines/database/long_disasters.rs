@@ -90,8 +90,9 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             take_snapshot(shop, leader);
             roles.iter().for_each(|server| shop.cluster.off(server));
             let start = Instant::now();
-            shop.cluster.boot_snapshot(leader);
-            shop.cluster.on(third);
+            shop.cluster.load_snapshot(leader);
+            shop.cluster.on_without_majority(leader);
+            shop.cluster.on_without_majority(third);
             shop.cluster
                 .wait_for(leader, "journalctl -u patroni --since=-30s | grep 'does not lead: it needs'");
             let status = shop.cluster.ends_with(1, "status");
@@ -152,7 +153,7 @@ fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {
     shop.discard(other);
     shop.discard(third);
     shop.cluster.off(last);
-    shop.cluster.on(last);
+    shop.cluster.on_without_majority(last);
     let dump = shop.cluster.run(last, "/etc/patroni/member/run dump shop");
     assert!(shop.customer.confirmed().iter().all(|order| dump.contains(&format!("\n{order}\t"))));
 
@@ -198,7 +199,8 @@ fn follow_advice(shop: &Shop) -> Vec<String> {
         if advice["effect"] == "repairs" {
             if let Some(line) = advice["action"]["run"].as_str() {
                 let confirmation = if line.starts_with("rancher-gen run ") { "" } else { " --yes" };
-                let line = line.replacen("rancher-gen", env!("CARGO_BIN_EXE_rancher-gen"), 1) + confirmation;
+                let line = line.replacen("FILE", "topology.yaml --ssh-config ssh_config", 1) + confirmation;
+                let line = line.replacen("rancher-gen", env!("CARGO_BIN_EXE_rancher-gen"), 1);
                 let mut shell = shop.cluster.operator.command("sh");
                 let output = shell
                     .args(["-c", &line])

@@ -24,6 +24,8 @@ pub(in crate::deploy) struct RestoreStep {
     pub(in crate::deploy) replaces: Option<String>,
     /// True if a database gets a new data folder on each member.
     pub(in crate::deploy) replaces_members: bool,
+    /// True if an earlier step has stopped members of that database, which therefore cannot become healthy.
+    pub(in crate::deploy) is_after_halt: bool,
     /// It runs after `work`, and records on the nodes that the restore has ended.
     pub(in crate::deploy) marks: RestoreWork,
 }
@@ -42,7 +44,7 @@ impl Step for RestoreStep {
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         // An earlier step can have started the empty server that gets the dump.
-        context.await_quorums(|_| true)?;
+        context.await_quorums(|_| !self.is_after_halt)?;
         let has_replaced_data = AtomicBool::new(false);
         at_once(&Vec::from_iter(&self.work), |&(node, actions)| {
             let host = context.host(*node);

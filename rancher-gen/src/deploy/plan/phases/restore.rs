@@ -126,7 +126,9 @@ fn replacement(restoration: &Restoration<'_>, backup: &ChosenBackup<'_>) -> Vec<
         RestoreStep { work, ..RestoreStep::default() }
     };
     let halt = on_other_members(|service| RestoreAction::Halt { service });
-    let renew = on_other_members(|service| RestoreAction::Renew { service });
+    let mut renew = on_other_members(|service| RestoreAction::Renew { service });
+    step.is_after_halt = !halt.work.is_empty();
+    renew.is_after_halt = true;
     [halt, step, renew].into_iter().filter(|step| !step.work.is_empty()).collect()
 }
 
