@@ -250,7 +250,6 @@ fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
 }
 
 #[test]
-#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
 fn five_minutes_of_full_load_cause_no_failover() {
     let mut servers = Servers::new(3, SFTP);
     opt_in(&mut servers);

@@ -88,7 +88,9 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
         }
         Disaster::LeaderFromSnapshotWithoutWitness => {
             take_snapshot(shop, leader);
-            roles.iter().for_each(|server| shop.cluster.off(server));
+            for server in roles {
+                shop.cluster.off(server);
+            }
             let start = Instant::now();
             shop.cluster.load_snapshot(leader);
             shop.cluster.on_without_majority(leader);
@@ -107,7 +109,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.boot_snapshot(victim);
         }
         Disaster::TwoServersLost => {
-            lose_two(shop, if random.bool() { [leader, synchronous] } else { [synchronous, leader] }, third)
+            lose_two(shop, if random.bool() { [leader, synchronous] } else { [synchronous, leader] }, third);
         }
         Disaster::AllServersLost => lose_all(shop, roles),
         Disaster::HungDisk => {
@@ -162,16 +164,21 @@ fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {
     assert_says(&refusal, &format!("{last} has all writes that db had confirmed"));
     assert_says(&refusal, &format!("To rebuild db from {last}, add: --accept lost-majority"));
     shop.deploy("--accept lost-majority");
-    successors.iter().for_each(|server| shop.visit(server));
+    for server in &successors {
+        shop.visit(server);
+    }
 }
 
+#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
 fn lose_all(shop: &mut Shop, roles: &[String]) {
     // The storage has to have worked: an earlier accident can have begun a new archive just now.
     eventually("an archive", || {
         status(shop)["recovery-spans"].as_array().unwrap().last().is_some_and(|span| span["is-open"] == true)
     });
     let end = Instant::now();
-    roles.iter().for_each(|server| shop.discard(server));
+    for server in roles {
+        shop.discard(server);
+    }
     for _ in roles {
         shop.rent();
     }

@@ -94,7 +94,6 @@ impl Maintenance {
                 Err(Error::said(Exit::Usage, format!("`{name}` is a job, so it does not keep running"))
                     .and(format!("to run it now: rancher-gen run FILE {name}")))
             }
-            Self::Restart(_) | Self::Uninstall => Ok(()),
             Self::Promote(Promotion { database: name, node: chosen }) => {
                 let members = &topology[database(topology, name)?.server].placement;
                 match chosen {
@@ -109,7 +108,7 @@ impl Maintenance {
                 Err(Error::said(Exit::Usage, format!("{} has no `archive` under `backup`", copy.database))
                     .and("to get the dump of a backup, use --fetch"))
             }
-            Self::StartCopy(_) => Ok(()),
+            Self::Restart(_) | Self::Uninstall | Self::StartCopy(_) => Ok(()),
         }
     }
 }

@@ -38,10 +38,10 @@ impl Members {
             let is_own = |listed: &ListedMember| listed.is_at(host.node_address());
             match action {
                 DatabaseAction::Found { store, .. } => {
-                    self.listed.retain(|listed| listed.service != *store || is_own(listed))
+                    self.listed.retain(|listed| listed.service != *store || is_own(listed));
                 }
                 DatabaseAction::TakeLead { .. } => {
-                    self.listed.sort_by_key(|listed| listed.service != *service || !is_own(listed))
+                    self.listed.sort_by_key(|listed| listed.service != *service || !is_own(listed));
                 }
                 DatabaseAction::Renew | DatabaseAction::StartCopy(_) => {}
             }

@@ -214,7 +214,7 @@ fn set_facts(topology: &Topology, instance: InstanceId, process: &Process, set: 
     }
     match topology.database_cluster_of(id) {
         Some(cluster) if cluster.server == id => {
-            set("database", &DatabaseCluster::data_folder(cluster.major))
+            set("database", &DatabaseCluster::data_folder(cluster.major));
         }
         Some(cluster) if cluster.store == id => set("votes-for", &cluster.name),
         _ => {}
