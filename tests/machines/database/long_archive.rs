@@ -3,19 +3,13 @@
 use std::fs;
 use std::io::Write as _;
 
-use super::await_roles;
-use super::servers::{SFTP, STORAGE, Servers};
+use super::servers::{ORDERS, SFTP, STORAGE, Servers};
 use super::shop::SECRETS;
+use super::{await_roles, leads};
 use crate::support::cli::assert_says;
 use crate::support::cluster::on_machines;
 use crate::support::tools::feed;
 use crate::support::wait::eventually;
-
-const ORDERS: &str = "select string_agg(id::text, ',' order by id) from orders";
-
-fn opt_in(servers: &mut Servers) {
-    servers.edit("* * *'}", "* * *', archive: true}");
-}
 
 /// Orders 1 and 2 come before a failover, and 3 after it. Returns the second before all of them are deleted, and 4 is added.
 fn delete_after_a_failover(servers: &mut Servers) -> String {
@@ -23,10 +17,7 @@ fn delete_after_a_failover(servers: &mut Servers) -> String {
     let roles = await_roles(&servers.cluster);
     servers.sql(&roles[1], "create table orders (id int); insert into orders values (1), (2)");
     servers.cluster.off(&roles[0]);
-    servers.cluster.wait_for(
-        &roles[1],
-        "runuser -u postgres -- psql -p 15432 -Atc 'select pg_is_in_recovery()' | grep f",
-    );
+    eventually("a leader", || leads(&servers.cluster, &roles[1]));
     servers.sql(&roles[1], "insert into orders values (3)");
     let time = servers.moment(&roles[1]);
     servers.sql(&roles[1], "delete from orders; insert into orders values (4)");
@@ -35,22 +26,12 @@ fn delete_after_a_failover(servers: &mut Servers) -> String {
     time
 }
 
-#[track_caller]
-fn assert_orders_on_all(servers: &Servers, expected: &str) {
-    for server in await_roles(&servers.cluster) {
-        let stored = servers
-            .cluster
-            .run(&server, &format!("runuser -u postgres -- psql -p 15432 shop -Atc \"{ORDERS}\""));
-        assert_eq!(stored, expected, "{server}");
-    }
-}
-
 #[test]
 fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
     let mut servers = Servers::new(3, SFTP);
     servers.deploy();
     servers.cluster.ends_with(0, "run backup-db");
-    opt_in(&mut servers);
+    servers.add_archive();
     assert_says(&servers.deploy(), "the change of archive_mode needs a restart");
     let time = delete_after_a_failover(&mut servers);
     let (cluster, leader) = (&servers.cluster, servers.leader());
@@ -73,25 +54,25 @@ fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
         "before its first base backup",
     );
     cluster.ends_with(0, &format!("restore db --yes --at {time}"));
-    assert_orders_on_all(&servers, "1,2,3");
+    servers.assert_orders_on_all("1,2,3");
     servers.await_spans(2);
     assert_says(&cluster.ends_with(0, "run check-backup-db"), "ends with the right transaction");
 
     cluster.ends_with(0, "restore db --yes --undo");
-    assert_orders_on_all(&servers, "4");
+    servers.assert_orders_on_all("4");
 
     // The dump from before the archive has no table.
     let dump = cluster.run(&leader, "/etc/rancher-gen/backup.sh list db | cut -d' ' -f2");
     cluster.ends_with(0, &format!("restore db --yes --backup {dump}"));
     assert_eq!(servers.sql(&leader, "select to_regclass('orders') is null"), "t");
     cluster.ends_with(0, "restore db --yes --undo");
-    assert_orders_on_all(&servers, "4");
+    servers.assert_orders_on_all("4");
 }
 
 #[test]
 fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
     let mut servers = Servers::new(3, SFTP);
-    opt_in(&mut servers);
+    servers.add_archive();
     servers.deploy();
     servers.await_spans(1);
     let first = servers.leader();
@@ -128,7 +109,7 @@ fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
     servers.await_spans(2);
     assert_says(&servers.cluster.ends_with(1, &format!("restore db --yes --at {inside}")), "inside a gap");
     servers.cluster.ends_with(0, &format!("restore db --yes --at {before}"));
-    assert_orders_on_all(&servers, "1");
+    servers.assert_orders_on_all("1");
 }
 
 /// The bucket of docs/backups.md, and a second one for the rescue.
@@ -210,7 +191,7 @@ fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
     servers.deploy();
     let time = delete_after_a_failover(&mut servers);
     servers.cluster.ends_with(0, &format!("restore db --yes --at {time}"));
-    assert_orders_on_all(&servers, "1,2,3");
+    servers.assert_orders_on_all("1,2,3");
 
     servers.await_spans(2);
     servers.cluster.ends_with(0, "run backup-db");
@@ -242,17 +223,17 @@ fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
     servers.edit("/shop-backups", "/rescued-backups");
     assert_says(&servers.cluster.ends_with(1, &format!("deploy --yes {SECRETS}")), "db --at latest");
     servers.cluster.ends_with(0, &format!("restore db --yes --at latest {SECRETS}"));
-    assert_orders_on_all(&servers, "1,2,3,5");
+    servers.assert_orders_on_all("1,2,3,5");
     let leader = servers.leader();
     let dump = servers.cluster.run(&leader, "/etc/rancher-gen/backup.sh list db | cut -d' ' -f2");
     servers.cluster.ends_with(0, &format!("restore db --yes --backup {dump}"));
-    assert_orders_on_all(&servers, "1,2,3");
+    servers.assert_orders_on_all("1,2,3");
 }
 
 #[test]
 fn five_minutes_of_full_load_cause_no_failover() {
     let mut servers = Servers::new(3, SFTP);
-    opt_in(&mut servers);
+    servers.add_archive();
     servers.deploy();
     servers.await_spans(1);
     let leader = servers.leader();

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use fastrand::Rng;
 use serde_json::Value;
 
+use super::leads;
 use super::shop::{SECRETS, Shop};
 use crate::series::Series;
 use crate::support::builder::BUILDER;
@@ -83,7 +84,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.off(leader);
             shop.cluster.off(third);
             shop.cluster.boot_snapshot(leader);
-            eventually("a leader", || leads(shop, synchronous));
+            eventually("a leader", || leads(&shop.cluster, synchronous));
             shop.cluster.on(third);
         }
         Disaster::LeaderFromSnapshotWithoutWitness => {
@@ -117,13 +118,13 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             let status = shop.cluster.ends_with(1, "status");
             let first_problem = status.lines().find(|line| line.starts_with("problem: ")).unwrap();
             assert!(first_problem.contains(leader.as_str()) && first_problem.contains("disk"), "{status}");
-            eventually("a leader", || leads(shop, synchronous));
+            eventually("a leader", || leads(&shop.cluster, synchronous));
             shop.await_order(leader);
             drop(hung);
         }
         Disaster::FullDisk => {
             shop.cluster.leave_room(leader, Some(0));
-            eventually("a leader", || leads(shop, synchronous));
+            eventually("a leader", || leads(&shop.cluster, synchronous));
             shop.await_order(leader);
             shop.cluster.leave_room(leader, None);
         }
@@ -131,7 +132,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.machines[BUILDER].set_frozen(true);
             sleep(Duration::from_secs(10));
             shop.cluster.off(leader);
-            eventually("a leader", || leads(shop, synchronous));
+            eventually("a leader", || leads(&shop.cluster, synchronous));
             shop.await_order(leader);
             shop.cluster.on(leader);
             shop.cluster.machines[BUILDER].set_frozen(false);
@@ -144,11 +145,6 @@ fn take_snapshot(shop: &Shop, server: &str) {
     shop.cluster.take_snapshot(server);
     sleep(Duration::from_secs(6));
     shop.await_order("");
-}
-
-fn leads(shop: &Shop, server: &str) -> bool {
-    let question = "runuser -u postgres -- psql -p 15432 -Atc 'select pg_is_in_recovery()'";
-    shop.cluster.machines[server].command(question).output().unwrap().stdout == b"f\n"
 }
 
 fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {

@@ -15,7 +15,7 @@ const SORTED: &str =
 fn the_archive_keeps_the_writes_that_a_single_server_has_lost_to_a_snapshot() {
     let mut servers = Servers::new(1, SFTP);
     servers.edit("mesh: wireguard\n", "");
-    servers.edit("* * *'}", "* * *', archive: true}");
+    servers.add_archive();
     servers.deploy();
     servers.await_spans(1);
     servers.sql("s1", "create table orders (id int); insert into orders values (1)");
@@ -41,7 +41,7 @@ fn one_server_grows_to_three_with_its_writes_its_slot_and_its_sort_order() {
     let mut servers = Servers::new(1, SFTP);
     servers.edit("mesh: wireguard\n", "# no mesh\n");
     servers.edit("DB_PASSWORD}}}", "DB_PASSWORD}, slots: {search: test_decoding}}}\n    locale: en_US.UTF-8\n    extensions: pg_stat_statements");
-    servers.edit("* * *'}", "* * *', archive: true}");
+    servers.add_archive();
     servers.deploy();
     servers.await_spans(1);
     assert_eq!(servers.sql("s1", SORTED), "apple Émile Zebra");

@@ -5,6 +5,7 @@ mod long_accidents;
 mod long_archive;
 mod long_disasters;
 mod long_growth;
+mod long_losses;
 mod long_operation;
 mod released;
 mod servers;
@@ -85,4 +86,9 @@ fn await_roles(cluster: &Cluster) -> Vec<String> {
         assert!(start.elapsed() < Duration::from_secs(420), "the cluster does not heal: {status:#}");
         sleep(Duration::from_secs(5));
     }
+}
+
+fn leads(cluster: &Cluster, server: &str) -> bool {
+    let question = "runuser -u postgres -- psql -p 15432 -Atc 'select pg_is_in_recovery()'";
+    cluster.machines[server].command(question).output().unwrap().stdout == b"f\n"
 }

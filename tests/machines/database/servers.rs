@@ -15,6 +15,7 @@ use crate::support::wait::eventually;
 
 pub(super) const STORAGE: &str = "storage";
 pub(super) const SFTP: &str = "sftp:root@198.51.100.201:backups";
+pub(super) const ORDERS: &str = "select string_agg(id::text, ',' order by id) from orders";
 
 const FILE: &str = "
 name: shop
@@ -83,6 +84,10 @@ impl Servers {
         self.write();
     }
 
+    pub(super) fn add_archive(&mut self) {
+        self.edit("* * *'}", "* * *', archive: true}");
+    }
+
     #[track_caller]
     pub(super) fn deploy(&self) -> String {
         self.cluster.ends_with(0, &format!("deploy --yes {SECRETS}"))
@@ -101,6 +106,14 @@ impl Servers {
             machine.command(&format!("{CLIENT} -c select")).output().unwrap().status.success()
         });
         feed(&mut machine.command(CLIENT), statements).trim_end().to_owned()
+    }
+
+    #[track_caller]
+    pub(super) fn assert_orders_on_all(&self, expected: &str) {
+        for server in await_roles(&self.cluster) {
+            let question = format!("runuser -u postgres -- psql -p 15432 shop -Atc \"{ORDERS}\"");
+            assert_eq!(self.cluster.run(&server, &question), expected, "{server}");
+        }
     }
 
     /// Returns the present time as `--at` takes it. A second lies between it and any write.
