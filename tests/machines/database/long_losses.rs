@@ -45,10 +45,7 @@ fn an_accepted_loss_erases_the_later_writes_of_no_member() {
         cluster.ends_with(1, "status").matches("db has confirmed writes here").count() == 2
     });
     for holder in [leader, synchronous] {
-        assert_says(
-            &cluster.run(holder, "/etc/patroni/member/run dump shop | grep -x '[0-9]' | xargs"),
-            "1 2",
-        );
+        assert_says(&cluster.run(holder, "/etc/patroni/member/run dump shop"), "FROM stdin; 1 2 \\.");
     }
     assert_says(&cluster.ends_with(1, &format!("deploy --yes {SECRETS}")), "--accept lost-writes");
     cluster.ends_with(0, &format!("deploy --yes {SECRETS} --accept lost-writes"));

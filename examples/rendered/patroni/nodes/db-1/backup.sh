@@ -854,7 +854,8 @@ convert_file() {
     rm "$WORK/scratch/file"
     name=$(sed -n '/^-- The database / { s///p; q; }' "$WORK/scratch/dump")
     # shellcheck disable=SC2016 # the other shell expands it
-    sh -ec "${SCRIPTS[setup]}"$'\n''exchange "$0" "$1" && echo "-- The dump is complete"' "array['$name']" "array['restoring-1']" >>"$WORK/scratch/dump" &&
+    NAMES="array['$name']" SOURCES="array['restoring-1']" \
+        sh -ec "${SCRIPTS[setup]}"$'\n''exchange "$NAMES" "$SOURCES" && echo "-- The dump is complete"' >>"$WORK/scratch/dump" &&
         find_facts "$WORK/scratch"
 }
 

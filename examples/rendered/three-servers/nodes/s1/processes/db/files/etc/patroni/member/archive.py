@@ -15,7 +15,7 @@ from pathlib import Path
 import positions
 import spans
 import store
-from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, free_bytes, is_copy_of_machine, log, read_record, sql, wait_for, write_record
+from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, age_of, free_bytes, is_copy_of_machine, log, read_record, server_state, sql, wait_for, write_record
 from positions import Member
 from repository import ARCHIVE, Repository, open_repository
 
@@ -31,6 +31,10 @@ PUSH_FAILS, EXAMINATION_FAILS = MARKS / "push-fails", MARKS / "examination-fails
 
 # It has the `timeline` and the `lsn` from which this member has led after a boot, until they are compared with the storage.
 MAY_HAVE_FORKED = MARKS / "may-have-forked"
+
+# It stays if a base backup has not closed the gap. Constant repetitions would fill the storage.
+WAS_IN_VAIN = MARKS / "backup-was-in-vain"
+REPETITION_SECONDS = 600
 
 MOST_WAITING_BYTES = 4096 * MEBIBYTE
 PUSH_SECONDS, SHUTDOWN_SECONDS = 120, 5
@@ -106,9 +110,7 @@ def is_dropped(name: str) -> bool:
 
 
 def server_is_ready() -> bool:
-    with contextlib.suppress(FileNotFoundError):
-        return (DATA / "postmaster.pid").read_text(encoding="utf-8").split()[-1:] == ["ready"]
-    return False
+    return server_state() == "ready"
 
 
 def push(path: str) -> None:
@@ -254,13 +256,17 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
         return all_spans(repository, {known: archives[known] for known in own_names(record) if known in archives})
 
     found = own_spans()
-    if is_scheduled or not any(span.is_open for span in found):
+    age_of_failure = age_of(WAS_IN_VAIN)
+    may_repeat = age_of_failure is None or age_of_failure > REPETITION_SECONDS
+    if is_scheduled or (may_repeat and not any(span.is_open for span in found)):
         back_up(repository, name, archives.get(name, []))
+        WAS_IN_VAIN.touch()
         expire_former(repository, record, found)
         archives = repository.archives()
         found = own_spans()
     if not any(span.is_open for span in found):
         raise MemberError("the archive lacks log since its last base backup")
+    WAS_IN_VAIN.unlink(missing_ok=True)
     record["former"] = [former for former in record["former"] if former in archives]
     record["backups"] = {backup["label"]: backup["timestamp"]["stop"] for backup in archives[name]}
     record["spans"] = [span.as_json() for span in found]

@@ -5,12 +5,15 @@ Patroni elects the leader, and assumes that no disk forgets anything. These chec
 
 import contextlib
 import os
+import signal
 import time
+from pathlib import Path
 
 import archive
+import disk
 import positions
 import store
-from node import MARKS, MEMBERS, NAME, Json, MemberError, age_of, log, post, time_in_words, wait_for
+from node import DATA, MARKS, MEMBERS, NAME, Json, MemberError, age_of, log, post, server_state, time_in_words, wait_for
 from positions import Member
 
 # It exists once this member has kept up with a leader since its boot, so that its disk is not from a snapshot.
@@ -107,6 +110,16 @@ def check_position(keys: store.Keys) -> None:
     with contextlib.suppress(MemberError):
         post(MEMBERS[leader.name], 8008, "/failover", {"candidate": leader.name}, seconds=3)
     raise MemberError(f"{NAME} leaves the lead to {leader.name}, which has later writes")
+
+
+def hasten_shutdown() -> None:
+    """At a shutdown, a sender waits until its replica is at the same position. A replica with later writes never gets there."""
+    if not (DATA / "standby.signal").exists() or server_state() != "stopping":
+        return
+    for pid in disk.processes_of_patroni():
+        with contextlib.suppress(OSError):
+            if b": walsender " in Path(f"/proc/{pid}/cmdline").read_bytes():
+                os.kill(pid, signal.SIGTERM)
 
 
 def before_promotion() -> None:

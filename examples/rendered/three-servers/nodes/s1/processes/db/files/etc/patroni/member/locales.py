@@ -16,11 +16,13 @@ def create() -> None:
         # Without the package `locales`, the node has `locales-all`.
         if not source.exists():
             continue
-        # A new C library can need another format.
-        built = folder / "LC_COLLATE"
+        # A new C library can need another format. A power loss can leave empty files, so this mark follows them to the disk.
+        built = folder / "is-complete"
         if built.exists() and built.stat().st_mtime > source.stat().st_ctime:
             continue
         try:
             run(["localedef", "--no-archive", "--inputfile", language, "--charmap", "UTF-8", folder])
+            run(["sync", "--file-system", folder])
         except MemberError as error:
             raise MemberError(f"the locale {locale} cannot be created: {error}") from error
+        built.touch()

@@ -178,6 +178,7 @@ def run_forever() -> None:
         (1, own_disk.probe),
         (1, own_disk.judge),
         (ROUND_SECONDS, recorder.round),
+        (1, fence.hasten_shutdown),
         (30, slots.release_log_of_former_members),
         (10, slots.fetch_log_of_consumers),
     ]

@@ -156,6 +156,14 @@ def is_copy_of_machine() -> bool:
     return hashlib.sha256(f"rancher-gen\0{machine_id}\0".encode()).hexdigest() != digest
 
 
+def server_state() -> str:
+    """Returns the last word of PostgreSQL's lock file, such as `ready` or `stopping`."""
+    try:
+        return "".join((DATA / "postmaster.pid").read_text(encoding="utf-8").split()[-1:])
+    except FileNotFoundError:
+        return ""
+
+
 def free_bytes() -> int:
     return shutil.disk_usage(DATA.parent).free
 
