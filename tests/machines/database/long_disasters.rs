@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use fastrand::Rng;
 use serde_json::Value;
 
-use super::leads;
 use super::shop::{SECRETS, Shop};
+use super::{await_roles, leads};
 use crate::series::Series;
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
@@ -80,7 +80,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
     let [leader, synchronous, third] = roles else { panic!("{roles:?}") };
     match disaster {
         Disaster::LeaderFromSnapshot => {
-            take_snapshot(shop, leader);
+            let [leader, synchronous, third] = &take_snapshot_of_leader(shop);
             shop.cluster.off(leader);
             shop.cluster.off(third);
             shop.cluster.boot_snapshot(leader);
@@ -88,7 +88,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.on(third);
         }
         Disaster::LeaderFromSnapshotWithoutWitness => {
-            take_snapshot(shop, leader);
+            let [leader, synchronous, third] = &take_snapshot_of_leader(shop);
             for server in roles {
                 shop.cluster.off(server);
             }
@@ -145,6 +145,19 @@ fn take_snapshot(shop: &Shop, server: &str) {
     shop.cluster.take_snapshot(server);
     sleep(Duration::from_secs(6));
     shop.await_order("");
+}
+
+/// Returns the roles afterwards. A snapshot pauses the disk, which can change them on a busy machine.
+fn take_snapshot_of_leader(shop: &Shop) -> [String; 3] {
+    let mut roles = await_roles(&shop.cluster);
+    loop {
+        let saved = roles.remove(0);
+        take_snapshot(shop, &saved);
+        roles = await_roles(&shop.cluster);
+        if roles[0] == saved {
+            return roles.try_into().unwrap();
+        }
+    }
 }
 
 fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {
