@@ -34,7 +34,7 @@ impl Mistakes {
 
     pub(super) fn name_is_taken(&mut self, key: &str, name: &str) {
         // Two wrong names have been reported already.
-        if placeholder() == name {
+        if placeholder() == name && !self.found.is_empty() {
             return;
         }
         self.add(

@@ -93,6 +93,7 @@
 //! ```
 
 mod entry;
+mod finish;
 mod handle;
 mod machines;
 mod mistakes;
@@ -114,7 +115,7 @@ use crate::document::{
     Alerts, Backups, Database, Document, Edition, External, KeyPath, LoadBalancer, MeshKind, Named, Network,
     NodeMesh, OneOrMany, Pool, Provider, SecurityGroup, Service, Subnet,
 };
-use crate::scalar::{DatabaseEngine, EndpointKind, Engine, Name, Os, Peer};
+use crate::scalar::{DatabaseEngine, Engine, Name, Os, Peer};
 
 type Section<T> = IndexMap<Name, Entry<T>>;
 
@@ -228,23 +229,7 @@ impl Builder {
     /// assert_eq!(paths, ["services.web.listen", "services.web.domain"]);
     /// ```
     pub fn finish(self) -> Result<Document, LoadError> {
-        let (mut document, mut mistakes) = (self.document, self.mistakes);
-        if document.network.is_derived() && !self.subnets.is_empty() {
-            mistakes.add("network", "missing-key", "subnets need a network", Some("call `Builder::network`"));
-        }
-        append(self.subnets, &mut document.network.subnets, &mut mistakes);
-        append(self.pools, &mut document.nodes, &mut mistakes);
-        append(self.endpoints, &mut document.endpoints, &mut mistakes);
-        append(self.security_groups, &mut document.security_groups, &mut mistakes);
-        append(self.databases, &mut document.databases, &mut mistakes);
-        append(self.load_balancers, &mut document.load_balancers, &mut mistakes);
-        append(self.services, &mut document.services, &mut mistakes);
-        refuse_roles_with_names_of_services(&document, &mut mistakes);
-        if !mistakes.found.is_empty() {
-            return Err(LoadError::at_paths(mistakes.found));
-        }
-        drop_needless_prefixes(&mut document);
-        Ok(document)
+        finish::document(self)
     }
 }
 
@@ -336,47 +321,6 @@ fn insert<'s, T>(
     let name = name.unwrap_or_else(|| mistakes::placeholder().numbered('-', section.len()));
     let value = make(&mut mistakes);
     section.entry(name.clone()).or_insert(Entry { name, value, mistakes })
-}
-
-fn append<T>(entries: Section<T>, section: &mut Named<T>, mistakes: &mut Mistakes) {
-    for (name, mut entry) in entries {
-        if section.insert(name.into(), entry.value.into()).is_some() {
-            entry.mistakes.name_is_taken("", &entry.name);
-        }
-        mistakes.found.append(&mut entry.mistakes.found);
-    }
-}
-
-/// The handle of such a service would refer to the services of the role.
-fn refuse_roles_with_names_of_services(document: &Document, mistakes: &mut Mistakes) {
-    for (name, service) in &document.services {
-        let Some(role) =
-            service.role.as_ref().filter(|role| *role != name && document.services.contains_key(*role))
-        else {
-            continue;
-        };
-        let mut own = Mistakes::at(["services", name].into());
-        own.name_is_taken("role", role);
-        mistakes.found.append(&mut own.found);
-    }
-}
-
-/// A handle refers to a pool as `pool:NAME`. A person writes that prefix only if another entry has the same name.
-fn drop_needless_prefixes(document: &mut Document) {
-    let roles = document.services.values().filter_map(|service| service.role.as_ref());
-    let servers = (document.services.keys().chain(roles))
-        .chain(document.databases.keys())
-        .chain(document.load_balancers.keys())
-        .chain(document.endpoints.keys());
-    let shared_names: Vec<Name> =
-        servers.filter(|name| document.nodes.contains_key(*name)).map(|name| name.value.clone()).collect();
-    let of_services = document.services.values_mut().map(|service| &mut service.traffic_to);
-    let of_endpoints = document.endpoints.values_mut().map(|endpoint| &mut endpoint.traffic_to);
-    for traffic in of_services.chain(of_endpoints).flat_map(|list| &mut list.0) {
-        if traffic.to.kind == Some(EndpointKind::Pool) && !shared_names.contains(&traffic.to.to) {
-            traffic.to.kind = None;
-        }
-    }
 }
 
 macro_rules! index_by_handle {
