@@ -22,25 +22,39 @@ use crate::topology::{Dependency, NodeId, Service, ServiceId, ServiceNetwork, To
 /// owner of a shared network namespace is left out, because it cannot restart alone.
 #[must_use]
 pub fn local_servers(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeSet<Name>> {
-    let services = containers_on(topology, node).into_iter().map(|(name, one)| (name, topology[one].service));
-    let services: Vec<_> = services.filter(|(_, id)| topology.share_names(*id, *id)).collect();
-    let mut all: BTreeMap<Name, BTreeSet<Name>> = BTreeMap::new();
-    for (name, client) in &services {
-        if services.iter().any(|(_, id)| topology[*id].network == ServiceNetwork::Of(*client)) {
+    let mut containers: BTreeMap<ServiceId, Vec<Name>> = BTreeMap::new();
+    let mut by_host: BTreeMap<String, Vec<ServiceId>> = BTreeMap::new();
+    let mut shared_namespaces = BTreeSet::new();
+    for (container, instance) in containers_on(topology, node) {
+        let id = topology[instance].service;
+        if !topology.share_names(id, id) {
             continue;
         }
-        let declared = declared_servers(&topology[*client]);
-        let hosts = std::cell::LazyCell::new(|| named_hosts(&topology[*client]));
-        for (container, server) in &services {
-            let owner = topology.namespace_service(*server);
-            let mut names =
-                [container, &topology[*server].name].into_iter().chain(&topology[*server].options.aliases);
-            if owner != topology.namespace_service(*client)
-                && topology.share_names(*client, *server)
-                && (declared.contains(server) || names.any(|name| hosts.contains(&name.to_ascii_lowercase())))
-            {
-                let owners = services.iter().filter(|(_, id)| *id == owner).map(|(name, _)| name.clone());
-                all.entry(name.clone()).or_default().extend(owners);
+        for host in [&container, &topology[id].name].into_iter().chain(&topology[id].options.aliases) {
+            by_host.entry(host.to_ascii_lowercase()).or_default().push(id);
+        }
+        if let ServiceNetwork::Of(owner) = topology[id].network {
+            shared_namespaces.insert(owner);
+        }
+        containers.entry(id).or_default().push(container);
+    }
+
+    let mut all: BTreeMap<Name, BTreeSet<Name>> = BTreeMap::new();
+    for (client, names) in containers.iter().filter(|(id, _)| !shared_namespaces.contains(id)) {
+        let mut servers = declared_servers(&topology[*client]);
+        servers.retain(|server| containers.contains_key(server));
+        for host in named_hosts(&topology[*client]) {
+            servers.extend(by_host.get(&host).into_iter().flatten());
+        }
+        for server in servers {
+            let owner = topology.namespace_service(server);
+            if owner == topology.namespace_service(*client) || !topology.share_names(*client, server) {
+                continue;
+            }
+            for name in names {
+                all.entry(name.clone())
+                    .or_default()
+                    .extend(containers.get(&owner).into_iter().flatten().cloned());
             }
         }
     }

@@ -10,7 +10,7 @@ use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange};
 use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
-use crate::topology::{NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::topology::{InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
 
 /// Returns the containers of the operator's compose file by their service.
 fn containers(topology: &Topology, node: NodeId) -> BTreeMap<ServiceId, Vec<Name>> {
@@ -42,12 +42,15 @@ impl<K: Clone + Default> Change<K> {
     /// Gives a stand-in to each container with `start-first` that stops and `can_have_one`.
     pub fn add_stand_ins(&mut self, topology: &Topology, can_have_one: &dyn Fn(&str) -> bool) {
         let node = self.node;
+        // With rounds, a stand-in can wait for its servers.
+        let neighbours = (!has_rounds(topology, node)).then(|| Neighbours::on(topology, node));
         for &instance in
             topology.instances_on(node).iter().filter(|one| topology[topology[**one].service].starts_first())
         {
             let (id, name) = (topology[instance].service, topology.container_name(instance));
-            let has_servers =
-                has_rounds(topology, node) || self.changing_servers(topology, id, &name).is_empty();
+            let has_servers = neighbours
+                .as_ref()
+                .is_none_or(|all| self.changing_servers(topology, all, id, &name).is_empty());
             // A restart keeps its container, so a stand-in would only add a start.
             let restarts = if topology[id].may_also_stop_first() { &mut [] } else { &mut self.outdated[..] };
             let changes =
@@ -93,9 +96,15 @@ impl<K: Clone + Default> Change<K> {
         is_healthy: &dyn Fn(&str) -> bool,
     ) -> BTreeMap<&'a str, usize> {
         let (mut numbers, mut last) = (BTreeMap::new(), BTreeMap::<ServiceId, usize>::new());
+        let neighbours = Neighbours::on(topology, self.node);
         let servers = |(id, names): (&ServiceId, &Vec<Name>)| {
             let changed = names.iter().find(|name| self.of(name).is_some());
-            (*id, changed.map(|name| self.changing_servers(topology, *id, name)).unwrap_or_default())
+            (
+                *id,
+                changed
+                    .map(|name| self.changing_servers(topology, &neighbours, *id, name))
+                    .unwrap_or_default(),
+            )
         };
         let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect_btree();
         loop {
@@ -123,19 +132,38 @@ impl<K: Clone + Default> Change<K> {
     }
 
     /// Returns the servers of a container that start in this change.
-    fn changing_servers(&self, topology: &Topology, id: ServiceId, name: &Name) -> Vec<ServiceId> {
-        let (declared, named) = (
-            declared_servers(&topology[id]),
-            local_servers(topology, self.node).remove(name).unwrap_or_default(),
-        );
-        let servers = containers_on(topology, self.node).into_iter().filter(|(name, one)| {
-            let server = topology[*one].service;
-            server != id && (declared.contains(&server) || named.contains(name))
-        });
-        servers
-            .filter(|(name, _)| self.of(name).is_some_and(|one| one.effect != Effect::Reload))
-            .map(|(_, one)| topology[one].service)
-            .collect()
+    fn changing_servers(
+        &self,
+        topology: &Topology,
+        neighbours: &Neighbours,
+        id: ServiceId,
+        name: &Name,
+    ) -> Vec<ServiceId> {
+        let (declared, named) = (declared_servers(&topology[id]), neighbours.servers.get(name));
+        let mut changing = Vec::new();
+        for (container, instance) in &neighbours.containers {
+            let server = topology[*instance].service;
+            let is_used = declared.contains(&server) || named.is_some_and(|named| named.contains(container));
+            if server != id
+                && is_used
+                && self.of(container).is_some_and(|change| change.effect != Effect::Reload)
+            {
+                changing.push(server);
+            }
+        }
+        changing
+    }
+}
+
+/// The containers of a node, and the servers of each one. Finding them reads the text of all services, so it is done once.
+struct Neighbours {
+    containers: BTreeMap<Name, InstanceId>,
+    servers: BTreeMap<Name, BTreeSet<Name>>,
+}
+
+impl Neighbours {
+    fn on(topology: &Topology, node: NodeId) -> Self {
+        Self { containers: containers_on(topology, node), servers: local_servers(topology, node) }
     }
 }
 

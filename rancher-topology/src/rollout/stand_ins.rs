@@ -49,8 +49,11 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
     let (graph, mut all) = (std::cell::LazyCell::new(|| FlowGraph::of(new)), BTreeSet::new());
     for step in steps {
         let (Action::Update(node) | Action::Restart(node)) = step.action else { continue };
+        if step.containers.start_first.is_empty() {
+            continue;
+        }
+        let (containers, servers_by_client) = (containers_on(new, node), local_servers(new, node));
         for name in &step.containers.start_first {
-            let containers = containers_on(new, node);
             let id = new[containers[name]].service;
             let (own, service) = (&new[id], new[id].name.clone());
             let direct =
@@ -62,8 +65,8 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
                 });
             let mut clients: BTreeSet<String> =
                 direct.map(|flow| flow.client.name(new).to_owned()).collect_btree();
-            let by_name = local_servers(new, node).into_iter().filter(|(_, servers)| servers.contains(name));
-            clients.extend(by_name.map(|(client, _)| new[new[containers[&client]].service].name.to_string()));
+            let by_name = servers_by_client.iter().filter(|(_, servers)| servers.contains(name));
+            clients.extend(by_name.map(|(client, _)| new[new[containers[client]].service].name.to_string()));
             if !clients.is_empty() {
                 all.insert(Unchecked::DirectClients {
                     service: service.clone(),

@@ -1,7 +1,6 @@
 //! The second ports of sites, as far as the nodes can use them.
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::installed_on;
 use rancher_topology::topology::{NodeId, SecondPort};
 
 use super::Survey;
@@ -19,7 +18,8 @@ impl Survey {
         if known.is_empty() {
             return None;
         }
-        installed_on(topology, node).get(container)?.second_port.filter(|second| known.contains(&second.port))
+        let instance = topology.containers_on(node).find(|id| topology.container_name(*id) == container)?;
+        topology[topology[instance].service].second_port.filter(|second| known.contains(&second.port))
     }
 
     /// Like `second_port`, if the container's stand-in can stay.

@@ -13,6 +13,7 @@ use crate::deploy::step::stand_in::EarlyStarts;
 use crate::deploy::survey::Survey;
 use crate::remote::protocol::changes::InstalledPath;
 use crate::remote::protocol::state::NodeState;
+use rancher_topology::collections::CollectBTree as _;
 
 /// A new version gets this share of the old one's memory, because it can need more at its start.
 const MEMORY_PERCENT: u64 = 125;
@@ -20,13 +21,16 @@ const MEMORY_PERCENT: u64 = 125;
 /// Marks the containers of a change that start first.
 pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, change: &mut Change) {
     let health = &input.survey.of(change.node).state.health;
+    let servers: BTreeSet<Name> =
+        local_servers(input.topology, change.node).into_values().flatten().collect_btree();
     let mut able = BTreeSet::new();
     for (name, service) in installed_on(input.topology, change.node) {
         if service.starts_first()
             && stops(change, &name)
             && health.is_healthy(&name)
             && hindrance(input, change, &name, service).is_none()
-            && (!service.may_also_stop_first() || is_as_safe_as_a_drain(input, change.node, &name, service))
+            && (!service.may_also_stop_first()
+                || (!servers.contains(&name) && is_as_safe_as_a_drain(input, change.node, &name, service)))
         {
             able.insert(name);
         }
@@ -41,7 +45,6 @@ fn is_as_safe_as_a_drain(input: PlanInput<'_>, node: NodeId, container: &Name, s
     let probe_of = |service: &Service| service.health.as_ref().map(|health| health.probe.clone());
     survey.unprepared_for(topology, node, second).is_empty()
         && earlier_versions(survey, service).all(|old| probe_of(old) == probe_of(service))
-        && !local_servers(topology, node).values().any(|servers| servers.contains(container))
 }
 
 fn earlier_versions<'s>(survey: &'s Survey, service: &Service) -> impl Iterator<Item = &'s Service> {
