@@ -47,8 +47,8 @@ struct ConfirmedWrite {
 struct Observation {
     confirmed: usize,
     missing: usize,
-    /// The longest time in which a client on another node had no write confirmed.
-    longest_pause: Duration,
+    /// The longest time in which a client on another node had no write confirmed, if there is one.
+    longest_pause: Option<Duration>,
     /// True if the writes have not resumed while the node was away, against the prediction.
     lacks_failover: bool,
     is_outage_predicted: bool,
@@ -126,7 +126,9 @@ impl<'a> Writers<'a> {
         }
         self.clients.iter_mut().for_each(Client::stop);
         let others = || self.clients.iter().filter(|client| !client.is_on_failing_node);
-        let reader = others().next().map(|client| client.container.as_str()).unwrap_or_default();
+        // A database on a single node has no other client.
+        let reader =
+            others().chain(&self.clients).next().map(|client| client.container.as_str()).unwrap_or_default();
         let rows = match self.run(reader, "collect") {
             Ok(rows) => rows,
             Err(failure) => {
@@ -140,7 +142,7 @@ impl<'a> Writers<'a> {
         let observation = Observation {
             confirmed: confirmed().count(),
             missing: confirmed().filter(|write| !stored.contains(write.id.as_str())).count(),
-            longest_pause: pauses.max().unwrap_or_default(),
+            longest_pause: pauses.max(),
             ..self.observation
         };
         observation.finding(name)
@@ -213,10 +215,9 @@ const SLOW_FAILOVER: Duration = Duration::from_secs(60);
 impl Observation {
     fn finding(self, database: &str) -> Finding {
         let Self { confirmed, missing, .. } = self;
-        let seconds = (self.longest_pause + Duration::from_millis(500)).as_secs();
-        let text = format!(
-            "{database}: {seconds} s without writes; {missing} of {confirmed} confirmed writes are missing"
-        );
+        let seconds = self.longest_pause.map(|pause| (pause + Duration::from_millis(500)).as_secs());
+        let pause = seconds.map(|seconds| format!("{seconds} s without writes; ")).unwrap_or_default();
+        let text = format!("{database}: {pause}{missing} of {confirmed} confirmed writes are missing");
         let finding = if missing > 0 && !self.is_loss_predicted {
             Finding::differs(&format!("{text}, but `simulate` predicts that all are kept"))
         } else if self.lacks_failover {
@@ -227,7 +228,7 @@ impl Observation {
             Finding::ok(format!("{text}; `simulate` predicts this risk of its `replication`"))
         } else if self.is_outage_predicted {
             Finding::ok(format!("{text}; `simulate` predicts an outage until the node returns"))
-        } else if self.longest_pause > SLOW_FAILOVER {
+        } else if self.longest_pause > Some(SLOW_FAILOVER) {
             Finding::unconfirmed(format!(
                 "{text}. A failover should take about 30 s; repeat the drill on an idle machine"
             ))
@@ -236,7 +237,7 @@ impl Observation {
         };
         let writes = WriteCounts {
             database: database.to_owned(),
-            seconds_without_writes: seconds,
+            seconds_without_writes: seconds.unwrap_or_default(),
             confirmed,
             missing,
         };
@@ -269,6 +270,6 @@ fn only_what_simulate_does_not_predict_is_a_difference() {
         let finding = observation.finding("db");
         assert_eq!(finding.result == super::CheckResult::Differs, differs, "{}", finding.found);
     }
-    let slow = Observation { longest_pause: Duration::from_secs(150), ..usual };
+    let slow = Observation { longest_pause: Some(Duration::from_secs(150)), ..usual };
     assert!(slow.finding("db").result == super::CheckResult::Unconfirmed);
 }
