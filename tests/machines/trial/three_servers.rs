@@ -69,5 +69,5 @@ fn the_drill_restores_the_archive_of_a_single_server() {
         .replace("placement: all", "placement: all, backup: {schedule: daily, archive: true}");
     laptop.write("topology.yaml", &file);
     laptop.ends_with(0, "trial up");
-    assert_says(&laptop.drill(0), "restore of db ok");
+    assert_says(&laptop.drill(0), "restore | db | ok");
 }
