@@ -23,6 +23,8 @@ stage() { # CHOICE
             build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
         elif [[ -n $FORMAT && -e $WORK/aside ]]; then
             on_member stage-folder "$(cut -f2 "$WORK/aside")" </dev/null || exit 1
+        else
+            expect_earlier_data
         fi
         ;;
     *) stage_snapshot "$1" ;;

@@ -82,6 +82,17 @@ compare_with_dump() { # ADVICE
 
 indented() { awk -v most="$1" 'NR <= most { print "    " substr($0, 1, 300) } END { if (NR > most) print "    and " NR - most " more lines" }'; } # LINES
 
+# Refuses an undo before any client stops. Only for PostgreSQL's script is it known where the earlier data is.
+expect_earlier_data() {
+    local names
+    [ -n "${SCRIPTS[undo]-}" ] || die "the product of $SERVICE has no script \`undo\`"
+    if [[ ${SCRIPTS[undo]} != *pg_database*before-restore-* ]] || ! is_running; then return; fi
+    SCRIPTS[earlier]="sql -c \"select datname from pg_database where datname ~ '^before-restore-'\""
+    # A member that does not answer leaves the decision to the active one.
+    names=$(on_server earlier </dev/null 2>/dev/null) || return 0
+    [ -n "$names" ] || die "there is nothing to undo: no restore has replaced the data of $SERVICE, or its databases before-restore-… were dropped"
+}
+
 load() {
     local choice folder paths=() before
     read -r choice 2>/dev/null <"$WORK/staged" || die "no backup of $SERVICE is staged"
@@ -89,7 +100,6 @@ load() {
     wait_for_service
     if is_standby; then exit 3; fi
     if [ "$choice" = undo ]; then
-        [ -n "${SCRIPTS[undo]-}" ] || die "the product of $SERVICE has no script \`undo\`"
         # A second exchange would bring the unwanted data back. install.sh removes the mark when the command has ended.
         [ -e "$WORK/undone" ] || on_server undo </dev/null || die "the restore cannot be undone, and $SERVICE keeps its present data"
         touch "$WORK/undone"

@@ -139,7 +139,7 @@ def convert(lines: Iterable[bytes]) -> Iterator[bytes]:
         is_row = text.startswith(b"COPY ") and text.endswith(b" FROM stdin;")
         yield line
     if database is None or not is_complete:
-        raise MemberError("expected the complete output of pg_dump for one database, as text or with -Fc")
+        raise MemberError("it is cut off, or is not the output of pg_dump for one database, as text or with -Fc")
     yield ending(database).encode()
 
 

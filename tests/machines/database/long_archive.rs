@@ -31,6 +31,9 @@ fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
     let mut servers = Servers::new(3, SFTP);
     servers.deploy();
     servers.cluster.ends_with(0, "run backup-db");
+    let refusal = servers.cluster.ends_with(1, "restore db --yes --undo");
+    assert_says(&refusal, "there is nothing to undo");
+    assert_says(&refusal, "The data of db was not changed");
     servers.add_archive();
     assert_says(&servers.deploy(), "the change of archive_mode needs a restart");
     let time = delete_after_a_failover(&mut servers);

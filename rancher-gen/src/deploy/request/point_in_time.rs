@@ -51,7 +51,7 @@ impl FromStr for PointInTime {
             Error::said(
                 Exit::Usage,
                 format!(
-                    "{problem}: write `2027-01-04 13:59:30 UTC`, `2027-01-04 14:59:30+01:00` or `latest`"
+                    "{problem}: write `'2027-01-04 13:59:30 UTC'` with its quotes, `2027-01-04T14:59:30+01:00` or `latest`"
                 ),
             )
         };

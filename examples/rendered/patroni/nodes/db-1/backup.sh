@@ -793,6 +793,17 @@ compare_with_dump() { # ADVICE
 
 indented() { awk -v most="$1" 'NR <= most { print "    " substr($0, 1, 300) } END { if (NR > most) print "    and " NR - most " more lines" }'; } # LINES
 
+# Refuses an undo before any client stops. Only for PostgreSQL's script is it known where the earlier data is.
+expect_earlier_data() {
+    local names
+    [ -n "${SCRIPTS[undo]-}" ] || die "the product of $SERVICE has no script \`undo\`"
+    if [[ ${SCRIPTS[undo]} != *pg_database*before-restore-* ]] || ! is_running; then return; fi
+    SCRIPTS[earlier]="sql -c \"select datname from pg_database where datname ~ '^before-restore-'\""
+    # A member that does not answer leaves the decision to the active one.
+    names=$(on_server earlier </dev/null 2>/dev/null) || return 0
+    [ -n "$names" ] || die "there is nothing to undo: no restore has replaced the data of $SERVICE, or its databases before-restore-… were dropped"
+}
+
 load() {
     local choice folder paths=() before
     read -r choice 2>/dev/null <"$WORK/staged" || die "no backup of $SERVICE is staged"
@@ -800,7 +811,6 @@ load() {
     wait_for_service
     if is_standby; then exit 3; fi
     if [ "$choice" = undo ]; then
-        [ -n "${SCRIPTS[undo]-}" ] || die "the product of $SERVICE has no script \`undo\`"
         # A second exchange would bring the unwanted data back. install.sh removes the mark when the command has ended.
         [ -e "$WORK/undone" ] || on_server undo </dev/null || die "the restore cannot be undone, and $SERVICE keeps its present data"
         touch "$WORK/undone"
@@ -1055,12 +1065,17 @@ needs_check() {
 
 # A dump and a base backup do not depend on each other, so the failure of one leaves the other.
 save() {
-    local problem=''
+    local printed problem=''
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
     if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
     if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     if [ -n "$HAS_ARCHIVE" ] && wait_for_service && ! is_standby; then
-        on_member back-up </dev/null || problem="the archive of $SERVICE has got no base backup"
+        # The cause has to be among the last lines, which `rancher-gen run` shows.
+        if printed=$(on_member back-up </dev/null 2>&1); then
+            printf '%s\n' "$printed"
+        else
+            problem="the archive of $SERVICE has got no base backup: $printed"
+        fi
     fi
     save_with_restic
     [ -z "$problem" ] || die "$problem"
@@ -1431,6 +1446,8 @@ stage() { # CHOICE
             build_scratch "0 undo - 0 0 $(kind_of_backup)" 90 restore
         elif [[ -n $FORMAT && -e $WORK/aside ]]; then
             on_member stage-folder "$(cut -f2 "$WORK/aside")" </dev/null || exit 1
+        else
+            expect_earlier_data
         fi
         ;;
     *) stage_snapshot "$1" ;;

@@ -75,6 +75,9 @@ fn find<'s>(
         [_, ..] => Err(SEVERAL),
         [] if usable.is_empty() => Err("it has no base backup in the storage"),
         [] if usable.iter().all(|span| is_before(time, span)) => Err("that is before its first base backup"),
+        [] if usable.iter().any(|span| span.is_open && microseconds > end_of(span)) => {
+            Err("that is in the future")
+        }
         [] if usable.iter().all(|span| microseconds > end_of(span)) => Err("its archive ends earlier"),
         [] => Err("that is inside a gap of its archive"),
     }
@@ -86,7 +89,7 @@ fn is_before(time: PointInTime, span: &ArchiveSpan) -> bool {
 
 #[test]
 fn a_time_has_one_archive_or_a_reason() {
-    // Each span has its archive, its start and its end. An archive with a capital is of the present data.
+    // Each span has its archive, its start and its end. An archive with a capital is of the present data. It is 99 now.
     for (spans, seconds, named, expected) in [
         ("A 10 20, A 30 40", Some(10), "", "A 10"),
         ("A 10 20, A 30 40", Some(40), "", "A 30"),
@@ -94,6 +97,7 @@ fn a_time_has_one_archive_or_a_reason() {
         ("A 10 20, A 30 40", Some(25), "", "inside a gap"),
         ("A 10 20, A 30 40", Some(9), "", "before its first"),
         ("A 10 20, A 30 40", Some(41), "", "ends earlier"),
+        ("A 10 20, A 30 99", Some(101), "", "in the future"),
         ("A 10 20, A 30 40, rehearsal 21 50", Some(25), "", "inside a gap"),
         ("A 10 40, rehearsal 21 50", None, "", "A 10"),
         ("A 10 40, rehearsal 21 50", Some(30), "rehearsal", "rehearsal 21"),
@@ -111,7 +115,7 @@ fn a_time_has_one_archive_or_a_reason() {
                 archive: archive.to_owned(),
                 start,
                 end,
-                is_open: false,
+                is_open: end == 99,
                 is_own: archive == "A",
             })
         };

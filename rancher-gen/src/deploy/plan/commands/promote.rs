@@ -70,6 +70,9 @@ fn choose<'a>(
     if node.as_deref() == Some(leader.name()) {
         return Ok(leader);
     }
+    if writes.members.len() == 1 && node.is_none() {
+        return Err(format!("{} leads {database}, and no other member answers or exists.", leader.name()));
+    }
     // A replica that streams gets all writes before the leader stops.
     let mut replicas = listed_by(leader.machine, database);
     replicas.retain(|listed| listed.role != MemberRole::Leader);

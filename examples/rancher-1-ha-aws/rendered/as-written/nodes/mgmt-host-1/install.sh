@@ -7106,6 +7106,7 @@ why_not_listed() { # SERVICE MESSAGES
     *'wrong password'*) remedy='BACKUP_PASSWORD does not open them' ;;
     *'does not exist'* | *'no such file'*)
         remedy='Its repository does not exist. Either it has had no backup yet, or the service, the cluster or its environment has a new name: then rename that folder in the storage'
+        if [ -n "$(backup_setting "$HERE" "$1" HAS_ARCHIVE)" ]; then remedy='It has no dump in this storage. Its archive needs none: choose a time with --at'; fi
         ;;
     esac
     if [ -n "$(other_storage)" ]; then remedy+='. --from-secrets passes the secrets of the other environment'; fi

@@ -6,8 +6,9 @@ import subprocess
 import sys
 from collections.abc import Iterable, Iterator
 
+import fence
 import positions
-from node import DATA, MARKS, PLAIN_VARIABLES, PORT, PROGRAMS, SERVICE, SETTINGS, SOCKETS, MemberError, run
+from node import DATA, MARKS, PLAIN_VARIABLES, PORT, PROGRAMS, SERVICE, SETTINGS, SOCKETS, MemberError, run, sql, wait_for
 
 # The owner of each database.
 OWNERS: dict[str, str] = SETTINGS["databases"]
@@ -17,6 +18,33 @@ LOADER = '"rancher-gen restore"'
 OF_SUPERUSER = {b"EXTENSION", b"EVENT TRIGGER", b"FOREIGN DATA WRAPPER", b"PUBLICATION", b"SUBSCRIPTION"}
 ENTRY = re.compile(rb"-- (?:Data for )?Name: (.*); Type: ([A-Z ]+); Schema: .*; Owner: ")
 OF_DATABASE = re.compile(rb"(CREATE|ALTER|DROP|COMMENT ON|(GRANT|REVOKE) .* ON|ALTER ROLE .* IN) DATABASE .*;$")
+# A replica needs the limits of its leader. `pg_controldata` shortens these names.
+LONG_NAMES = {"max_prepared_xacts": "max_prepared_transactions", "max_locks_per_xact": "max_locks_per_transaction"}
+
+
+def settings_without_leader() -> dict[str, object]:
+    """A power loss can leave the files empty that Patroni has just written, so these settings rely on none of them."""
+    (MARKS / "dump-hba.conf").write_text("local all all peer\n", encoding="utf-8")
+    settings: dict[str, object] = {
+        "listen_addresses": "",
+        "port": PORT,
+        "unix_socket_directories": SOCKETS,
+        "hba_file": MARKS / "dump-hba.conf",
+        "ssl": "off",
+        "primary_conninfo": "",
+    }
+    control_data = run([PROGRAMS / "pg_controldata", DATA])
+    for name, value in re.findall(r"^(max_\w+) setting: +(\d+)$", control_data, re.MULTILINE):
+        settings[LONG_NAMES.get(name, name)] = value
+    record = positions.own_record()
+    # This member can have fetched the history of the leader that lacks its writes.
+    if record and fence.KEEPS_LATER_WRITES.exists():
+        settings["recovery_target_timeline"] = record["timeline"]
+    return settings
+
+
+def has_replayed_all() -> bool:
+    return sql("select wait_event from pg_stat_activity where backend_type = 'startup'") == ["RecoveryRetrieveRetryInterval"]
 
 
 def dump(database: str) -> None:
@@ -25,9 +53,15 @@ def dump(database: str) -> None:
     is_stopped = positions.try_to_ask() is None
     if is_stopped:
         (DATA / "standby.signal").touch()
-        options = "--listen_addresses='' --ssl=off --primary_conninfo=''"
-        run([*control, "start", f"--log={MARKS / 'dump.log'}", f"--options={options}"])
+        options = " ".join(f"--{name}='{value}'" for name, value in settings_without_leader().items())
+        try:
+            run([*control, "start", f"--log={MARKS / 'dump.log'}", f"--options={options}"])
+        except MemberError as error:
+            raise MemberError(f"PostgreSQL does not start. The reason is in {MARKS / 'dump.log'}") from error
     try:
+        if is_stopped:
+            # It accepts connections before it has the last writes.
+            wait_for("the replay of the log", 3600, has_replayed_all)
         command = [str(PROGRAMS / "pg_dump"), f"--host={SOCKETS}", f"--port={PORT}", database]
         if subprocess.run(command, env=PLAIN_VARIABLES, check=False).returncode != 0:
             raise MemberError(f"{database} cannot be dumped")
@@ -105,7 +139,7 @@ def convert(lines: Iterable[bytes]) -> Iterator[bytes]:
         is_row = text.startswith(b"COPY ") and text.endswith(b" FROM stdin;")
         yield line
     if database is None or not is_complete:
-        raise MemberError("expected the complete output of pg_dump for one database, as text or with -Fc")
+        raise MemberError("it is cut off, or is not the output of pg_dump for one database, as text or with -Fc")
     yield ending(database).encode()
 
 

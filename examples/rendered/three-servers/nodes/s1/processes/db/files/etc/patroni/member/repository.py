@@ -20,6 +20,8 @@ ARCHIVE: Json = SETTINGS["archive"] or {}
 SECRETS = Path("/etc/patroni/archive")
 # pgBackRest needs an absolute path, and the file can have one in the home folder of the SFTP account.
 SFTP_HOME = MARKS / "sftp-home"
+# This is the order of libssh2, so that ssh records the key that pgBackRest asks for.
+HOST_KEY_ALGORITHMS = "ecdsa-sha2-nistp256,ecdsa-sha2-nistp384,ecdsa-sha2-nistp521,ssh-ed25519,rsa-sha2-512,rsa-sha2-256"
 ANSWER_SECONDS = 300
 
 
@@ -28,24 +30,15 @@ def secret(file: str) -> str:
     return os.environ.get(ARCHIVE["secrets"][file]) or (SECRETS / file).read_text(encoding="utf-8")
 
 
-def known_host() -> Path:
-    """Trusts the first keys that it sees. It takes all kinds, because pgBackRest prefers another one than ssh."""
-    path = Path(f"/var/lib/pgbackrest/known-host-{ARCHIVE['host']}-{ARCHIVE['port']}")
-    if not path.exists() or not path.stat().st_size:
-        try:
-            path.write_text(run(["ssh-keyscan", "-p", str(ARCHIVE["port"]), ARCHIVE["host"]], seconds=20), encoding="utf-8")
-        except MemberError as error:
-            raise MemberError(f"{ARCHIVE['host']} does not answer on port {ARCHIVE['port']}") from error
-    return path
-
-
-def sftp_home(key_file: str) -> str:
+def sftp_home(key_file: str, known_host: Path) -> str:
+    """The first login also trusts the host key that it sees."""
     account = f"{ARCHIVE['user']}@{ARCHIVE['host']}"
-    if SFTP_HOME.exists():
+    if SFTP_HOME.exists() and known_host.exists():
         known_account, _, home = SFTP_HOME.read_text(encoding="utf-8").partition("\n")
         if known_account == account and home:
             return home
-    options = ["BatchMode=yes", "IdentitiesOnly=yes", "ConnectTimeout=10", "LogLevel=ERROR", f"UserKnownHostsFile={known_host()}"]
+    options = ["BatchMode=yes", "IdentitiesOnly=yes", "ConnectTimeout=10", "LogLevel=ERROR", f"HostKeyAlgorithms={HOST_KEY_ALGORITHMS}"]
+    options += ["StrictHostKeyChecking=accept-new", "HashKnownHosts=no", "GlobalKnownHostsFile=/dev/null", f"UserKnownHostsFile={known_host}"]
     command = ["sftp", "-b", "-", "-i", key_file, "-P", str(ARCHIVE["port"]), *(f"-o{option}" for option in options), account]
     home = run(command, seconds=20, text="pwd\n").rpartition("Remote working directory: ")[2].strip()
     SFTP_HOME.write_text(f"{account}\n{home}", encoding="utf-8")
@@ -53,9 +46,8 @@ def sftp_home(key_file: str) -> str:
 
 
 def sftp_options(key_file: str) -> Json:
-    path = ARCHIVE["path"]
-    if not path.startswith("/"):
-        path = os.path.normpath(os.path.join(sftp_home(key_file), path))
+    known_host = Path(f"/var/lib/pgbackrest/known-host-{ARCHIVE['host']}-{ARCHIVE['port']}")
+    path = os.path.normpath(os.path.join(sftp_home(key_file, known_host), ARCHIVE["path"]))
     return {
         "repo1-type": "sftp",
         "repo1-path": path,
@@ -64,7 +56,7 @@ def sftp_options(key_file: str) -> Json:
         "repo1-sftp-host-user": ARCHIVE["user"],
         "repo1-sftp-private-key-file": key_file,
         "repo1-sftp-host-key-hash-type": "sha256",
-        "repo1-sftp-known-host": known_host(),
+        "repo1-sftp-known-host": known_host,
     }
 
 
