@@ -227,6 +227,8 @@ fn files_of_0_1_5_keep_their_host_ports_and_the_definitions_of_their_containers(
 }
 
 /// `install.sh` restarts or reloads a host process if these digests change.
+///
+/// A database with `placement` reloads for its monitor, and its setup job runs again. `database::released` shows that on machines.
 #[test]
 fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
@@ -235,7 +237,7 @@ fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
         V0_1_5.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
         rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
-            let search = "grep -rE --include=settings '^(definition|contents)' nodes | sort";
+            let search = "grep -rE --include=settings '^(definition|contents)' nodes | grep -v -e /db/settings:contents -e /db-setup/ | sort";
             tools::run(program("sh").args(["-c", search]).current_dir(folder.path().join(tree)))
         });
         assert_eq!(after, before, "{file}");
@@ -253,6 +255,14 @@ fn with_first_ports(definitions: &str) -> String {
     format!("{before}{default}{}", with_first_ports(after))
 }
 
+/// The setup job of a database has a new program, and a repetition changes nothing.
+fn without_setup_job(definitions: String) -> String {
+    match definitions.strip_prefix("db-setup\t").and_then(|rest| rest.split_once('\t')) {
+        Some((_digest, rest)) => rest.to_owned(),
+        None => definitions,
+    }
+}
+
 /// The host ports are a part of the definitions.
 fn assert_keeps_definitions(release: &Release) {
     let sites = top().join("tests/released/0.1.3/sites.yaml").to_str().unwrap().to_owned();
@@ -267,7 +277,8 @@ fn assert_keeps_definitions(release: &Release) {
             // The variables for the ports came with 0.1.5.
             let comparable =
                 |text: &String| if release.version < "0.1.5" { with_first_ports(text) } else { text.clone() };
-            assert_eq!(after.get(&path).map(comparable), Some(before), "{path} of {file}");
+            let now = after.get(&path).map(comparable).map(without_setup_job);
+            assert_eq!(now, Some(without_setup_job(before)), "{path} of {file}");
             compared += 1;
         }
     }

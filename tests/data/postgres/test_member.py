@@ -137,8 +137,8 @@ class Dumps(unittest.TestCase):
 
     def test_another_file_is_refused(self):
         for text, reason in [
-            (DUMP[:-40], "complete output"),
-            (b"", "complete output"),
+            (DUMP[:-40], "cut off"),
+            (b"", "cut off"),
             (b"-- PostgreSQL database cluster dump\n" + DUMP, "pg_dumpall"),
         ]:
             with self.assertRaisesRegex(MemberError, reason):

@@ -142,8 +142,16 @@ const CHANGES: &str = "rm, mv, cp, ln, mkdir, rmdir, install, touch, chown, chmo
 
 /// These write only to files in /run that last as long as the run.
 /// The installer only copies the functions of a one-off command into a script.
-const EXEMPT: [&str; 6] =
-    ["on_exit", "fill_process_files", "write_gated_config", "lock_installer", "run_one_off", "watch_one_off"];
+/// The test of a disk gives a file the time that it already has.
+const EXEMPT: [&str; 7] = [
+    "on_exit",
+    "fill_process_files",
+    "write_gated_config",
+    "lock_installer",
+    "run_one_off",
+    "watch_one_off",
+    "disks_answer",
+];
 
 fn is_change(words: &[String]) -> bool {
     CHANGES.split(", ").any(|change| {
