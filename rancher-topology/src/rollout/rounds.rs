@@ -2,6 +2,7 @@
 //!
 //! A round is an ordinary installation that holds the later containers, as for a job.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::clients::declared_servers;
@@ -42,15 +43,14 @@ impl<K: Clone + Default> Change<K> {
     /// Gives a stand-in to each container with `start-first` that stops and `can_have_one`.
     pub fn add_stand_ins(&mut self, topology: &Topology, can_have_one: &dyn Fn(&str) -> bool) {
         let node = self.node;
-        // With rounds, a stand-in can wait for its servers.
-        let neighbours = (!has_rounds(topology, node)).then(|| Neighbours::on(topology, node));
+        let can_wait_for_servers = has_rounds(topology, node);
+        let neighbours = LazyCell::new(|| Neighbours::on(topology, node));
         for &instance in
             topology.instances_on(node).iter().filter(|one| topology[topology[**one].service].starts_first())
         {
             let (id, name) = (topology[instance].service, topology.container_name(instance));
-            let has_servers = neighbours
-                .as_ref()
-                .is_none_or(|all| self.changing_servers(topology, all, id, &name).is_empty());
+            let has_servers =
+                can_wait_for_servers || self.changing_servers(topology, &neighbours, id, &name).is_empty();
             // A restart keeps its container, so a stand-in would only add a start.
             let restarts = if topology[id].may_also_stop_first() { &mut [] } else { &mut self.outdated[..] };
             let changes =

@@ -1,5 +1,6 @@
 //! Which containers get a stand-in, and when it can start.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use rancher_topology::rollout::local_servers;
@@ -21,8 +22,9 @@ const MEMORY_PERCENT: u64 = 125;
 /// Marks the containers of a change that start first.
 pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, change: &mut Change) {
     let health = &input.survey.of(change.node).state.health;
-    let servers: BTreeSet<Name> =
-        local_servers(input.topology, change.node).into_values().flatten().collect_btree();
+    let servers = LazyCell::new(|| -> BTreeSet<Name> {
+        local_servers(input.topology, change.node).into_values().flatten().collect_btree()
+    });
     let mut able = BTreeSet::new();
     for (name, service) in installed_on(input.topology, change.node) {
         if service.starts_first()
