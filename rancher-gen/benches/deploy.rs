@@ -58,13 +58,13 @@ fn main() {
         }
         with_loop(&site, 0);
         if nodes > 1 {
-            costs.push((nodes, without_proxy(&site, rounds)));
+            costs.push(("A new tag", nodes, without_proxy(&site, rounds)));
         }
-        behind_proxy(&site, rounds);
+        costs.push(("A release of a site", nodes, behind_proxy(&site, rounds)));
     }
-    for (nodes, Cost { processes, docker_calls, sent_kilobytes }) in costs {
+    for (change, nodes, Cost { processes, docker_calls, sent_kilobytes }) in costs {
         println!(
-            "\nA new tag on {nodes} nodes: {processes} processes, {docker_calls} calls of `docker`, {sent_kilobytes} kB sent"
+            "\n{change} on {nodes} nodes: {processes} processes, {docker_calls} calls of `docker`, {sent_kilobytes} kB sent"
         );
     }
 }
@@ -87,7 +87,7 @@ fn without_proxy(site: &Site, rounds: usize) -> Cost {
     Cost::of(&site.cluster, || deploy(rounds + 1))
 }
 
-fn behind_proxy(site: &Site, rounds: usize) {
+fn behind_proxy(site: &Site, rounds: usize) -> Cost {
     let deploy = |version: &str| drop(site.cluster.deploy(&site.file(version), "--interrupt web"));
     deploy("0");
     let [mut release, mut rollback, mut slow_boot] = [(); 3].map(|()| Times::default());
@@ -105,6 +105,8 @@ fn behind_proxy(site: &Site, rounds: usize) {
     release.print(site, "a release of a site, less 5 s of observation");
     slow_boot.print(site, "one release that boots in 10 s, less these");
     rollback.print(site, "a rollback, until all requests get the earlier version");
+    deploy("0");
+    Cost::of(&site.cluster, || deploy("1"))
 }
 
 /// Returns the seconds of the loop.

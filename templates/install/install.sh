@@ -58,6 +58,9 @@
 #
 # For `rancher-gen deploy`, the playbook and update.py:
 #   --result                      end with the line `result {JSON}`
+#   --progress                    print a line `progress ID [NAME]` when the node turns to other work
+#   --then                        between two actions of the same kind: run the second one if the first has succeeded
+#   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
@@ -80,8 +83,8 @@
 #   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions; commas separate
 #                                several addresses
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
-#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
-#                                them; both lists have commas
+#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, `confirm` that
+#                                they bear their first clients, or `withdraw` them; both lists have commas
 #   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
 #   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes,
 #                                `revert` a new port or endpoint, or `leave` the mesh

@@ -2,7 +2,6 @@
 # Owns the order of a run.
 
 main() { # ARGUMENTS
-    local function
     export LC_ALL=C
     umask 022
     # Bash before 5.1 writes each `<<<` to a file. In memory, that also works on a full disk. Other programs do not inherit it.
@@ -17,8 +16,14 @@ main() { # ARGUMENTS
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
+    if [ -n "${EARLIER_ACTION[*]-}" ]; then run_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
+    run_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
+}
+
+run_action() { # ACTION OPERANDS
+    local ACTION=$1 function
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
-    "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
+    "$function" "${@:2}"
 }
 
 on_exit() {

@@ -52,7 +52,7 @@ fn a_site_gets_a_second_port_where_nothing_in_the_file_is_against_it() {
         ("sticky: true", "", [Some(true), None]),
         ("publish: '8080:3000'", "", [Some(false), None]),
         ("", "monitor: {image: 'm:1', network: host, traffic-to: web}", [Some(false), None]),
-        ("", "other: {image: 'o:1', publish: '11521:80'}", [None; 2]),
+        ("", "other: {image: 'o:1', publish: '11521:80'}", [Some(true); 2]),
         ("", &rules("21521"), [None; 2]),
         ("", &rules("10000-29999"), [Some(true); 2]),
     ] {
@@ -62,6 +62,22 @@ fn a_site_gets_a_second_port_where_nothing_in_the_file_is_against_it() {
         assert_eq!(sites[1].starts_first(), expected[1].is_some(), "{keys} {others}");
         assert_eq!(sites.map(|site| Some(site.second_port?.alternates)), expected, "{keys} {others}");
     }
+}
+
+#[test]
+fn a_substitute_for_a_taken_port_is_never_the_port_of_another_site() {
+    let port_of = |text: &str, name: &str| {
+        let topology = rancher_topology::load(text).unwrap();
+        topology[topology.service_named(name).unwrap()].second_port.unwrap().port
+    };
+    let taken = "other: {image: 'o:1', publish: '11521:80'}";
+    assert_eq!(port_of(&file(SITE, taken), "web"), 12518);
+    // The name of this later site gives that port.
+    let text = file(
+        SITE,
+        &format!("{taken}\n  site8585: {{image: 's:1', listen: 80, domain: b.example.com, health: /}}"),
+    );
+    assert_eq!([port_of(&text, "web"), port_of(&text, "site8585")], [13515, 12518]);
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn release(keys: &str) -> String {
 fn the_plan_names_the_line_that_avoids_the_downtime() {
     let uploads = "placement: one, volumes: 'media:/media'";
     let plan = release(&format!("{uploads}, health: /up"));
-    assert_says(&plan, "It stops first because it writes to media.");
+    assert_says(&plan, "web stops first, because it has a writable volume.");
     assert_says(&plan, "`update: start-first`");
     assert_says(
         &release(&format!("{uploads}, health: /up, update: start-first")),

@@ -2,9 +2,10 @@
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
-use crate::support::cluster::Cluster;
+use crate::support::cluster::{Cluster, System};
 use crate::support::cost::Cost;
 use crate::support::examples::{onto, rendered};
+use crate::support::site::Site;
 
 #[test]
 fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
@@ -24,6 +25,18 @@ fn a_new_tag_on_three_nodes_starts_no_more_processes_than_it_did() {
     assert!((100..250).contains(&cost.sent_kilobytes), "{cost:?}");
 
     a_later_request_notices_a_stopped_container(&cluster, &file("2"));
+}
+
+#[test]
+fn a_release_of_a_site_on_three_nodes_starts_no_more_processes_than_it_did() {
+    let site = Site::new(System::Debian12, 3, "1 2");
+    site.cluster.deploy(&site.file("1"), "");
+    let cost = Cost::of(&site.cluster, || {
+        assert_says(&site.cluster.deploy(&site.file("2"), ""), "switches to the new web")
+    });
+    assert!((600..1350).contains(&cost.processes), "{cost:?}");
+    assert!((40..70).contains(&cost.docker_calls), "{cost:?}");
+    assert!((100..300).contains(&cost.sent_kilobytes), "{cost:?}");
 }
 
 /// The requests of one deployment share what Docker has said.

@@ -113,10 +113,15 @@ pub(crate) fn assert_replays(cluster: &Cluster, version: &str, name: &str, words
 /// Runs a command of a released program, which must succeed.
 #[track_caller]
 pub(crate) fn run_released(cluster: &Cluster, version: &str, words: &str) -> String {
+    run(&mut released_command(cluster, version, words))
+}
+
+pub(crate) fn released_command(cluster: &Cluster, version: &str, words: &str) -> std::process::Command {
     let mut command = cluster.operator.command(released_program(version).to_str().unwrap());
     let mut words = words.split(' ');
     command.args(words.next()).args(["topology.yaml", "--ssh-config", "ssh_config"]).args(words);
-    run(command.envs(cluster.variables.clone()).current_dir(cluster.desk()))
+    command.envs(cluster.variables.clone()).current_dir(cluster.desk());
+    command
 }
 
 fn take_over_cluster_of(version: &str) {

@@ -2,11 +2,13 @@
 
 use std::fs;
 
-use crate::released::run_released;
+use serde_json::Value;
+
+use crate::released::{released_command, run_released};
 use crate::support::cli::assert_says;
 use crate::support::cluster::System;
 use crate::support::site::Site;
-use crate::support::tools::feed;
+use crate::support::tools::{feed, run};
 use crate::support::wait::eventually;
 
 const CLIENTS: usize = 100;
@@ -98,6 +100,94 @@ fn long_ways_with_two_starts_fail_no_request() {
         cluster.run("n-1", "cd /var/lib/rancher-gen/folder && ./install.sh --stand-in web && docker stop web && ./install.sh");
         assert_eq!(visitors.finish().answers, ["1", "2"], "{keys}");
         assert_no_leftovers(&site);
+    }
+}
+
+/// Returns the starts and ends of containers on n-2 during some work, in their order.
+fn events(site: &Site, work: impl FnOnce()) -> String {
+    let since = site.cluster.run("n-2", "date +%s.%N");
+    work();
+    let options = "-f event=start -f event=die --format '{{.Action}}'";
+    site.cluster
+        .run("n-2", &format!("docker events --since {since} --until $(date +%s.%N) {options} | xargs"))
+        .trim()
+        .to_owned()
+}
+
+/// Fails the copy of a container's definition.
+const DOCKER_WITHOUT_COPIES: &str = r#"#!/bin/bash
+if [ "$*" = 'system dial-stdio' ]; then echo 'no such command' >&2 && exit 1; fi
+exec /usr/bin/docker "$@"
+"#;
+
+#[test]
+fn long_list_of_ways_is_what_the_nodes_do_under_load() {
+    let site = Site::new(System::Debian12, 2, "1 2");
+    let cluster = &site.cluster;
+    let twice = "start die start die";
+    for (keys, planned, reported, expected) in [
+        ("    labels: {team: shop}\n", "alternate", "alternate", "start die"),
+        ("    aliases: shop\n", "start-twice", "start-twice", twice),
+        ("    sticky: true\n", "stop-first", "stop-first", "die start"),
+        ("", "alternate", "start-twice", twice),
+    ] {
+        cluster.deploy(&(site.file("1") + keys), "");
+        eventually("the proxies", || site.answers(&site.addresses) == ["1"]);
+        if planned != reported {
+            feed(
+                &mut cluster.machines["n-2"].command("install /dev/stdin /usr/local/bin/docker"),
+                DOCKER_WITHOUT_COPIES,
+            );
+        }
+        cluster.write(&(site.file("2") + keys));
+        let way_on_second_node = |option: &str| {
+            let json = run(&mut cluster.rancher_gen(&format!("deploy {option} --format json")));
+            let report: Value = serde_json::from_str(&json).unwrap();
+            assert_eq!(report["stays-available"], true, "{json}");
+            let mut tasks = report["tasks"].as_array().unwrap().iter();
+            let task = tasks.rfind(|task| task["node"] == "n-2" && task["action"] == "install").unwrap();
+            task["services"][0]["replacement"]["way"].clone()
+        };
+        let visitors = site.visitors("POST", CLIENTS, &site.addresses);
+        assert_eq!(way_on_second_node("--dry-run"), planned);
+        assert_eq!(events(&site, || assert_eq!(way_on_second_node("--yes"), reported)), expected, "{keys}");
+        assert_eq!(visitors.finish().answers, ["1", "2"], "{keys}");
+        assert_no_leftovers(&site);
+    }
+}
+
+#[test]
+fn long_lost_second_port_is_replaced_by_another() {
+    let site = Site::new(System::Debian12, 1, "1 2");
+    let cluster = &site.cluster;
+    let other = "  other: {image: 'lab/web:1', stop-signal: SIGKILL, publish: '11521:80'}\n";
+    for version in ["1", "2"] {
+        cluster.deploy(&site.file(version), "");
+    }
+    assert_says(&cluster.run("n-1", "docker port web"), ":11521");
+    assert_says(&cluster.deploy(&(site.file("2") + other), ""), "web loses its second port 11521");
+    let visitors = site.visitors("POST", CLIENTS, &site.addresses);
+    let release =
+        || assert_says(&cluster.deploy(&(site.file("1") + other), ""), "all services stay available");
+    assert_eq!(starts(&site, release), [1]);
+    assert_says(&cluster.run("n-1", "docker port web"), ":12518");
+    assert_eq!(visitors.finish().answers, ["1", "2"]);
+}
+
+#[test]
+fn long_lead_of_the_first_node_keeps_a_fragile_version_from_the_others() {
+    let site = Site::new(System::Debian12, 2, "1 fragile");
+    // With the only proxy on the second node, the first node has no clients of its own.
+    for proxies in ["", "load-balancers: {sites: {placement: n-2}}\n"] {
+        let addresses = &site.addresses[usize::from(!proxies.is_empty())..];
+        site.cluster.deploy(&(site.file("1") + proxies), "--interrupt haproxy");
+        let visitors = site.visitors("POST", CLIENTS, addresses);
+        let printed =
+            site.cluster.deploy_fails(&(site.file("fragile") + proxies), "", "n-1: the new version of web");
+        assert!(!printed.contains("[3/3]"), "{printed}");
+        visitors.finish();
+        assert_no_leftovers(&site);
+        eventually("the proxies", || site.answers(addresses) == ["1"]);
     }
 }
 
@@ -205,4 +295,33 @@ fn long_running_sites_of_0_1_5_get_a_release_with_new_units_and_fail_no_request(
     let upgrade = || assert_says(&site.cluster.deploy(&site.file("2"), ""), "all services stay available");
     assert_eq!(starts(&site, upgrade), [1, 1]);
     assert_eq!(visitors.finish().answers, ["1", "2"]);
+}
+
+#[test]
+fn long_running_sites_of_0_1_5_finish_an_interrupted_release_and_keep_other_containers() {
+    let site = Site::new(System::Debian12, 2, "1 2");
+    let cluster = &site.cluster;
+    let other = "  other: {image: 'lab/web:1', domain: other.test, https: false, listen: 80, health: /, labels: {team: a}}\n";
+    let other_containers = || {
+        ["n-1", "n-2"].map(|node| cluster.run(node, "docker inspect -f '{{.Id}} {{.State.StartedAt}}' other"))
+    };
+    cluster.write(&(site.file("1") + other));
+    run_released(cluster, "0.1.5", "deploy --yes");
+    let before = other_containers();
+
+    // n-1 has the new version then, and on n-2 only the stand-in runs.
+    feed(
+        &mut cluster.machines["n-2"].command("install /dev/stdin /usr/local/bin/docker"),
+        &FATAL_DOCKER.replace("WORDS", "stop web"),
+    );
+    let visitors = site.visitors("POST", CLIENTS, &site.addresses);
+    cluster.write(&(site.file("2") + other));
+    assert!(!released_command(cluster, "0.1.5", "deploy --yes").output().unwrap().status.success());
+    assert_says(&cluster.run("n-2", "docker ps"), "stand-in.web");
+
+    cluster.deploy(&(site.file("2") + other), "--take-lock");
+    assert_eq!(visitors.finish().answers, ["1", "2"]);
+    assert_eq!(site.answers(&site.addresses), ["2"]);
+    assert_eq!(other_containers(), before);
+    assert_no_leftovers(&site);
 }

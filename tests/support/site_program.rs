@@ -1,7 +1,7 @@
 //! A site and its visitors in one static program. `site.rs` compiles it.
 //!
 //! Without arguments, it serves the text of `/version` on port 80, and keeps its connections open. A POST takes half a second.
-//! The version `crash` ends after three seconds, and `slow` needs ten to boot.
+//! The version `crash` ends after three seconds, `fragile` ends at its first POST, and `slow` needs ten seconds to boot.
 //!
 //! With `METHOD COUNT ADDRESS...`, it runs so many clients without retries until its input ends. Each prints a line when
 //! a request fails or the version changes: the milliseconds since 1970, and the answer.
@@ -46,6 +46,9 @@ fn answer(mut stream: BufReader<TcpStream>, version: &str) -> io::Result<()> {
     loop {
         let head = read_head(&mut stream)?;
         if head.starts_with("post") {
+            if version == "fragile" {
+                std::process::exit(8);
+            }
             sleep(Duration::from_millis(500));
         }
         let is_last = head.contains("connection: close") || head.contains("http/1.0");

@@ -3,7 +3,6 @@
 use rancher_topology::change::DataRisk;
 use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::planning::member_commands;
-use rancher_topology::rollout::planning::volumes_that_stop_first;
 use rancher_topology::rollout::{Interruption, Plan, Reason};
 use rancher_topology::topology::{NodeId, Topology};
 
@@ -92,24 +91,6 @@ pub fn reason(
         1 => format!("{reason}; {} uses it", clients[0]),
         _ => format!("{reason}; {} use it", listed(&clients)),
     }
-}
-
-/// Returns the sentences to append to the reason, if one line of the file lets a release avoid the interruption.
-pub fn remedy(new: &Topology, interruption: &Interruption) -> String {
-    let (Thing::Service(id), Reason::TooFew { of: 1, .. }) = (interruption.thing, &interruption.reason)
-    else {
-        return String::new();
-    };
-    let volumes = volumes_that_stop_first(&new[id]);
-    let is_on_one_node = interruption.steps.is_none_or(|(first, last)| first == last);
-    if volumes.is_empty() || !is_on_one_node {
-        return String::new();
-    }
-    format!(
-        ". It stops first because it writes to {}. If two containers may write there at once, as with uploads, \
-         avoid this with `update: start-first`",
-        listed(&volumes)
-    )
 }
 
 /// Describes an interruption on the way between two things.

@@ -1,69 +1,45 @@
-//! Says in the user's terms what a node is doing. The installer prints its commands, for those who run it by hand.
+//! Says in the user's terms what a node is doing.
 //!
-//! Only waits and the lines in these tables are progress. The rest of the output has data for programs, and internal names.
+//! A node names its work with an id, and announces its waits. The rest of its output is for those who run the installer by hand.
 
 use std::fmt;
 
 use crate::remote::WAITING;
 
-/// The starts of commands, each with its meaning. `{}` stands for the last argument. The first row that matches applies.
-const COMMANDS: &[(&str, &str)] = &[
-    ("add the package repository ", "adding a package repository"),
-    ("apt-get update", "reading the lists of packages"),
-    ("apt-get", "installing packages"),
-    ("dnf ", "installing packages"),
-    ("yum ", "installing packages"),
-    ("assets.sh ", "preparing the assets"),
-    ("chown ", "giving a folder to its user"),
-    ("copy the anonymous volume ", "copying a volume"),
-    ("curl ", "downloading a file"),
-    ("Docker is not installed here", "installing Docker"),
-    ("docker network ", "preparing the networks of the containers"),
-    ("docker pull ", "pulling {}"),
-    ("docker restart ", "restarting {}"),
-    ("docker rm ", "removing {}"),
-    ("docker rmi ", "removing an image"),
-    ("docker start ", "starting {}"),
-    ("docker stop ", "stopping {}"),
-    ("docker volume ", "preparing its volumes"),
-    ("draining ", "leaving its load balancers"),
-    ("fetch and check ", "downloading Kubernetes {}"),
-    ("firewall.sh confirm", "confirming the firewall"),
-    ("firewall.sh stop", "removing the firewall"),
-    ("firewall.sh ", "loading the firewall"),
-    ("install packages", "installing packages"),
-    ("install the updates ", "installing the updates of the system"),
-    ("job ", "running the job {}"),
-    ("kubectl drain ", "moving the pods of {}"),
-    ("lead the clients of ", "switching to the new version"),
-    ("put ", "writing its files"),
-    ("remove the container ", "removing {}"),
-    ("remove the stand-in of ", "removing the stand-in of {}"),
-    ("replace ", "replacing the old container"),
-    ("start a stand-in for ", "starting the new {}"),
-    ("stop the container ", "stopping a container"),
-    ("stop the pods", "stopping the pods"),
-    ("systemctl reboot", "rebooting"),
-    ("systemctl reload rancher-gen-", "starting the new containers"),
-    ("systemctl reload ", "reloading {}"),
-    ("systemctl restart rancher-gen-", "restarting the services"),
-    ("systemctl restart ", "restarting {}"),
-    ("systemctl start rancher-gen-job@", "running {}"),
-    ("systemctl start rancher-gen-", "starting the services"),
-    ("systemctl start ", "starting {}"),
-    ("systemctl stop rancher-gen-", "stopping the services"),
-    ("systemctl stop ", "stopping {}"),
-    ("systemctl ", "updating its units"),
-    ("tar ", "unpacking an archive"),
-];
+/// The start of the lines of `progress` in `templates/node/base/result.sh`.
+const PROGRESS: &str = "progress ";
 
-/// The headings of an installation's phases, each with its meaning.
-const PHASES: &[(&str, &str)] = &[
-    ("containers", "updating its services"),
+/// The words for each id. `{}` stands for the name that follows it.
+const ACTIVITIES: &[(&str, &str)] = &[
+    ("assets", "preparing the assets of {}"),
+    ("confirm-firewall", "confirming the firewall"),
+    ("copy-volume", "copying a volume of {}"),
+    ("download-kubernetes", "downloading Kubernetes {}"),
+    ("drain", "leaving its load balancers"),
+    ("engine", "installing Docker"),
+    ("evict", "moving the pods of {}"),
     ("files", "writing its files"),
+    ("hand-back", "starting the earlier containers again"),
+    ("job", "running the job {}"),
+    ("load-firewall", "loading the firewall"),
+    ("packages", "installing packages"),
+    ("pull", "pulling {}"),
+    ("remove", "removing {}"),
+    ("remove-files", "removing its files"),
+    ("remove-stand-in", "removing the stand-in of {}"),
+    ("replace", "replacing the old {}"),
+    ("restart", "restarting {}"),
     ("services", "updating its services"),
+    ("start", "starting {}"),
+    ("start-stand-in", "starting the new {}"),
+    ("stop", "stopping {}"),
+    ("stop-pods", "stopping the pods"),
+    ("stop-services", "stopping services"),
+    ("switch", "switching to the new {}"),
     ("take-over", "taking over the existing containers"),
     ("units", "updating its units"),
+    ("upgrade", "installing the updates of the system"),
+    ("volumes", "preparing its volumes"),
 ];
 
 /// The start of the names of our own units and containers.
@@ -93,30 +69,38 @@ impl fmt::Display for NodeLine {
     }
 }
 
-/// Returns the progress that a line of a node's output shows, or `None` if the earlier line stays true.
-pub(super) fn of_node(node: &str, line: &str) -> Option<NodeLine> {
-    let line = line.trim().trim_start_matches(&format!("{node}: "));
-    if let Some(wait) = line.strip_prefix(WAITING) {
-        let wait = wait.replace(char::is_control, " ");
-        let (subject, advice) = split_advice(&wait);
-        let remedy = advice.strip_prefix(". ").filter(|advice| !advice.starts_with("Ctrl-C"));
-        return Some(NodeLine {
-            description: of_wait(subject),
-            is_wait: true,
-            remedy: remedy.map(str::to_owned),
-        });
+/// Reads the output of one request.
+#[derive(Default)]
+pub(super) struct NodeOutput {
+    /// The work that the node has named last.
+    activity: Option<String>,
+}
+
+impl NodeOutput {
+    /// Returns the progress that a line shows, or `None` if the earlier one stays true.
+    pub(super) fn read(&mut self, line: &str) -> Option<NodeLine> {
+        let line = line.trim().replace(char::is_control, " ");
+        if let Some(wait) = line.strip_prefix(WAITING) {
+            let (subject, advice) = split_advice(wait);
+            let remedy = advice.strip_prefix(". ").filter(|advice| !advice.starts_with("Ctrl-C"));
+            return Some(NodeLine {
+                description: of_wait(subject, self.activity.as_deref()),
+                is_wait: true,
+                remedy: remedy.map(str::to_owned),
+            });
+        }
+        let words = line.strip_prefix(PROGRESS)?;
+        let (id, name) = words.split_once(' ').unwrap_or((words, ""));
+        let (_, text) = ACTIVITIES.iter().find(|(known, _)| *known == id)?;
+        Some(NodeLine::plain(self.activity.insert(text.replace("{}", &public_name(name)))))
     }
-    if let Some((_, meaning)) = PHASES.iter().find(|(heading, _)| *heading == line) {
-        return Some(NodeLine::plain(meaning));
-    }
-    Some(NodeLine::plain(&of_command(line)?))
 }
 
 /// Translates the wait of a node outside the steps. Other notices stay as they are.
 pub(super) fn of_notice(text: &str) -> String {
     let Some((node, wait)) = text.split_once(&format!(": {WAITING}")) else { return text.to_owned() };
     let (subject, advice) = split_advice(wait);
-    format!("{node}: {}{advice}", of_wait(subject))
+    format!("{node}: {}{advice}", of_wait(subject, None))
 }
 
 /// Returns the step that starts with this line of Docker's output.
@@ -144,35 +128,21 @@ fn split_advice(wait: &str) -> (&str, &str) {
     wait.split_at(end.unwrap_or(wait.len()))
 }
 
-fn of_wait(subject: &str) -> String {
+/// A wait for a command is part of the node's `activity`.
+fn of_wait(subject: &str, activity: Option<&str>) -> String {
     let Some((command, _)) = subject.strip_prefix('`').and_then(|rest| rest.split_once('`')) else {
         let words: Vec<String> = subject.split(' ').map(public_name).collect();
         return format!("{WAITING}{}", words.join(" "));
     };
-    if let Some(meaning) = of_command(command) {
-        return meaning;
-    }
     // The user may have to look for a program that hangs. Its arguments have our own paths.
     let path = command.split(' ').next().unwrap_or_default();
-    match path.rsplit('/').next() {
-        Some("bash") | None => format!("{WAITING}a step of the installation"),
-        Some(program) => format!("{WAITING}`{program}`"),
+    let program = path.rsplit('/').next().filter(|program| *program != "bash");
+    match (activity, program) {
+        (Some(activity), Some(program)) => format!("{activity}, {WAITING}`{program}`"),
+        (Some(activity), None) => activity.to_owned(),
+        (None, Some(program)) => format!("{WAITING}`{program}`"),
+        (None, None) => format!("{WAITING}a step of the installation"),
     }
-}
-
-fn of_command(command: &str) -> Option<String> {
-    // A script can be in the installed folder, or in that of the deployment.
-    let command = match command.strip_prefix("bash ") {
-        Some(script) => &script[script.split(' ').next()?.rfind('/').map_or(0, |slash| slash + 1)..],
-        None => command,
-    };
-    // The timer of a job has the job's name, but does not run it now.
-    if command.starts_with("systemctl ") && command.contains(".timer") {
-        return Some("updating its timers".to_owned());
-    }
-    let (_, meaning) = COMMANDS.iter().find(|(start, _)| command.starts_with(start))?;
-    let argument = command.split(' ').rfind(|word| !word.starts_with('-')).unwrap_or_default();
-    Some(meaning.replace("{}", &public_name(argument)))
 }
 
 /// Replaces the name of one of our scripts, units or containers. Other words stay as they are.
@@ -192,10 +162,14 @@ fn public_name(word: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{of_build, of_node, of_notice};
+    use std::collections::BTreeSet;
+
+    use super::{ACTIVITIES, NodeOutput, of_build, of_notice};
+    use crate::output::{Selection, render};
+    use crate::template::Templates;
 
     /// Each row has a line, `=>`, and its progress if it is any.
-    fn check(table: &str, translate: impl Fn(&str) -> Option<String>) {
+    fn check(table: &str, mut translate: impl FnMut(&str) -> Option<String>) {
         for row in table.lines() {
             let (line, expected) = row.split_once(" =>").unwrap();
             assert_eq!(translate(line.trim()).unwrap_or_default(), expected.trim(), "{line}");
@@ -204,33 +178,49 @@ mod tests {
 
     #[test]
     fn the_progress_of_a_node_has_no_internal_name() {
+        let mut output = NodeOutput::default();
         check(
-            "n-1: files => writing its files
-            www.example.com\tvalid\t2027-03-31 =>
-            result {} =>
-            mv -T /a /b =>
-            n-1: after install.sh --confirm =>
-            firewall.sh load --way-back 120 => loading the firewall
-            docker pull -q shop:1.0.0 => pulling shop:1.0.0
-            docker stop rancher-gen-stand-in.web => stopping the new web
-            systemctl start rancher-gen-job@migrate.service => running the job migrate
-            systemctl start rancher-gen-job@backup-db.timer => updating its timers
-            systemctl restart --no-block rancher-gen-run@agent.service => restarting agent
-            systemctl restart etcd.service --no-block => restarting etcd.service
-            waiting for `bash /run/rancher-gen-deployment.1/iptables/firewall.sh open` => loading the firewall
+            "waiting for `mv -T /a /b`. Ctrl-C ends the wait => waiting for `mv`
             waiting for `bash /etc/rancher-gen/other.sh` => waiting for a step of the installation
-            waiting for `systemctl reload rancher-gen-person.service`, in which services stop => starting the new containers
-            waiting for `mv -T /a /b`. Ctrl-C ends the wait => waiting for `mv`
+            progress files => writing its files
+            n-1: files =>
+            docker pull -q shop:1.0.0 =>
+            progress unknown =>
+            result {} =>
+            progress pull shop:1.0.0 => pulling shop:1.0.0
+            progress stop rancher-gen-stand-in.web => stopping the new web
+            progress load-firewall => loading the firewall
+            waiting for `bash /run/rancher-gen-deployment.1/iptables/firewall.sh open` => loading the firewall
+            progress services => updating its services
+            waiting for `systemctl reload rancher-gen-person.service`, in which services stop => updating its services, waiting for `systemctl`
             waiting for rancher-gen-stand-in.web: it\x07fails => waiting for the new web: it fails
             waiting for rancher-gen-static.target, which restarts => waiting for a service, which restarts",
-            |line| Some(of_node("n-1", line)?.to_string()),
+            |line| Some(output.read(line)?.to_string()),
         );
+    }
+
+    #[test]
+    fn the_installer_uses_the_ids_of_the_table() {
+        let topology = rancher_topology::load(
+            "name: a\nnodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}\nservices: {web: {image: 'a:1'}}",
+        );
+        let tree = render(&topology.unwrap(), &Templates::embedded(), &Selection::default()).unwrap().tree;
+        let script = &tree.get("nodes/a/install.sh").unwrap().contents;
+        let calls = script.lines().filter(|line| !line.trim_start().starts_with('#'));
+        let used: BTreeSet<(&str, bool)> = calls
+            .filter_map(|line| line.split_once(" progress "))
+            .map(|(_, rest)| {
+                let mut words = rest.split(' ');
+                (words.next().unwrap(), words.next().is_some_and(|word| word != "&&"))
+            })
+            .collect();
+        assert_eq!(used, ACTIVITIES.iter().map(|(id, text)| (*id, text.contains("{}"))).collect());
     }
 
     #[test]
     fn the_command_that_ends_a_wait_stays_as_it_is() {
         let remedy = "To end it, run on n-1: systemctl stop rancher-gen-job@migrate.service";
-        let line = of_node("n-1", &format!("  waiting for the job migrate. {remedy}")).unwrap();
+        let line = NodeOutput::default().read(&format!("  waiting for the job migrate. {remedy}")).unwrap();
         assert_eq!(line.description, "waiting for the job migrate");
         assert_eq!(line.remedy.unwrap(), remedy);
         assert_eq!(

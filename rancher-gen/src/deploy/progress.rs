@@ -1,10 +1,14 @@
 //! Follows the tasks of a deployment, and sends the events.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::activity::{self, NodeLine};
+use rancher_topology::topology::Replacement;
+use serde_json::Value;
+
+use super::activity::{self, NodeLine, NodeOutput};
 use super::report::{Activity, Event, Listener, Plan, State, Task};
 use super::survey::Survey;
 use crate::remote::protocol::failure::Problem;
@@ -188,9 +192,20 @@ impl Progress {
         request: &R,
         owner: &str,
     ) -> Result<R::Reply, Problem> {
+        decode(self.follow(host, owner, |on_line| nodes.send(host, request, on_line))?)
+    }
+
+    /// Shows the output and the notes of a call to `host` as those of the node `owner`.
+    pub(super) fn follow(
+        &self,
+        host: &Host,
+        owner: &str,
+        call: impl FnOnce(&dyn Fn(&str)) -> Result<Value, Problem>,
+    ) -> Result<Value, Problem> {
         self.during(owner, NO_ANSWER_YET, || {
-            let result = nodes.send(host, request, &|text| {
-                if let Some(line) = activity::of_node(&host.name, text) {
+            let output = RefCell::new(NodeOutput::default());
+            let result = call(&|text| {
+                if let Some(line) = output.borrow_mut().read(text) {
                     self.update(owner, line);
                 }
             });
@@ -199,8 +214,23 @@ impl Progress {
                 Err(problem) => problem.partial_reply(),
             };
             self.show_notes(host, remarks.notes);
-            decode(result?)
+            result
         })
+    }
+
+    /// Changes the way of a container in the tasks of its node that have not ended.
+    pub(super) fn correct_replacement(
+        &self,
+        node: &str,
+        container: &str,
+        correct: impl Fn(Replacement) -> Replacement,
+    ) {
+        let mut seen = locked(&self.inner);
+        for task in seen.tasks.iter_mut().filter(|task| task.node == node && task.state == State::Planned) {
+            for service in task.services.iter_mut().filter(|service| service.name == container) {
+                service.replacement = service.replacement.map(&correct);
+            }
+        }
     }
 
     /// Passes the notes of a node on to the user, unless the plan or an earlier request has shown them.

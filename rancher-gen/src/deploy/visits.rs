@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::deploy::survey::Machine;
-use crate::remote::protocol::reports::VisitSites;
+use crate::remote::protocol::reports::{VisitSites, VisitedSites};
 use crate::remote::protocol::state::{NodeState, ProblemKind};
 use crate::remote::{Bundle, Host, Nodes};
 
@@ -75,15 +75,27 @@ pub(super) fn visit<'t>(
     if sites.is_empty() {
         return Ok(Vec::new());
     }
+    let reply = nodes.ask(host, &request(bundle, &sites)).map_err(|problem| problem.of(&host.name))?;
+    answers(host, sites, &reply)
+}
+
+pub(super) fn request(bundle: Option<Bundle>, sites: &[Site<'_>]) -> VisitSites {
     let mut requests = Vec::new();
-    for site in &sites {
+    for site in sites {
         requests.push(site.request(site.path));
         if site.is_restricted() {
             requests.push(site.request(Haproxy::READY_PATH));
         }
     }
-    let reply =
-        nodes.ask(host, &VisitSites { bundle, requests }).map_err(|problem| problem.of(&host.name))?;
+    VisitSites { bundle, requests }
+}
+
+/// Reads the reply to the `request` for these sites.
+pub(super) fn answers<'t>(
+    host: &Host,
+    sites: Vec<Site<'t>>,
+    reply: &VisitedSites,
+) -> Result<Vec<(Site<'t>, SiteStatus)>, String> {
     if reply.site_statuses.iter().any(|status| status == "unchecked") {
         return Err(format!("{} lacks the package openssl", host.name));
     }

@@ -56,13 +56,21 @@ impl Nodes for Installer<'_> {
         if matches!(invocation.form, Form::Probe) {
             return Ok(encode(&differences_of_probe(&output)));
         }
-        match read_result(&output) {
-            // The exit code only repeats that a service is not healthy.
-            Err(Problem::Failed(failure)) if request.is::<CheckHealth>() && failure.message.is_empty() => {
-                Ok(failure.result)
-            }
-            result => result,
-        }
+        result_of(request, &output)
+    }
+
+    /// The call has the form and the input of `first`.
+    fn send_both(
+        &self,
+        host: &Host,
+        first: &dyn NodeRequest,
+        second: &dyn NodeRequest,
+        on_line: &dyn Fn(&str),
+    ) -> Result<Value, Problem> {
+        let mut invocation = first.invocation();
+        invocation.options.push("--then".to_owned());
+        invocation.options.extend(second.invocation().options);
+        result_of(first, &self.run(host, &invocation, on_line)?)
     }
 
     fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
@@ -192,7 +200,8 @@ impl<'c> Installer<'c> {
             Form::Closing { other_holder: Some(other_holder) } => Some(other_holder),
             _ => self.holder.as_deref(),
         };
-        let mut options: Vec<&str> = invocation.options.iter().map(String::as_str).collect();
+        let mut options = vec!["--progress"];
+        options.extend(invocation.options.iter().map(String::as_str));
         if matches!(invocation.form, Form::Reboot) {
             // The agent of Systems Manager has to upload the answer and to report the end first.
             options.push(if self.connection.systems_manager().is_some() { "reboot=15" } else { "reboot=2" });
@@ -238,6 +247,16 @@ impl<'c> Installer<'c> {
             let _ = write!(command, " {}", quoted(option));
         }
         command
+    }
+}
+
+fn result_of(request: &dyn NodeRequest, output: &Output) -> Result<Value, Problem> {
+    match read_result(output) {
+        // The exit code only repeats that a service is not healthy.
+        Err(Problem::Failed(failure)) if request.is::<CheckHealth>() && failure.message.is_empty() => {
+            Ok(failure.result)
+        }
+        result => result,
     }
 }
 

@@ -86,7 +86,7 @@ pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
 }
 
 /// Caddy and Traefik connect with the dialer of Go, which has no cache of names.
-fn resolves_each_time(client: &Service) -> bool {
+pub(super) fn resolves_each_time(client: &Service) -> bool {
     let name = client.image.rsplit('/').next().and_then(|last| last.split([':', '@']).next());
     matches!(name, Some("caddy" | "traefik"))
 }

@@ -11,7 +11,8 @@ use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange, switched_ports};
 use super::reboots::Reboot;
 use super::shared_data::DataCopy;
-use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, earlier_nodes};
+use super::stand_ins::shared_port;
+use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, Unchecked, earlier_nodes};
 use crate::change::Moves;
 use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
@@ -31,6 +32,7 @@ pub struct Outline<'t> {
     jobs: Vec<JobRun>,
     copies: Vec<DataCopy>,
     reboots: Vec<Reboot>,
+    shared_ports: BTreeSet<Unchecked>,
 }
 
 impl<'t> Outline<'t> {
@@ -39,9 +41,9 @@ impl<'t> Outline<'t> {
     pub fn new(old: &'t Topology, new: &'t Topology) -> Self {
         let moves = Moves::between(old, new);
         let leaving = moves.nodes.iter().filter_map(|(old, new)| old.filter(|_| new.is_none())).collect();
-        let (present, steps, jobs, copies, reboots) = Default::default();
+        let (present, steps, jobs, copies, reboots, shared_ports) = Default::default();
         let earlier = earlier_nodes(old, new);
-        Self { old, new, moves, earlier, present, leaving, steps, jobs, copies, reboots }
+        Self { old, new, moves, earlier, present, leaving, steps, jobs, copies, reboots, shared_ports }
     }
 
     /// Returns the position of the next step in [`Plan::steps`].
@@ -94,7 +96,8 @@ impl<'t> Outline<'t> {
 
     /// Adds restarts for new configuration files.
     pub fn restart(&mut self, node: NodeId, services: &[ServiceChange]) {
-        self.add(Action::Restart(node), self.staying(node, &names_on(self.new, node), services));
+        let containers = self.staying(node, &names_on(self.new, node), services);
+        self.add(Action::Restart(node), containers);
     }
 
     /// Does nothing for a machine whose name goes to another one, because the installation of that one stands for both.
@@ -114,8 +117,9 @@ impl<'t> Outline<'t> {
         while let Some(node) = self.leaving.first() {
             self.uninstall(self.old[*node].machine_address);
         }
-        let Self { old, new, moves, steps, jobs, copies, reboots, .. } = self;
-        let (interruptions, unchecked) = interruptions(old, new, &moves, &steps, &copies, &reboots);
+        let Self { old, new, moves, steps, jobs, copies, reboots, shared_ports, .. } = self;
+        let (interruptions, mut unchecked) = interruptions(old, new, &moves, &steps, &copies, &reboots);
+        unchecked.extend(shared_ports);
         Plan {
             jobs,
             opens_firewalls,
@@ -134,7 +138,7 @@ impl<'t> Outline<'t> {
     }
 
     /// Sorts the containers that a node has before and after a step by their effects.
-    fn staying(&self, node: NodeId, before: &BTreeSet<Name>, services: &[ServiceChange]) -> Containers {
+    fn staying(&mut self, node: NodeId, before: &BTreeSet<Name>, services: &[ServiceChange]) -> Containers {
         let mut all = Containers::default();
         for (name, instance) in
             containers_on(self.new, node).into_iter().filter(|(name, _)| before.contains(name))
@@ -143,6 +147,9 @@ impl<'t> Outline<'t> {
             let service = &self.new[self.new[instance].service];
             let is_served = service.publish.is_empty() || switched_ports(service).next().is_some();
             all.start_first.extend(change.filter(|one| one.starts_first && is_served).map(|_| name.clone()));
+            if let Some(replacement) = change.and_then(|one| one.replacement) {
+                self.shared_ports.extend(shared_port(self.new, service, replacement));
+            }
             let list = match change.map(|one| one.effect) {
                 None => &mut all.unchanged,
                 Some(Effect::MayRestart) => {

@@ -131,7 +131,7 @@ impl Plan {
                 }
             }
             let mut change = changed.effects(new, node, known);
-            change.add_stand_ins(new, &|_| true);
+            change.choose_replacements(new, &|_, _, replacement| replacement);
             changes.push(change);
         }
         let mut outline = Outline::new(old, new);

@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::{NodeUpdate, may_restart, order, turns};
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::scalar::Name;
-use crate::topology::{NodeId, Service, ServiceId, Topology};
+use crate::topology::{NodeId, Replacement, SecondPort, Service, ServiceId, Topology};
 
 pub use crate::product::{
     KnownFaults, data_without_volume, doubt_about_copies, failed_save_script, member_commands,
@@ -28,7 +28,7 @@ pub use super::rounds::has_rounds;
 pub use super::shared_data::{DividedData, divided_data};
 pub use super::sites::opened_sites;
 pub use super::spare_nodes::with_jobs_on_spare_nodes;
-pub use super::stand_ins::{is_switched, switched_ports, volumes_that_stop_first};
+pub use super::stand_ins::{is_switched, switched_ports};
 
 /// The effect on a container or a host process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -72,6 +72,9 @@ pub struct ServiceChange {
     /// True if a container of the new version serves the published ports meanwhile.
     #[serde(rename = "starts-first")]
     pub starts_first: bool,
+    /// The way in which a container is replaced or restarted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<Replacement>,
 }
 
 /// The changes on one node.
@@ -101,7 +104,26 @@ impl Effect {
 impl ServiceChange {
     #[must_use]
     pub fn new(name: &str, effect: Effect) -> Self {
-        Self { name: name.to_owned(), effect, old: None, new: None, build: None, starts_first: false }
+        Self {
+            name: name.to_owned(),
+            effect,
+            old: None,
+            new: None,
+            build: None,
+            starts_first: false,
+            replacement: None,
+        }
+    }
+
+    pub(super) const fn set_replacement(&mut self, replacement: Replacement) {
+        self.starts_first = replacement.starts_first();
+        self.replacement = Some(replacement);
+    }
+
+    /// Returns the second port of a container whose new version starts at the free one of its two ports.
+    #[must_use]
+    pub fn alternating_port(&self) -> Option<SecondPort> {
+        self.replacement?.second_port().filter(|second| second.alternates)
     }
 }
 

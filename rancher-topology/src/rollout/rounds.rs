@@ -9,9 +9,13 @@ use super::clients::declared_servers;
 use super::local_servers;
 use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange};
+use super::replacements::replacements_on;
 use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
-use crate::topology::{InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::topology::{
+    InstanceId, NodeId, Replacement, ReplacementReason, Service, ServiceId, ServiceNetwork, StartedBy,
+    Topology,
+};
 
 /// Returns the containers of the operator's compose file by their service.
 fn containers(topology: &Topology, node: NodeId) -> BTreeMap<ServiceId, Vec<Name>> {
@@ -39,24 +43,44 @@ pub fn has_rounds(topology: &Topology, node: NodeId) -> bool {
     has_need
 }
 
+type Limit<'a> = dyn Fn(&ServiceChange, &Service, Replacement) -> Replacement + 'a;
+
 impl<K: Clone + Default> Change<K> {
-    /// Gives a stand-in to each container with `start-first` that stops and `can_have_one`.
-    pub fn add_stand_ins(&mut self, topology: &Topology, can_have_one: &dyn Fn(&str) -> bool) {
+    /// Decides how each container is replaced or restarted. `limit` returns what the state of the node leaves of a way.
+    pub fn choose_replacements(&mut self, topology: &Topology, limit: &Limit<'_>) {
         let node = self.node;
         let can_wait_for_servers = has_rounds(topology, node);
         let neighbours = LazyCell::new(|| Neighbours::on(topology, node));
-        for &instance in
-            topology.instances_on(node).iter().filter(|one| topology[topology[**one].service].starts_first())
-        {
-            let (id, name) = (topology[instance].service, topology.container_name(instance));
-            let has_servers =
-                can_wait_for_servers || self.changing_servers(topology, &neighbours, id, &name).is_empty();
-            // A restart keeps its container, so a stand-in would only add a start.
-            let restarts = if topology[id].may_also_stop_first() { &mut [] } else { &mut self.outdated[..] };
-            let changes =
-                self.services.iter_mut().filter(|one| has_servers && is_replaced(one)).chain(restarts);
-            for one in changes.filter(|one| one.name == name.as_str()) {
-                one.starts_first = can_have_one(&name);
+        let by_service = LazyCell::new(|| replacements_on(topology, node));
+        let containers = containers_on(topology, node);
+        let choose = |change: &ServiceChange, is_restart: bool| {
+            let (name, instance) = containers.get_key_value(change.name.as_str())?;
+            let id = topology[*instance].service;
+            let service = &topology[id];
+            if !service.is_container() || !(is_replaced(change) || change.effect == Effect::Restart) {
+                return None;
+            }
+            if !service.starts_first() {
+                return Some(service.replacement);
+            }
+            let mut replacement = by_service[&id];
+            if is_restart {
+                replacement = replacement.limited_by(ReplacementReason::Restart, service);
+            } else if change.effect == Effect::Restart {
+                replacement = replacement.limited_by(ReplacementReason::DueRestart, service);
+            } else if !can_wait_for_servers
+                && !self.changing_servers(topology, &neighbours, id, name).is_empty()
+            {
+                replacement = replacement.limited_by(ReplacementReason::ServerChanges, service);
+            }
+            Some(limit(change, service, replacement))
+        };
+        let installed = self.services.iter().map(|change| choose(change, false));
+        let chosen: Vec<_> =
+            installed.chain(self.outdated.iter().map(|change| choose(change, true))).collect();
+        for (change, replacement) in self.services.iter_mut().chain(&mut self.outdated).zip(chosen) {
+            if let Some(replacement) = replacement {
+                change.set_replacement(replacement);
             }
         }
     }

@@ -9,9 +9,8 @@ use super::plan::{Action, Step, containers_on};
 use super::unchecked::Unchecked;
 use crate::collections::CollectBTree as _;
 use crate::flow::{FlowEndpoint, FlowGraph, Route};
-use crate::product::written_volumes;
 use crate::scalar::{ListenerProtocol, Protocol, Publish};
-use crate::topology::{LoadBalancerId, Service, StopFirstReason, TargetGroup, Topology};
+use crate::topology::{LoadBalancerId, Replacement, Service, TargetGroup, Topology};
 
 /// Returns the published ports that lead to the stand-in of a service.
 pub fn switched_ports(service: &Service) -> impl Iterator<Item = &Publish> {
@@ -28,21 +27,25 @@ pub fn is_switched(service: &Service, group: &TargetGroup) -> bool {
         && service.placement.iter().any(|node| group.targets.contains(node))
 }
 
-/// Returns the writable volumes of a site, if they alone make `stop-first` its default.
-#[must_use]
-pub fn volumes_that_stop_first(service: &Service) -> Vec<&str> {
-    if service.stop_first_reason != Some(StopFirstReason::WritableVolume) {
-        return Vec::new();
-    }
-    written_volumes(service).map(|(source, _)| source).collect()
-}
-
 /// Returns whether a load balancer leads the requests of its open connections to the stand-in too.
 fn follows(topology: &Topology, id: LoadBalancerId, service: &Service) -> bool {
     let mut groups = topology[id].target_groups().filter(|own| is_switched(service, own)).peekable();
     topology[id].haproxy.is_some()
         && groups.peek().is_some()
         && groups.all(|own| matches!(own.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https))
+}
+
+/// Returns a doubt if a proxy sends requests to two containers at one port. When one of them stops, Docker can cut
+/// the connections of the other. A replica leaves its load balancers for that time.
+pub(super) fn shared_port(
+    topology: &Topology,
+    service: &Service,
+    replacement: Replacement,
+) -> Option<Unchecked> {
+    let Replacement::StartTwice { reason, second_port: None } = replacement else { return None };
+    let is_proxied = topology.haproxies().any(|(id, _)| follows(topology, id, service));
+    (is_proxied && service.placement.len() == 1)
+        .then(|| Unchecked::NoSecondPort { service: service.name.clone(), reason })
 }
 
 pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet<Unchecked> {

@@ -6,7 +6,7 @@ use super::plan::{Action, Step, containers_on};
 use crate::change::{Moves, kept};
 use crate::document::Provider;
 use crate::scalar::Name;
-use crate::topology::{GroupId, Topology};
+use crate::topology::{GroupId, ReplacementReason, Topology};
 
 /// A reason why a plan cannot promise that all services stay available. `Display` prints it as a sentence.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,6 +43,14 @@ pub enum Unchecked {
         /// The names of the clients.
         clients: Vec<String>,
     },
+    /// A service starts first without a second port, so its two containers share one port for a while.
+    #[non_exhaustive]
+    NoSecondPort {
+        /// The service.
+        service: Name,
+        /// The reason why it has no second port.
+        reason: ReplacementReason,
+    },
     /// This service starts first, while its proxies still have their earlier settings for it.
     ProxyChanges(Name),
     /// A site goes into maintenance, or gets fewer `clients`, fewer users or its first password.
@@ -63,6 +71,12 @@ impl fmt::Display for Unchecked {
                 "{service} starts first, but these clients bypass the HTTP proxy, and can lose their connections: {}",
                 clients.join(", ")
             ),
+            Self::NoSecondPort { service, reason } => {
+                write!(
+                    f,
+                    "{service} has no second port, because {reason}. Under load, some requests can fail"
+                )
+            }
             Self::ProxyChanges(service) => write!(
                 f,
                 "{service} starts first, but its `update` or its health check changes too. Requests can fail until the proxies have reloaded"

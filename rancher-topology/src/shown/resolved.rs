@@ -103,7 +103,11 @@ pub fn resolved(topology: &Topology) -> Shown {
     );
     let declared =
         topology.service_ids().filter(|id| !topology.meshes.iter().any(|mesh| mesh.services.contains(id)));
-    all.named("services", declared.map(|id| (topology[id].name.to_string(), service(topology, id))));
+    let ways = crate::rollout::replacements(topology);
+    all.named(
+        "services",
+        declared.map(|id| (topology[id].name.to_string(), service(topology, id, ways[&id]))),
+    );
     all.named("tunnels", topology.meshes.iter().map(|own| (own.name.to_string(), mesh(topology, own))));
     all.list("assert", topology.assertions.iter().map(|own| text(&own.sentence)));
     all.done()

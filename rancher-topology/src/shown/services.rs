@@ -3,13 +3,13 @@
 use crate::Topology;
 use crate::topology::{
     Build, Certificate, ConfigFile, EnvironmentValue, Health, Logging, Membership, OptionValue, Origin,
-    Probe, ProbeHeaders, Service, ServiceId, ServiceNetwork, StartedBy,
+    Probe, ProbeHeaders, Replacement, Service, ServiceId, ServiceNetwork, StartedBy,
 };
 
 use super::Shown;
 use super::values::{Fields, count, from, known, number, places, text, traffic, word};
 
-pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
+pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replacement) -> Shown {
     let service: &Service = &topology[id];
     let names = |ids: &[ServiceId]| ids.iter().map(|id| text(&topology[*id].name)).collect::<Vec<_>>();
     let mut own = Fields::default();
@@ -83,7 +83,10 @@ pub(super) fn service(topology: &Topology, id: ServiceId) -> Shown {
     }
     own.add("quorum", known(&service.quorum, word));
     own.add("active-passive", known(&service.active_passive, |truth| Shown::Truth(*truth)));
-    own.maybe("update", service.update.as_ref().map(|own| known(own, word)));
+    if let Some(update) = &service.update {
+        own.add("update", known(update, word));
+        own.add("replacement", way(replacement));
+    }
     own.maybe("update-delay", service.update_delay.as_ref().map(text));
     own.list("requires", service.requires.iter().map(|requirement| text(&requirement.word)));
     own.maybe("health", service.health.as_ref().map(|check| health(check, topology.probe_headers(service))));
@@ -126,6 +129,17 @@ fn published_ports(service: &Service, own: &mut Fields) {
     );
     let reason = Origin::Assumed("the proxies reach its new version there during a release");
     own.maybe("second-port", service.second_port.map(|second| from(reason, number(&second.port))));
+}
+
+fn way(replacement: Replacement) -> Shown {
+    let mut own = Fields::default();
+    own.add("way", text(&replacement.way()));
+    if let Some(reason) = replacement.reason() {
+        own.add("reason", text(&reason.id()));
+        own.add("because", text(&reason));
+        own.maybe("remedy", reason.remedy().as_ref().map(text));
+    }
+    own.done()
 }
 
 fn container_options(service: &Service, own: &mut Fields) {

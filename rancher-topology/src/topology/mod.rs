@@ -45,11 +45,11 @@ mod process;
 mod programs;
 mod rancher;
 pub(crate) mod references;
+mod replacement;
 mod resolve;
 mod rule_settings;
 mod second_port;
 mod services;
-mod stop_first;
 mod target_group;
 mod unique_names;
 mod vpc;
@@ -96,6 +96,9 @@ pub use probe_headers::ProbeHeaders;
 pub use process::Process;
 pub use rancher::Rancher1;
 pub use references::Segment;
+#[doc(hidden)]
+pub use replacement::Drawback;
+pub use replacement::{Replacement, ReplacementReason};
 pub(crate) use resolve::{MovedJobs, PUBLIC_TRAFFIC, resolve_with, secret, ssh_entry};
 pub use resolve::{Resolution, resolve};
 pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
@@ -104,7 +107,6 @@ pub use services::{
     Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,
     ServiceNetwork, StartedBy, Starter, Traffic, TrafficTarget, TunnelEnd, TunnelMode,
 };
-pub(crate) use stop_first::StopFirstReason;
 pub use target_group::{ListenerRule, TargetGroup};
 pub(crate) use vpc::one_per_zone;
 pub use wireguard::Wireguard;

@@ -78,8 +78,8 @@ pub struct Service {
     pub active_passive: Known<bool>,
     /// The order in which a container is replaced. `None` is [`Update::StopFirst`], for a service without a `domain`.
     pub update: Option<Known<Update>>,
-    /// Why `update` is `stop-first`, if that is its default.
-    pub(crate) stop_first_reason: Option<super::StopFirstReason>,
+    /// The best way that the file allows, without regard to the clients on each node. `update` and `second_port` follow from it.
+    pub(crate) replacement: super::Replacement,
     /// The host port for the new version of a site that starts first.
     pub second_port: Option<super::SecondPort>,
     /// The time between the start of one instance and the stop of the next one during a deployment.
@@ -142,11 +142,17 @@ impl Service {
         self.update.as_deref() == Some(&Update::StartFirst)
     }
 
-    /// Returns whether the service starts first only to save time: its replicas could also stop one after another.
+    /// Returns whether the service would start first only to save time: its replicas can also stop one after another.
     #[doc(hidden)]
     #[must_use]
     pub fn may_also_stop_first(&self) -> bool {
-        self.placement.len() > 1 && self.update.as_ref().is_some_and(Known::is_assumed)
+        self.placement.len() > 1 && self.update.as_ref().is_none_or(Known::is_assumed)
+    }
+
+    /// Returns whether its containers can use the API of Docker through a mount.
+    pub(crate) fn mounts_docker_socket(&self) -> bool {
+        let mut sources = self.volumes.iter().filter_map(|volume| Some(volume.split_once(':')?.0));
+        sources.any(|source| matches!(source, "/run" | "/var/run") || source.ends_with("/docker.sock"))
     }
 
     /// The number of instances that must be up for the service to work.

@@ -39,6 +39,7 @@ hand_back() {
         read_installed
         [[ -z $is_partly_removed || -z $INSTALLED_MODE ]] || die "the services of $NODE could not be removed, so the old containers stay stopped"
     fi
+    progress hand-back
     say "$NODE: hand-back"
     read_containers
     [ -n "$DRY" ] || remove_own_containers

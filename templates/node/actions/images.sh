@@ -52,6 +52,7 @@ fetch_image() { # IMAGE
     begin_transfer "$1"
     keep_running_builds
     if find_image "$1"; then tagged=$IMAGE_ID && keep_build "$1" "$tagged"; fi
+    progress pull "$1"
     say "  docker pull $1"
     # A lost connection must not end this run while the tag is moved.
     trap '' HUP PIPE

@@ -44,6 +44,7 @@ confirm_all() {
     if waits_for_confirmation; then
         recall_options
         say "$NODE: firewall"
+        progress confirm-firewall
         say "  firewall.sh confirm"
         # It refuses a firewall that was taken back.
         change bash "$FIREWALL" confirm >/dev/null 2>&1 ||
@@ -61,6 +62,7 @@ open_all() {
     right_host
     plan
     if ! firewall_changes; then say "$NODE: the firewall has these rules already" && return; fi
+    progress load-firewall
     run bash "$HERE/iptables/firewall.sh" open
 }
 
@@ -77,6 +79,7 @@ restart_all() {
     if [ -z "$names" ]; then say "$NODE: nothing to do"; fi
     for name in $names; do
         remember_addresses
+        progress restart "$name"
         run docker restart "$name"
         if [ -n "$DRY" ]; then continue; fi
         wait_until_healthy "$name"
@@ -97,6 +100,7 @@ restart_all() {
 run_due_jobs() {
     local name job node
     if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
+    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/waits.list" ]; then return; fi
     if [ -n "$DRY" ]; then
         if [ -n "$JOB_OPTION" ]; then return; fi
         for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done

@@ -22,6 +22,7 @@ upgrade_packages() {
 
 upgrade_system() {
     local told
+    progress upgrade
     say "  install the updates of the system"
     if ! waiting_for 'the package manager' '' change_quietly upgrade_packages </dev/null; then
         tail -n 12 <<<"$told" | sed 's/^/    /' >&2
@@ -51,6 +52,7 @@ restart_in_turn() { # NAMES of containers and processes
     for name; do
         if is_process "$name"; then
             hand_over_lead "$name"
+            progress restart "$name"
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
@@ -58,6 +60,7 @@ restart_in_turn() { # NAMES of containers and processes
             unit=$(supervisor_of "$name")
             remember_addresses
             if [ -z "$unit" ]; then
+                progress restart "$name"
                 run docker restart "$name"
             elif ! has_line "$restarted" "$unit"; then
                 control restart "$unit"

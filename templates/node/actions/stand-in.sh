@@ -19,13 +19,17 @@ start_stand_in() { # CONTAINER
     say "$NODE: the stand-in serves until an installation has replaced $1"
 }
 
+# The time in which a busy site shows that its new version cannot answer a request.
+FIRST_CLIENTS_SECONDS=0.3
+
 # Each step covers all containers before the next one begins, so they boot together.
 run_beside() { # STEP,STEP CONTAINER,CONTAINER
     local step name
-    if [[ ! ",$1" =~ ^(,(start|observe|serve|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
+    if [[ ! ",$1" =~ ^(,(start|observe|serve|confirm|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
     for name in ${2//,/ }; do check_starts_first "$name"; done
     if [[ $1 == *start* ]]; then prepare_stand_ins; fi
     for step in ${1//,/ }; do
+        if [ "$step" = confirm ]; then pause "$FIRST_CLIENTS_SECONDS"; fi
         for name in ${2//,/ }; do run_step_beside "$step" "$name"; done
     done
     return 0
@@ -45,14 +49,17 @@ prepare_stand_ins() {
 }
 
 run_step_beside() { # STEP CONTAINER
+    local kind=staying
     if [ "$1" = start ]; then
-        launch_stand_in "$2" staying || return 0
+        if [[ "$STARTING_TWICE " == *" $2 "* ]]; then kind=temporary; fi
+        launch_stand_in "$2" "$kind" || return 0
         is_own_stand_in "$2" || give_up_stand_in "$2" 'has no second port on this node yet'
     fi
     if [ -n "$DRY" ] || ! is_own_stand_in "$2"; then return; fi
     case $1 in
     observe) await_stand_in "$2" "$STEADY" ;;
     serve) await_stand_in "$2" 0 && open_stand_in "$2" ;;
+    confirm) confirm_stand_in "$2" ;;
     withdraw) stand_in_has "$2" alone || end_stand_in "$2" ;;
     esac
 }

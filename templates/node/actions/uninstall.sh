@@ -30,6 +30,7 @@ uninstall_all() {
         die "Docker is down, so its containers cannot be removed, and nothing was changed. Run \`systemctl start docker\`, or remove Docker's package"
     fi
     mapfile -t folders < <(listed_folders)
+    progress stop-services
     say "$NODE: units"
     retire_processes all
     # Targets first: they stop what they started.
@@ -43,6 +44,7 @@ uninstall_all() {
     fi
     leave_mesh
     if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
+    progress remove-files
     say "$NODE: files"
     while IFS= read -r target; do
         if [ "$target" = "$DAEMON" ] && [ -e "$ROOT$target" ] && ! ours "$target"; then continue; fi

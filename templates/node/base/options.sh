@@ -3,6 +3,9 @@
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
+WITH_PROGRESS='' STARTING_TWICE=''
+# The action before `--then`, with its operands.
+EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
 DRY_RUN='' DRY=''
 
@@ -33,6 +36,9 @@ read_options() { # ARGUMENTS
         --restoring) RESTORING=yes ;;
         --no-wait) NO_WAIT=yes ;;
         --result) WITH_RESULT=yes ;;
+        --progress) WITH_PROGRESS=yes ;;
+        --twice) STARTING_TWICE+=" ${2-}" && shift ;;
+        --then) EARLIER_ACTION=("$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}) ;;
         --holder) HOLDER=${2-} && shift ;;
         --lease) LEASE=${2:-none} && shift ;;
         --dry-run) DRY_RUN=yes DRY=yes ;;
@@ -57,6 +63,8 @@ read_options() { # ARGUMENTS
         esac
         shift || usage
     done
+    # One lock and one mode serve both actions.
+    if [ -n "${EARLIER_ACTION[*]-}" ] && [ "${ACTIONS[${EARLIER_ACTION[0]}]#* * }" != "${ACTIONS[$ACTION]#* * }" ]; then usage; fi
     case $WAY_BACK$LEASE in *[!0-9]*) usage ;; esac
     if [ "$ROOT" = / ]; then ROOT=; fi
     if [ -n "$ROOT" ] && [ -n "$NEW_SECRETS" ]; then die "--secrets is for the running host, without --root"; fi

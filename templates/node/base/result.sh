@@ -50,6 +50,11 @@ say() {
     esac
 }
 
+# Tells `rancher-gen deploy` what the node does from now on. Its `deploy/activity.rs` has the words for each id.
+progress() { # ID [NAME]
+    if [ -n "$WITH_PROGRESS" ]; then echo "progress $*"; fi
+}
+
 die() {
     # The message could be a conclusion from a missing answer.
     stop_in_doubt

@@ -94,7 +94,7 @@ provide_for_services() {
 }
 
 change_services() {
-    if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
+    if [ -z "$STILL" ]; then progress services && say "$NODE: $KIND" && forget_running_builds; fi
     settle_successors
     leave_former_second_ports
     # shellcheck disable=SC2086
@@ -184,6 +184,7 @@ install_the_rest() {
     install_files
     install_secrets
     if live && has_engine; then tell_log_driver; fi
+    progress units
     say "$NODE: units"
     if live; then
         if reloads_units; then run systemctl daemon-reload; fi

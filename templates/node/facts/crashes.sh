@@ -30,7 +30,7 @@ outlasts_crashes() { # RESTARTS START COMMAND...
 
 container_outlasts_crashes() { # CONTAINER, with its FACT
     local unit=''
-    if [ "${FACT[policy]}" = no ] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
+    if [[ ${FACT[policy]} == no && -n ${UNIT_OF[$1]-} ]] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
     if [ -n "$unit" ]; then
         outlasts_crashes "$(restarts_of_unit "$unit")" "${FACT[started]}" previous_run_of_unit "$unit"
     else

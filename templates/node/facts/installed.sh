@@ -83,12 +83,15 @@ choose_mode() {
     read_stacks
 }
 
+# Set once this run has found an address of its node.
+IS_RIGHT_HOST=''
+
 right_host() {
     local address remedy='--any-host skips this check'
     right_environment
-    if [ -n "$ANY_HOST" ]; then return; fi
+    if [ -n "$ANY_HOST$IS_RIGHT_HOST" ]; then return; fi
     for address in ${MACHINE_ADDRESS:-$ADDRESSES}; do
-        if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
+        if [ -n "$(ip -o addr show to "$address")" ]; then IS_RIGHT_HOST=yes && return; fi
     done
     # The programs that call this script have no such option.
     if [ -n "$WITH_RESULT" ]; then remedy="check \`address\` and \`ssh\` of the host in the topology file"; fi

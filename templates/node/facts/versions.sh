@@ -5,7 +5,9 @@
 report_versions() {
     local name program package unit path text state
     for name in $PROCESSES; do
-        IFS=$TAB read -r program package < <(process_setting "$HERE" "$name" version-of) || continue
+        find_process_setting "$HERE" "$name" version-of
+        if [ -z "$PROCESS_SETTING" ]; then continue; fi
+        IFS=$TAB read -r program package <<<"$PROCESS_SETTING"
         unit=$(process_setting "$HERE" "$name" unit)
         if path=$(started_program "$unit" "$program"); then
             text=$(timeout 60 "$path" --version 2>/dev/null </dev/null) || text=''

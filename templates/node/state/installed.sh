@@ -43,7 +43,8 @@ write_list() { # LINES
 }
 
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
-ours() { # TARGET
+ours() { # TARGET [its DIGEST]
+    local DIGEST=${2-}
     if is_original "$1"; then return; fi
-    has_list && find_digest "$ROOT$1" && file_has_line "$ROOT$LIST" "$DIGEST  $1"
+    has_list && { [ -n "$DIGEST" ] || find_digest "$ROOT$1"; } && file_has_line "$ROOT$LIST" "$DIGEST  $1"
 }

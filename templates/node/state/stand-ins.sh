@@ -7,7 +7,6 @@
 #   port             a host port, the container's port, and perhaps an address
 #   second           the second host port of a site
 #   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
-#   found-by         `aliases` or `labels`, if the container has some
 #
 # A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
 #

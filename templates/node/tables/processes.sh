@@ -47,11 +47,18 @@ is_unit_of_process() { # UNIT
 }
 
 # A process gets only its own secrets, under the names of its variables.
-secrets_of() { # PROCESS
+find_secrets_of() { # PROCESS: sets PROCESS_SECRETS to a line for each
     local variable secret
+    PROCESS_SECRETS=''
+    find_process_setting "$HERE" "$1" secret
     while read -r variable secret; do
-        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
-    done < <(process_setting "$HERE" "$1" secret)
+        if [ -n "$variable" ]; then PROCESS_SECRETS+=${PROCESS_SECRETS:+$'\n'}$variable=${SECRET_LINES[$secret]#*=}; fi
+    done <<<"$PROCESS_SETTING"
+}
+
+secrets_of() { # PROCESS
+    find_secrets_of "$1"
+    if [ -n "$PROCESS_SECRETS" ]; then printf '%s\n' "$PROCESS_SECRETS"; fi
 }
 
 variables_with_secrets() { # PROCESS
@@ -61,7 +68,8 @@ variables_with_secrets() { # PROCESS
 
 values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
     local secret
-    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
+    find_process_setting "$HERE" "$1" "$2"
+    for secret in $PROCESS_SETTING; do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
 # Prints the sites that the installed proxy has in maintenance.

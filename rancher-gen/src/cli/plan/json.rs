@@ -1,6 +1,6 @@
 //! The JSON output of `plan`.
 
-use rancher_gen::answers::interruptions::{reason, remedy};
+use rancher_gen::answers::interruptions::reason;
 use rancher_gen::deploy::{Obstacle, Task};
 use rancher_gen::exit::Exit;
 use rancher_topology::collections::OrderByKey as _;
@@ -146,8 +146,7 @@ pub(super) fn printed(planned: &Planned<'_>) -> Printed {
             Reason::FollowsServer => "follows a server",
             _ => "other",
         },
-        message: reason((planned.old, planned.new), plan, &simulation, one, planned.copies(one.thing))
-            + &remedy(planned.new, one),
+        message: reason((planned.old, planned.new), plan, &simulation, one, planned.copies(one.thing)),
     });
     let names = |names: &[Name]| names.iter().map(ToString::to_string).collect();
     let opening = plan.opens_firewalls.then(|| Step {

@@ -203,6 +203,16 @@ impl Nodes for Recorded<'_> {
         Ok(answer)
     }
 
+    fn send_both(
+        &self,
+        host: &Host,
+        first: &dyn NodeRequest,
+        second: &dyn NodeRequest,
+        on_line: &dyn Fn(&str),
+    ) -> Result<Value, Problem> {
+        self.nodes.send_both(host, first, second, on_line)
+    }
+
     fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
         self.nodes.copy(from, to, folder)
     }

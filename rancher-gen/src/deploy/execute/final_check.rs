@@ -5,6 +5,7 @@ use std::sync::Mutex;
 
 use rancher_topology::topology::NodeId;
 
+use super::site_check::SiteCheck;
 use crate::deploy::plan::Schedule;
 use crate::deploy::step::{Errors, StepContext, at_once};
 use crate::deploy::survey::risk::down_on;
@@ -12,13 +13,17 @@ use crate::remote::locked;
 use crate::remote::protocol::kubernetes::{Member, split_cluster};
 use crate::remote::protocol::reports::{CheckHealth, Probe};
 
-pub(super) fn run(context: &StepContext<'_>, schedule: &Schedule) -> Result<(), Errors> {
+pub(super) fn run(
+    context: &StepContext<'_>,
+    schedule: &Schedule,
+    sites: Option<&SiteCheck<'_>>,
+) -> Result<(), Errors> {
     context.await_quorums(|_| true)?;
     let has_new_rules = schedule.installations().any(|change| change.firewall);
     let nodes: Vec<NodeId> = context.survey.members().map(|(node, _)| node).collect();
     let members = Mutex::new(BTreeMap::new());
     at_once(&nodes, |node| {
-        let member = check_health(context, *node)?;
+        let member = check_health(context, *node, sites)?;
         if has_new_rules {
             probe_connections(context, *node)?;
         }
@@ -34,8 +39,15 @@ pub(super) fn run(context: &StepContext<'_>, schedule: &Schedule) -> Result<(), 
     }
 }
 
-fn check_health(context: &StepContext<'_>, node: NodeId) -> Result<Member, Errors> {
-    let report = context.ask(context.host(node), &CheckHealth)?;
+fn check_health(
+    context: &StepContext<'_>,
+    node: NodeId,
+    sites: Option<&SiteCheck<'_>>,
+) -> Result<Member, Errors> {
+    let report = match sites {
+        Some(sites) => sites.visit_after_health(node)?,
+        None => context.ask(context.host(node), &CheckHealth)?,
+    };
     let down = down_on(context.topology, node, Some(&report), true);
     if !down.is_empty() {
         return Err(down.into_iter().map(|down| down.text).collect());

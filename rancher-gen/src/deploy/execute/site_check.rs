@@ -1,6 +1,7 @@
 //! Requests each site through each proxy after the last step. A service can pass its probe while every page fails.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use rancher_topology::topology::NodeId;
@@ -10,7 +11,8 @@ use crate::deploy::refusal::Refusal;
 use crate::deploy::request::Request;
 use crate::deploy::step::{Errors, StepContext, StepEffect};
 use crate::deploy::visits::{self, Site, SiteStatus};
-use crate::remote::{on_all, service_of};
+use crate::remote::protocol::reports::{CheckHealth, HealthReport};
+use crate::remote::{locked, on_all, service_of};
 
 /// The first request can be slow, and an application can need a moment to connect to its database again.
 const RETRY_PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
@@ -19,6 +21,8 @@ pub(super) struct SiteCheck<'a> {
     context: &'a StepContext<'a>,
     /// The URLs of the sites that failed before the first step, and whose services do not change.
     broken_before: BTreeSet<String>,
+    /// The results of the first attempt, for the nodes that have made it together with their health check.
+    first_failures: Mutex<BTreeMap<NodeId, Vec<(Site<'a>, SiteStatus)>>>,
 }
 
 impl<'a> SiteCheck<'a> {
@@ -26,7 +30,7 @@ impl<'a> SiteCheck<'a> {
     pub(super) fn before_steps(context: &'a StepContext<'a>, schedule: &Schedule) -> Self {
         // The run that this one continues can have broken any site.
         if context.survey.history.is_unfinished {
-            return Self { context, broken_before: BTreeSet::new() };
+            return Self { context, broken_before: BTreeSet::new(), first_failures: Mutex::default() };
         }
         let changes = schedule.effects().flat_map(StepEffect::services);
         let changed: BTreeSet<&str> =
@@ -39,7 +43,28 @@ impl<'a> SiteCheck<'a> {
             visits::visit(context.nodes, context.host(*node), None, sites).unwrap_or_default()
         });
         let broken = answers.into_iter().flatten().filter(|(_, answer)| answer.problem.is_some());
-        Self { context, broken_before: broken.map(|(_, answer)| answer.url).collect() }
+        Self {
+            context,
+            broken_before: broken.map(|(_, answer)| answer.url).collect(),
+            first_failures: Mutex::default(),
+        }
+    }
+
+    /// Checks the health of a node, and requests its sites in the same call. `after_steps` judges their answers.
+    pub(super) fn visit_after_health(&self, node: NodeId) -> Result<HealthReport, Errors> {
+        let host = self.context.host(node);
+        let sites = visits::sites_on(self.context.topology, node);
+        if sites.is_empty() {
+            return self.context.ask(host, &CheckHealth);
+        }
+        let (report, reply) = self.context.ask_both(host, &CheckHealth, &visits::request(None, &sites))?;
+        // A node that is not healthy requests nothing.
+        if !reply.site_statuses.is_empty()
+            && let Ok(answers) = visits::answers(host, sites, &reply)
+        {
+            locked(&self.first_failures).insert(node, failures(answers));
+        }
+        Ok(report)
     }
 
     pub(super) fn after_steps(&self) -> Result<(), Errors> {
@@ -72,7 +97,8 @@ impl<'a> SiteCheck<'a> {
 
     fn failures_on(&self, node: NodeId) -> Vec<(Site<'a>, SiteStatus)> {
         let sites = visits::sites_on(self.context.topology, node);
-        let mut failures = self.visit(node, sites).unwrap_or_else(|reason| {
+        let known = locked(&self.first_failures).remove(&node);
+        let mut failures = known.map_or_else(|| self.visit(node, sites), Ok).unwrap_or_else(|reason| {
             self.context.progress.note(format!("the sites of a proxy are unchecked: {reason}"));
             Vec::new()
         });
@@ -89,20 +115,8 @@ impl<'a> SiteCheck<'a> {
         failures
     }
 
-    /// Returns the sites that do not answer as their rules imply.
     fn visit(&self, node: NodeId, sites: Vec<Site<'a>>) -> Result<Vec<(Site<'a>, SiteStatus)>, String> {
-        let mut answers = visits::visit(self.context.nodes, self.context.host(node), None, sites)?;
-        for (site, answer) in &mut answers {
-            match (site.refusal(), answer.status) {
-                (Some(503), Some(503)) => answer.problem = None,
-                (Some(expected), Some(status)) if status != expected => {
-                    answer.problem = Some(format!("answers {status} in place of {expected}"));
-                }
-                _ => {}
-            }
-        }
-        answers.retain(|(_, answer)| answer.problem.is_some());
-        Ok(answers)
+        visits::visit(self.context.nodes, self.context.host(node), None, sites).map(failures)
     }
 
     /// A rollback or a restore has no better version to go to. A skipped node can have the only server, or keep a gate closed.
@@ -113,4 +127,19 @@ impl<'a> SiteCheck<'a> {
             || options.accepts(Refusal::FailingSite)
             || self.broken_before.contains(&answer.url)
     }
+}
+
+/// Returns the sites that do not answer as their rules imply.
+fn failures(mut answers: Vec<(Site<'_>, SiteStatus)>) -> Vec<(Site<'_>, SiteStatus)> {
+    for (site, answer) in &mut answers {
+        match (site.refusal(), answer.status) {
+            (Some(503), Some(503)) => answer.problem = None,
+            (Some(expected), Some(status)) if status != expected => {
+                answer.problem = Some(format!("answers {status} in place of {expected}"));
+            }
+            _ => {}
+        }
+    }
+    answers.retain(|(_, answer)| answer.problem.is_some());
+    answers
 }

@@ -37,7 +37,7 @@ impl<'a> Execution<'a> {
             }
             // The version stays, so the history does too.
             Request::Reboot(_) | Request::Restart { .. } => {
-                self.change_and_check(&mut |_| self.await_healthy_nodes())
+                self.change_and_check(None, &mut |_| self.await_healthy_nodes())
             }
             // No service is left to check. A command for one member checks that member, and other nodes can be down.
             Request::Uninstall | Request::Promote(_) | Request::StartCopy(_) => {
@@ -76,6 +76,8 @@ impl<'a> Execution<'a> {
         let builds = match self.record_start_and_change(records, builds) {
             Ok(builds) => builds,
             Err(errors) => {
+                // These are older than the next record, and must not follow it.
+                locked(&self.context.results).unsent_records.clear();
                 // The failed node may not answer. Without this record, the deployment counts as unfinished.
                 let _ = self.write(&records.failed());
                 return Err(errors);
@@ -124,11 +126,15 @@ impl<'a> Execution<'a> {
         {
             builds = Err(errors);
         }
-        let started = self.write(&records.started(self.schedule, builds.as_deref().ok()));
+        let mut first_records = records.started(self.schedule, builds.as_deref().ok());
+        if builds.is_ok() {
+            self.leave_to_first_step(&mut first_records);
+        }
+        let started = self.write(&first_records);
         let builds = builds?;
         started?;
         let sites = SiteCheck::before_steps(self.context, self.schedule);
-        self.change_and_check(&mut |step| {
+        self.change_and_check(Some(&sites), &mut |step| {
             self.record_jobs(records, step)?;
             self.record_filled_folders(records, step)
         })?;
@@ -136,12 +142,27 @@ impl<'a> Execution<'a> {
         Ok(builds)
     }
 
-    fn change_and_check(&self, after_step: &mut AfterStep<'_>) -> Result<(), Errors> {
+    /// Takes the records that the first step sends with its own requests, which saves a round.
+    fn leave_to_first_step(&self, records: &mut Vec<NodeRecords<'_>>) {
+        let steps = self.schedule.steps_of(Stage::Change);
+        let Some((_, step)) = steps.first() else { return };
+        let hosts: Vec<&Host> =
+            step.carries_records_to().into_iter().map(|node| self.context.host(node)).collect();
+        for NodeRecords { host, request } in records.extract_if(.., |records| hosts.contains(&records.host)) {
+            locked(&self.context.results).unsent_records.insert(host.address, request);
+        }
+    }
+
+    fn change_and_check(
+        &self,
+        sites: Option<&SiteCheck<'_>>,
+        after_step: &mut AfterStep<'_>,
+    ) -> Result<(), Errors> {
         self.return_healthy_targets()?;
         // A new node has got Docker and its data disk with its images, so its room is known only now.
         move_data::check_room(self.context, &self.schedule.moves())?;
         self.run_stage(Stage::Change, after_step)?;
-        final_check::run(self.context, self.schedule)?;
+        final_check::run(self.context, self.schedule, sites)?;
         self.await_all_targets()
     }
 

@@ -9,7 +9,7 @@ use super::table::{Acceptance, Refusal};
 use crate::template::Templates;
 
 /// Compares the lines between the one that starts with `before` and the next one that starts with `after`.
-fn check_lines(file: &str, before: &str, after: &str, expected: &str) {
+pub(in crate::deploy) fn check_lines(file: &str, before: &str, after: &str, expected: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file);
     let text = std::fs::read_to_string(&path).unwrap();
     let first_line = text.find(&format!("\n{before}")).unwrap() + 1;

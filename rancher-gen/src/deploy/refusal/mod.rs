@@ -3,7 +3,7 @@
 mod advice;
 mod consent;
 #[cfg(test)]
-mod generated;
+pub(super) mod generated;
 mod table;
 
 use std::fmt;

@@ -12,7 +12,7 @@ use super::files::{below, definitions, image_in, image_of_job, rows};
 use super::node::{Container, Node};
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{
-    AddGates, BesideStep, ConfirmFirewall, Install, Installed, Next, OpenedPorts, RemoveGates,
+    AddGates, BesideReport, BesideStep, ConfirmFirewall, Install, Installed, Next, RemoveGates,
     RestartOutdated, RunBeside, Uninstall,
 };
 use crate::remote::protocol::jobs::RunNewJob;
@@ -166,8 +166,8 @@ impl Cluster {
     }
 
     /// A stand-in leaves no state here. The installation then replaces the container.
-    fn run_beside(&mut self, host: &Host, request: &RunBeside) -> Result<OpenedPorts, Problem> {
-        let mut opened = OpenedPorts::default();
+    fn run_beside(&mut self, host: &Host, request: &RunBeside) -> Result<BesideReport, Problem> {
+        let mut opened = BesideReport::default();
         for (name, definition) in definitions(&self.node(host).wanted_files()) {
             if !request.containers.contains(&name) {
                 continue;

@@ -14,11 +14,12 @@ use crate::deploy::report::Certificate;
 use crate::deploy::request::{Options, Request};
 use crate::deploy::source::Image;
 use crate::deploy::survey::Survey;
-use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::images::PulledImages;
 use crate::remote::protocol::installation::RestartOutdated;
+use crate::remote::protocol::records::WriteRecords;
 use crate::remote::protocol::reports::{CheckHealth, HealthReport, Status};
+use crate::remote::protocol::{NodeRequest, decode};
 use crate::remote::{Bundle, Host, Nodes, locked, on_all};
 
 pub(in crate::deploy) struct StepContext<'a> {
@@ -44,6 +45,10 @@ pub(in crate::deploy) struct StepResults {
     pub(super) awaiting_quorum: BTreeSet<NodeId>,
     /// For the name of a node, the services whose data has left it.
     pub(super) moved_away: BTreeMap<String, BTreeSet<String>>,
+    /// The ports that each node has opened for stand-ins, until its installation has closed the old ones.
+    pub(super) switches: BTreeMap<NodeId, Vec<String>>,
+    /// The records of the start that wait for the first request to their machine.
+    pub(in crate::deploy) unsent_records: BTreeMap<Ipv4Addr, WriteRecords>,
     pub(in crate::deploy) certificates: Vec<Certificate>,
     /// The machines that have released their locks with the last record.
     pub(in crate::deploy) unlocked: BTreeSet<Ipv4Addr>,
@@ -60,6 +65,33 @@ impl StepContext<'_> {
         request: &R,
     ) -> Result<R::Reply, Errors> {
         self.ask_for(&host.name, host, request)
+    }
+
+    /// Like `ask`, and the same call first stores the node's `unsent_records`.
+    pub(super) fn ask_after_records<R: NodeRequest>(
+        &self,
+        node: NodeId,
+        request: &R,
+    ) -> Result<R::Reply, Errors> {
+        let host = self.host(node);
+        let Some(records) = locked(&self.results).unsent_records.remove(&host.address) else {
+            return self.ask(host, request);
+        };
+        Ok(self.ask_both(host, &records, request)?.1)
+    }
+
+    /// Runs two requests in one call. The second one runs only if the first one succeeds.
+    pub(in crate::deploy) fn ask_both<A: NodeRequest, B: NodeRequest>(
+        &self,
+        host: &Host,
+        first: &A,
+        second: &B,
+    ) -> Result<(A::Reply, B::Reply), Errors> {
+        let result = self
+            .progress
+            .follow(host, &host.name, |on_line| self.nodes.send_both(host, first, second, on_line));
+        let replies = result.and_then(|reply| Ok((decode(reply.clone())?, decode(reply)?)));
+        replies.map_err(|problem| vec![problem.of(&host.name)])
     }
 
     /// Like `ask`, for a request that `host` runs on behalf of the node `owner`.

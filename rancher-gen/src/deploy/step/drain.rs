@@ -46,7 +46,7 @@ impl Drain {
     ) -> Self {
         // A stand-in keeps the clients. But without a second port, the other replicas are the safer way.
         let stops_serving = changes.iter().any(|change| {
-            let has_own_port = survey.alternating_port(topology, node, &change.name).is_some();
+            let has_own_port = change.alternating_port().is_some();
             let is_served = change.starts_first && (has_own_port || !has_replicas(topology, &change.name));
             change.effect.stops() && !is_served
         });

@@ -3,6 +3,7 @@
 use std::sync::Mutex;
 
 use rancher_topology::Topology;
+use rancher_topology::topology::NodeId;
 
 use super::drain::{Drain, Readiness};
 use super::move_data::{DataMove, MoveData};
@@ -41,12 +42,16 @@ impl InstallNodes {
         moves: Vec<DataMove>,
         succeeded_jobs: Option<Vec<String>>,
         early_starts: &EarlyStarts,
+        switched_node: Option<NodeId>,
     ) -> Self {
         let hosts: Vec<&Host> = changes.iter().map(|change| &survey.of(change.node).host).collect();
         let move_data = MoveData::new(topology, moves, &hosts);
         let mut turns = Vec::new();
         for change in changes {
-            let stand_ins = StandIns::for_installation(topology, survey, &change, early_starts);
+            let mut stand_ins = StandIns::for_installation(topology, &change, early_starts);
+            if switched_node == Some(change.node) {
+                stand_ins = stand_ins.after_switch();
+            }
             let drain = Drain::for_changes(topology, survey, change.node, &change.services);
             turns.push(NodeTurn {
                 stand_ins,
@@ -64,7 +69,7 @@ impl Step for InstallNodes {
         for NodeTurn { stand_ins, drain, change } in &self.turns {
             let node = &topology[change.node].name;
             tasks.extend(self.move_data.task_of(node));
-            tasks.extend(stand_ins.task());
+            tasks.extend(stand_ins.task(topology));
             tasks.extend(drain.task());
             let text = describe(change, &VersionsOnNode { topology, builds, node: change.node });
             tasks.push(Task::new(node, ACTION, text).with_services(&change.services));
@@ -142,6 +147,7 @@ impl InstallNodes {
             server_start: change.kubernetes.start.clone(),
         };
         let mut installed = context.ask(host, &request)?;
+        locked(&context.results).switches.remove(&change.node);
         if installed.next == Some(Next::Confirm) {
             installed = confirm_firewall(context, host)?;
         }

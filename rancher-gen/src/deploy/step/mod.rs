@@ -70,6 +70,12 @@ pub(super) trait Step: Sync {
         Stage::Change
     }
 
+    /// Returns the nodes whose first request can also record the start of the deployment, if this is the first step.
+    /// Only a step that leaves all services and their clients alone can do without the records of the other nodes.
+    fn carries_records_to(&self) -> Vec<NodeId> {
+        Vec::new()
+    }
+
     /// Runs before the first step of its stage.
     fn prepare(&self, _: &StepContext<'_>) -> Result<(), Errors> {
         Ok(())

@@ -40,7 +40,7 @@ impl Restart {
         services: Vec<ServiceChange>,
         cause: RestartCause,
     ) -> Self {
-        let stand_ins = StandIns::for_restarts(topology, survey, node, &services);
+        let stand_ins = StandIns::for_restarts(topology, node, &services);
         let drain = Drain::for_changes(topology, survey, node, &services);
         Self { node, services, cause, stand_ins, drain }
     }
@@ -51,7 +51,7 @@ impl Step for Restart {
         let cause = if self.cause == RestartCause::NewFiles { " for new files" } else { "" };
         let text = service_text::describe(&self.services, cause, &service_text::version_of);
         let restart = Task::new(&topology[self.node].name, ACTION, text).with_services(&self.services);
-        [self.stand_ins.task(), self.drain.task(), Some(restart)].into_iter().flatten().collect()
+        [self.stand_ins.task(topology), self.drain.task(), Some(restart)].into_iter().flatten().collect()
     }
 
     fn effects(&self) -> Vec<StepEffect<'_>> {

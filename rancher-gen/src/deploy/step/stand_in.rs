@@ -3,22 +3,20 @@
 //! This comes before the drain: a version that does not start then costs the node nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rancher_topology::Topology;
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{NodeId, Replacement, ReplacementReason};
 
 use super::{Change, Errors, ServiceChange, Step, StepContext, at_once};
 use crate::answers::failure::words::listed;
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::deploy::request::Request;
-use crate::deploy::survey::Survey;
 use crate::output::second_ports::proxies_of;
 use crate::remote::protocol::balancer::FollowSwitches;
-use crate::remote::protocol::installation::{BesideStep, RunBeside, StartStandIn};
-use crate::remote::{Host, locked, on_all};
+use crate::remote::protocol::installation::{BesideStep, Downgrade, RunBeside, StartStandIn};
+use crate::remote::{locked, on_all};
 
 const ACTION: &str = "stand-in";
 
@@ -26,7 +24,7 @@ const ACTION: &str = "stand-in";
 const DISCOVERY_TIME: Duration = Duration::from_secs(3);
 
 /// The containers of each node whose new version runs beside them, without clients.
-pub(in crate::deploy) type EarlyStarts = BTreeMap<NodeId, Vec<String>>;
+pub(in crate::deploy) type EarlyStarts = BTreeMap<NodeId, Vec<ServiceChange>>;
 
 /// Starts the stand-ins of several nodes before their turns, so that they boot and are observed together.
 pub(in crate::deploy) struct StartStandIns(pub(in crate::deploy) EarlyStarts);
@@ -35,16 +33,19 @@ impl Step for StartStandIns {
     fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
         self.0
             .iter()
-            .map(|(node, names)| Task::new(&topology[*node].name, ACTION, starts_text(names)))
+            .map(|(node, containers)| Task::new(&topology[*node].name, ACTION, starts_text(containers)))
             .collect()
+    }
+
+    fn carries_records_to(&self) -> Vec<NodeId> {
+        self.0.keys().copied().collect()
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         at_once(&Vec::from_iter(&self.0), |(node, containers)| {
-            let host = context.host(**node);
-            let request =
-                RunBeside { steps: starting_steps(context, **node), containers: (*containers).clone() };
-            context.task(number, ACTION, &host.name, || context.ask(host, &request).map(drop))
+            context.task(number, ACTION, &context.host(**node).name, || {
+                run_beside(context, **node, starting_steps(context, **node), containers)
+            })
         })
     }
 
@@ -54,124 +55,125 @@ impl Step for StartStandIns {
     }
 }
 
+/// Gives the started stand-ins of one node the first clients of a release. Its installation then shares a step with the other nodes.
+pub(in crate::deploy) struct SwitchFirstNode(StandIns);
+
+impl SwitchFirstNode {
+    pub(in crate::deploy) fn new(topology: &Topology, change: &Change, early: &EarlyStarts) -> Self {
+        Self(StandIns::for_installation(topology, change, early))
+    }
+
+    /// True if clients reach each site through the node's own proxy. A proxy without the virtual address has none.
+    fn has_own_clients(&self, topology: &Topology) -> bool {
+        let StandIns { node, started, .. } = &self.0;
+        let mut ports = started.iter().filter_map(ServiceChange::alternating_port);
+        topology.haproxies().all(|(_, haproxy)| haproxy.virtual_address().is_none())
+            && ports.all(|second| proxies_of(topology, second).contains(node))
+    }
+}
+
+impl Step for SwitchFirstNode {
+    fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
+        Vec::from_iter(self.0.task(topology))
+    }
+
+    fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
+        let StandIns { node, started, .. } = &self.0;
+        context.task(number, ACTION, &context.host(*node).name, || {
+            if self.has_own_clients(context.topology) {
+                return run_beside(context, *node, vec![BesideStep::Serve, BesideStep::Confirm], started);
+            }
+            run_beside(context, *node, vec![BesideStep::Serve], started)?;
+            StandIns::tell_proxies(&[&self.0], context)?;
+            run_beside(context, *node, vec![BesideStep::Confirm], started)
+        })
+    }
+}
+
 /// The stand-ins in the turn of one node.
 pub(super) struct StandIns {
     node: NodeId,
-    host: Host,
     /// Their stand-ins end after the turn. The node leads the clients there and back by itself.
-    temporary: Vec<String>,
-    /// Their stand-ins start in this turn, and can stay.
-    starting: Vec<String>,
-    /// Their stand-ins run since an earlier step, and can stay.
-    started: Vec<String>,
+    temporary: Vec<ServiceChange>,
+    /// Their stand-ins start in this turn, at the free one of two ports.
+    starting: Vec<ServiceChange>,
+    /// Their stand-ins run since an earlier step, and get their clients in this one.
+    started: Vec<ServiceChange>,
     /// The other nodes whose proxies forward to a site whose ports take turns.
     proxies: BTreeSet<NodeId>,
-    /// The ports that the node has opened.
-    switches: Mutex<Vec<String>>,
 }
 
 impl StandIns {
-    pub(super) fn for_restarts(
-        topology: &Topology,
-        survey: &Survey,
-        node: NodeId,
-        changes: &[ServiceChange],
-    ) -> Self {
-        let starting_first = changes.iter().filter(|change| change.starts_first);
-        let temporary: Vec<String> = starting_first.map(|change| change.name.clone()).collect();
-        let ports = temporary.iter().filter_map(|name| survey.alternating_port(topology, node, name));
-        Self {
-            node,
-            host: survey.of(node).host.clone(),
-            proxies: ports
-                .flat_map(|second| proxies_of(topology, second))
-                .filter(|proxy| *proxy != node)
-                .collect(),
-            temporary,
-            starting: Vec::new(),
-            started: Vec::new(),
-            switches: Mutex::default(),
-        }
+    pub(super) fn for_restarts(topology: &Topology, node: NodeId, changes: &[ServiceChange]) -> Self {
+        let temporary: Vec<_> = changes.iter().filter(|change| change.starts_first).cloned().collect();
+        let ports = temporary.iter().filter_map(ServiceChange::alternating_port);
+        let proxies = ports.flat_map(|second| proxies_of(topology, second)).filter(|proxy| *proxy != node);
+        Self { node, proxies: proxies.collect(), temporary, starting: Vec::new(), started: Vec::new() }
     }
 
-    pub(super) fn for_installation(
-        topology: &Topology,
-        survey: &Survey,
-        change: &Change,
-        early: &EarlyStarts,
-    ) -> Self {
-        let node = change.node;
-        let mut stand_ins = Self::for_restarts(topology, survey, node, &change.services);
-        let staying = stand_ins
-            .temporary
-            .extract_if(.., |name| survey.alternating_port(topology, node, name).is_some());
-        let has_started = |name: &String| early.get(&node).is_some_and(|names| names.contains(name));
-        (stand_ins.started, stand_ins.starting) = staying.partition(has_started);
+    pub(super) fn for_installation(topology: &Topology, change: &Change, early: &EarlyStarts) -> Self {
+        let mut stand_ins = Self::for_restarts(topology, change.node, &change.services);
+        let beside = stand_ins.temporary.extract_if(.., |container| container.alternating_port().is_some());
+        let has_started =
+            |container: &ServiceChange| early.get(&change.node).is_some_and(|all| all.contains(container));
+        (stand_ins.started, stand_ins.starting) = beside.partition(has_started);
         stand_ins
     }
 
-    pub(super) fn task(&self) -> Option<Task> {
-        let mut sentences: Vec<String> =
-            self.temporary.iter().map(|name| format!("starts the new {name} first, as a stand-in")).collect();
+    /// Leaves out the stand-ins that have got their clients in `SwitchFirstNode`.
+    pub(super) fn after_switch(self) -> Self {
+        Self { started: Vec::new(), ..self }
+    }
+
+    pub(super) fn task(&self, topology: &Topology) -> Option<Task> {
+        let mut sentences = Vec::new();
+        for container in &self.temporary {
+            sentences.push(format!("starts the new {} first, as a stand-in", container.name));
+        }
         if !self.starting.is_empty() {
             sentences.push(starts_text(&self.starting));
         }
         if !self.started.is_empty() {
-            sentences.push(format!("switches to the new {}", listed(&self.started)));
+            sentences.push(format!("switches to the new {}", listed(&names(&self.started))));
         }
         if sentences.is_empty() {
             return None;
         }
-        Some(Task::new(&self.host.name, ACTION, sentences.join("; ")))
+        Some(Task::new(&topology[self.node].name, ACTION, sentences.join("; ")))
     }
 
     pub(super) fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
-        if self.task().is_none() {
+        if self.task(context.topology).is_none() {
             return Ok(());
         }
-        context.task(number, ACTION, &self.host.name, || {
+        let host = context.host(self.node);
+        context.task(number, ACTION, &host.name, || {
             if !self.temporary.is_empty() {
                 // A process from before a reload runs no checks, and so cannot follow. An empty request waits for its end.
                 follow(context, &self.proxies.iter().map(|proxy| (*proxy, Vec::new())).collect())?;
             }
             for container in &self.temporary {
-                context.ask(&self.host, &StartStandIn { container: container.clone() })?;
+                context.ask(host, &StartStandIn { container: container.name.clone() })?;
             }
-            self.serve(context, starting_steps(context, self.node), &self.starting)?;
-            self.serve(context, Vec::new(), &self.started)
+            let steps = [starting_steps(context, self.node), vec![BesideStep::Serve]].concat();
+            run_beside(context, self.node, steps, &self.starting)?;
+            run_beside(context, self.node, vec![BesideStep::Serve], &self.started)
         })
-    }
-
-    fn serve(
-        &self,
-        context: &StepContext<'_>,
-        mut steps: Vec<BesideStep>,
-        containers: &[String],
-    ) -> Result<(), Errors> {
-        if containers.is_empty() {
-            return Ok(());
-        }
-        steps.push(BesideStep::Serve);
-        let opened = context.ask(&self.host, &RunBeside { steps, containers: containers.to_vec() })?;
-        locked(&self.switches).extend(opened.switches);
-        Ok(())
     }
 
     /// Follows a failure of the turn's step.
     pub(super) fn withdraw(&self, context: &StepContext<'_>) {
-        if !self.starting.is_empty() {
-            withdraw(context, self.node, &self.starting);
-        }
+        withdraw(context, self.node, &self.starting);
     }
 
     /// Tells each proxy the new ports of a whole batch with one request. The installations then close the old ports.
     pub(super) fn tell_proxies(batch: &[&Self], context: &StepContext<'_>) -> Result<(), Errors> {
         let mut switches_by_proxy: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
         for stand_ins in batch {
-            for switch in locked(&stand_ins.switches).iter() {
-                for proxy in &stand_ins.proxies {
-                    switches_by_proxy.entry(*proxy).or_default().push(switch.clone());
-                }
+            let switches =
+                locked(&context.results).switches.get(&stand_ins.node).cloned().unwrap_or_default();
+            for proxy in stand_ins.proxies.iter().filter(|_| !switches.is_empty()) {
+                switches_by_proxy.entry(*proxy).or_default().extend_from_slice(&switches);
             }
         }
         // A skipped proxy can still have clients.
@@ -188,6 +190,44 @@ impl StandIns {
     }
 }
 
+fn run_beside(
+    context: &StepContext<'_>,
+    node: NodeId,
+    steps: Vec<BesideStep>,
+    containers: &[ServiceChange],
+) -> Result<(), Errors> {
+    if containers.is_empty() {
+        return Ok(());
+    }
+    let twice = containers
+        .iter()
+        .filter(|container| !matches!(container.replacement, Some(Replacement::Alternate(_))));
+    let starting_twice = twice.map(|container| container.name.clone()).collect();
+    let request = RunBeside { steps, containers: names(containers), starting_twice };
+    let reply = context.ask_after_records(node, &request)?;
+    for downgrade in &reply.downgrades {
+        report_downgrade(context, node, downgrade);
+    }
+    locked(&context.results).switches.entry(node).or_default().extend(reply.switches);
+    Ok(())
+}
+
+/// Corrects the report, because the node has not done what the plan named.
+fn report_downgrade(context: &StepContext<'_>, node: NodeId, downgrade: &Downgrade) {
+    let topology = context.topology;
+    let Downgrade { container, reason, message } = downgrade;
+    let instance = topology.containers_on(node).find(|id| topology.container_name(*id) == container.as_str());
+    let reason = ReplacementReason::ALL.iter().find(|known| known.id() == reason);
+    let (Some(instance), Some(&reason)) = (instance, reason) else { return };
+
+    let name = &context.host(node).name;
+    let service = &topology[topology[instance].service];
+    context.progress.correct_replacement(name, container, |planned| planned.limited_by(reason, service));
+    let details = if message.is_empty() { String::new() } else { format!(" ({message})") };
+    let remedy = reason.remedy().map(|remedy| format!(". To avoid that, {remedy}")).unwrap_or_default();
+    context.progress.note(format!("{name}: {container} starts twice, because {reason}{details}{remedy}"));
+}
+
 fn follow(
     context: &StepContext<'_>,
     switches_by_proxy: &BTreeMap<NodeId, Vec<String>>,
@@ -200,13 +240,16 @@ fn follow(
 }
 
 /// `status` reports the stand-in of a node that does not answer, and the next deployment removes it.
-fn withdraw(context: &StepContext<'_>, node: NodeId, containers: &[String]) {
-    let request = RunBeside { steps: vec![BesideStep::Withdraw], containers: containers.to_vec() };
-    let _ = context.ask(context.host(node), &request);
+fn withdraw(context: &StepContext<'_>, node: NodeId, containers: &[ServiceChange]) {
+    let _ = run_beside(context, node, vec![BesideStep::Withdraw], containers);
 }
 
-fn starts_text(containers: &[String]) -> String {
-    format!("starts the new {} first", listed(containers))
+fn names(containers: &[ServiceChange]) -> Vec<String> {
+    containers.iter().map(|container| container.name.clone()).collect()
+}
+
+fn starts_text(containers: &[ServiceChange]) -> String {
+    format!("starts the new {} first", listed(&names(containers)))
 }
 
 /// A version that was healthy on a machine is observed only once it serves.

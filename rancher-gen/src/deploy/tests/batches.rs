@@ -2,16 +2,16 @@
 
 use serde_json::{Value, json};
 
+use super::builds::Altered;
 use super::identity::address;
-use super::transcript::run_request_with_scripts;
-use super::{deploy, options, run, text, version_of};
+use super::transcript::{run_request_with_scripts, run_with_scripts};
+use super::{deploy, options, text, version_of};
 use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::{Cluster, Options, Plan, Secrets, SimulatedNodes, Version, plan};
-use crate::remote::protocol::failure::Problem;
-use crate::remote::protocol::reports::Inspect;
-use crate::remote::protocol::{NodeRequest, Remarks};
-use crate::remote::{Host, Nodes, locked};
+use crate::remote::locked;
+use crate::remote::protocol::NodeRequest;
+use crate::remote::protocol::reports::VisitSites;
 
 const SITE: &str = "domain: a.test, https: false, listen: 80, health: /";
 const WORKER: &str = "health: {probe: {command: [alive]}}";
@@ -40,10 +40,14 @@ type Case<'a> = (usize, &'a str, usize, &'a [usize], &'a [usize]);
 fn one_node_goes_first_and_batches_keep_two_thirds() {
     let stopping_site = format!("{SITE}, update: stop-first");
     let writing_site = format!("{SITE}, volumes: 'data:/data'");
-    let table: [Case<'_>; 12] = [
+    let twice_starting_site = format!("{SITE}, aliases: shop");
+    let paused_site = format!("{SITE}, update-delay: 1s");
+    let table: [Case<'_>; 14] = [
         (1, SITE, 0, &[1], &[1]),
-        (3, SITE, 0, &[3, 1, 2], &[1, 2]),
-        (12, SITE, 0, &[12, 1, 11], &[1, 11]),
+        (3, SITE, 0, &[3, 1, 2], &[3]),
+        (3, &twice_starting_site, 0, &[3, 1, 2], &[1, 2]),
+        (3, &paused_site, 0, &[3, 1, 1, 1], &[1, 1, 1]),
+        (12, SITE, 0, &[12, 1, 11], &[12]),
         (3, SITE, 1, &[1, 1, 1], &[1, 1, 1]),
         (3, SITE, 2, &[2, 1], &[2, 1]),
         (3, &stopping_site, 0, &[], &[1, 1, 1]),
@@ -121,36 +125,21 @@ fn a_node_gets_no_more_requests_in_a_larger_cluster() {
     }
 }
 
-/// Nodes on which `web` uses 400 MiB, and so many MiB are left.
-struct WithMemory(Simulation, u64);
-
-impl Nodes for WithMemory {
-    fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem> {
-        let mut reply = self.0.send(host, request, on_line)?;
-        if request.is::<Inspect>() {
-            reply["used-memory"] = json!([["web", 400 * 1024]]);
-            reply["available-memory"] = json!(self.1 * 1024);
-        }
-        Ok(reply)
-    }
-
-    fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
-        self.0.copy(from, to, folder)
-    }
-}
-
 #[test]
-fn two_versions_overlap_only_with_enough_memory() {
-    let keys = format!("{SITE}, update: start-first");
-    for (available, expected) in
-        [(500, "starts the new web first"), (499, "needs about 500 MiB, and the node has 499 MiB left")]
-    {
-        let nodes = WithMemory(Simulation::default(), available);
-        run(&nodes, &version(1, 1, &keys), &options());
-        let plan = run(&nodes, &version(1, 2, &keys), &options()).0.schedule.plan;
-        assert!(text(&plan).contains(expected), "{plan}");
-        assert_eq!(plan.stays_available(), available == 500, "{plan}");
-    }
+fn a_release_of_a_site_on_three_nodes_needs_21_requests() {
+    let nodes = Simulation::default();
+    deploy(&nodes, &version(3, 1, SITE), &options());
+    let nodes = Altered(&nodes, |_: &str, request: &dyn NodeRequest, reply: &mut Value| {
+        if request.is::<VisitSites>() {
+            reply["site-statuses"] = json!(["200"]);
+        }
+    });
+    let scripts = run_with_scripts(&nodes, &version(3, 2, SITE), &options()).2;
+    assert_eq!(
+        scripts.lines().filter(|line| line.ends_with("--result") || line.contains("--result;")).count(),
+        21,
+        "{scripts}"
+    );
 }
 
 #[test]
@@ -164,5 +153,5 @@ fn the_proxy_learns_a_second_port_before_a_container_uses_it() {
     assert_eq!((sizes(&replicas, "stand-in"), sizes(&replicas, "drain")), (vec![], vec![1; 3]));
 
     let back = plan(&version(3, 1, SITE), &version(3, 1, &stopping), &options());
-    assert!(text(&back).contains("the ports of web no longer take turns"), "{back}");
+    assert!(text(&back).contains("web loses its second port 11521"), "{back}");
 }

@@ -19,6 +19,7 @@ mod mesh;
 mod moves;
 mod promises;
 mod public;
+mod replacements;
 mod replay;
 mod scenarios;
 mod server_down;

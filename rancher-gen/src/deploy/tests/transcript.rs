@@ -75,6 +75,17 @@ impl Nodes for Recorded<'_> {
         self.nodes.send(host, request, on_line)
     }
 
+    fn send_both(
+        &self,
+        host: &Host,
+        first: &dyn NodeRequest,
+        second: &dyn NodeRequest,
+        on_line: &dyn Fn(&str),
+    ) -> Result<Value, Problem> {
+        let _ = self.installer.send_both(host, first, second, &|_| {});
+        self.nodes.send_both(host, first, second, on_line)
+    }
+
     fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem> {
         let _ = self.installer.copy(from, to, folder);
         self.nodes.copy(from, to, folder)

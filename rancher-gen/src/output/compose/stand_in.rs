@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use rancher_topology::rollout::planning::{is_switched, switched_ports};
 use rancher_topology::topology::{InstanceId, NodeId, Service, Topology};
 
-use super::{Dialect, Stack, Twin, grace_seconds, network, prepare, view};
+use super::{Dialect, Stack, Twin, grace_seconds, prepare, view};
 use crate::output::{Context, RenderError, Rendering, second_ports};
 use crate::tree::Mode;
 
@@ -62,11 +62,6 @@ fn second_port_settings(topology: &Topology, instance: InstanceId) -> String {
     let mut text = format!("second {}\n", second.port);
     if second_ports::proxies_of(topology, second).iter().any(|proxy| *proxy != topology[instance].node) {
         let _ = writeln!(text, "remote-checks {}", health.interval.milliseconds.div_ceil(1_000));
-    }
-    if !network::aliases(topology, instance).is_empty() {
-        text.push_str("found-by aliases\n");
-    } else if !service.labels.is_empty() {
-        text.push_str("found-by labels\n");
     }
     text
 }

@@ -57,11 +57,13 @@ impl NodeRequest for StartStandIn {
     }
 }
 
-/// Works on stand-ins at the other port of their sites. The next installation lets them stay if it can.
+/// Works on stand-ins at the other port of their sites. The next installation makes them the regular containers.
 #[derive(Debug)]
 pub(crate) struct RunBeside {
     pub(crate) steps: Vec<BesideStep>,
     pub(crate) containers: Vec<String>,
+    /// The ones among them whose stand-ins are temporary instead.
+    pub(crate) starting_twice: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,28 +74,47 @@ pub(crate) enum BesideStep {
     Observe,
     /// Opens their ports as soon as they pass their health checks.
     Serve,
+    /// Checks that they are still healthy after their first clients.
+    Confirm,
     /// Removes the ones whose old containers can still get clients.
     Withdraw,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct OpenedPorts {
+pub(crate) struct BesideReport {
     /// `ADDRESS:OLD-PORT:NEW-PORT` for each stand-in that serves.
     pub(crate) switches: Vec<String>,
+    pub(crate) downgrades: Vec<Downgrade>,
+}
+
+/// A container that has to start twice, for a reason that only its node knows.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Downgrade {
+    pub(crate) container: String,
+    /// The id of a `ReplacementReason`.
+    pub(crate) reason: String,
+    /// The message of Docker or Compose, or nothing.
+    pub(crate) message: String,
 }
 
 impl NodeRequest for RunBeside {
-    type Reply = OpenedPorts;
+    type Reply = BesideReport;
 
     fn invocation(&self) -> Invocation<'_> {
         let words = self.steps.iter().map(|step| match step {
             BesideStep::Start => "start",
             BesideStep::Observe => "observe",
             BesideStep::Serve => "serve",
+            BesideStep::Confirm => "confirm",
             BesideStep::Withdraw => "withdraw",
         });
-        Invocation::locked(&["--beside", &words.collect::<Vec<_>>().join(","), &self.containers.join(",")])
+        let steps = words.collect::<Vec<_>>().join(",");
+        let mut invocation = Invocation::locked(&["--beside", &steps, &self.containers.join(",")]);
+        if self.steps.contains(&BesideStep::Start) {
+            invocation.repeat("--twice", &self.starting_twice);
+        }
+        invocation
     }
 }
 

@@ -157,6 +157,23 @@ pub(crate) trait Nodes: Sync {
     /// Runs a request, and returns its `result` line. `on_line` receives the output for people.
     fn send(&self, host: &Host, request: &dyn NodeRequest, on_line: &dyn Fn(&str)) -> Result<Value, Problem>;
 
+    /// Runs `second` if `first` succeeds, and returns the keys of both results. Real nodes need only one call for that.
+    fn send_both(
+        &self,
+        host: &Host,
+        first: &dyn NodeRequest,
+        second: &dyn NodeRequest,
+        on_line: &dyn Fn(&str),
+    ) -> Result<Value, Problem> {
+        let mut result = self.send(host, first, on_line)?;
+        if let (Value::Object(keys), Value::Object(further_keys)) =
+            (&mut result, self.send(host, second, on_line)?)
+        {
+            keys.extend(further_keys);
+        }
+        Ok(result)
+    }
+
     /// Stops the users of a folder, and copies it to another node.
     fn copy(&self, from: &Host, to: &Host, folder: &str) -> Result<Remarks, Problem>;
 

@@ -44,7 +44,7 @@ fn the_installer_reports_exactly_the_keys_of_the_replies() {
         keys(&images::FetchedBuild::default()),
         keys(&images::StoredLayers::default()),
         keys(&installation::Installed::default()),
-        keys(&installation::OpenedPorts::default()),
+        keys(&installation::BesideReport::default()),
         keys(&jobs::ProgramOutput::default()),
         keys(&jobs::PreparedOneOff::default()),
         keys(&moves::FolderSize::default()),

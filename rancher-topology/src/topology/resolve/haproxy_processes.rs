@@ -201,7 +201,7 @@ fn process(
         quorum: Known::stated(Quorum::One),
         active_passive: Known::stated(true),
         update: None,
-        stop_first_reason: None,
+        replacement: crate::topology::Replacement::StopFirst(crate::topology::ReplacementReason::HostProcess),
         second_port: None,
         update_delay: None,
         derived_ports: Vec::new(),

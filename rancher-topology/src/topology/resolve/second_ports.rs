@@ -1,53 +1,107 @@
-//! Finds the second host port of a site.
-//!
-//! It reports nothing. A site gets no such port if that would contradict anything in the file.
+//! Gives a site that starts first its second host port, or finds the reason why it gets none.
 
+use std::collections::BTreeSet;
 use std::iter::repeat;
 
+use crate::collections::CollectBTree as _;
 use crate::document::{Provider, Scope};
 use crate::scalar::{ListenerProtocol, PortNumber, PortRange, Protocol, Publish};
 use crate::topology::bridges::digest;
 use crate::topology::{
-    Listener, Probe, SecondPort, SecurityRule, Service, ServiceId, ServiceNetwork, TargetGroup, Topology,
-    Traffic, TrafficTarget,
+    Listener, NodeId, Probe, Replacement, ReplacementReason as Reason, SecondPort, SecurityRule, Service,
+    ServiceId, ServiceNetwork, TargetGroup, Topology, Traffic, TrafficTarget,
 };
 
 /// The first of 10,000 ports, which end below the first ports of the sites.
 const FIRST_PORT: u16 = 10_000;
+const PORT_COUNT: u16 = 10_000;
 
-/// Returns the second port that a site gets if it starts first.
-pub(super) fn of(topology: &Topology, id: ServiceId) -> Option<SecondPort> {
-    let service = &topology[id];
-    if *topology.network.provider == Provider::Aws || !nodes_allow_it(topology, service) {
-        return None;
-    }
-    let first = only_forwarded_port(topology, service)?;
-    // The port depends only on the name, so that no other edit changes it.
-    let port = FIRST_PORT + (digest(&service.name) % 10_000) as u16;
-    if is_taken(topology, port) || !rules_allow_both(topology, first.host, port) {
-        return None;
-    }
-    let is_derived = service.publish.len() == 1 && service.derived_ports.len() == 1;
-    let alternates = is_derived && !has_direct_clients(topology, id, first.host);
-    // Replicas leave their load balancers for a second start, and need no other port for it.
-    if !alternates && service.placement.len() > 1 {
-        return None;
-    }
-    Some(SecondPort { first, port, alternates })
+/// The distance between the candidates of a site. It is long, so that they leave a published range.
+const STRIDE: u16 = 997;
+
+pub(super) struct SecondPorts {
+    /// The port that follows from the name of each site. No other site gets it as a substitute.
+    preferred: BTreeSet<u16>,
+    /// With a shared network namespace, all containers of a node restart together.
+    nodes_with_shared_namespaces: BTreeSet<NodeId>,
 }
 
-/// The port is a variable of the compose file. With a shared network namespace, all containers of a node restart together.
-fn nodes_allow_it(topology: &Topology, service: &Service) -> bool {
-    service.placement.iter().all(|node| {
-        let mut neighbours =
-            topology.containers_on(*node).map(|instance| &topology[topology[instance].service]);
-        topology.pool_of(*node).engine.has_compose_plugin()
-            && !neighbours.any(|neighbour| matches!(neighbour.network, ServiceNetwork::Of(_)))
-    })
+impl SecondPorts {
+    pub(super) fn new(topology: &Topology) -> Self {
+        let sites = topology.services.iter().filter(|service| service.has_domain);
+        let guests =
+            topology.services.iter().filter(|service| matches!(service.network, ServiceNetwork::Of(_)));
+        Self {
+            preferred: sites.map(preferred_port).collect_btree(),
+            nodes_with_shared_namespaces: guests
+                .flat_map(|service| service.placement.iter().copied())
+                .collect_btree(),
+        }
+    }
+
+    /// Returns the best way that the ports of a service allow.
+    pub(super) fn replacement(&self, topology: &Topology, id: ServiceId) -> Replacement {
+        let service = &topology[id];
+        let (reason, second_port) = match self.find(topology, service) {
+            Err(reason) => (reason, None),
+            Ok(second) => match reason_to_keep_port(topology, id, second.first.host) {
+                None => return Replacement::Alternate(second),
+                // Replicas leave their load balancers for a second start, and need no other port for it.
+                Some(reason) if service.placement.len() > 1 => (reason, None),
+                Some(reason) => (reason, Some(SecondPort { alternates: false, ..second })),
+            },
+        };
+        if service.may_also_stop_first() {
+            return Replacement::StopFirst(reason);
+        }
+        Replacement::StartTwice { reason, second_port }
+    }
+
+    fn find(&self, topology: &Topology, service: &Service) -> Result<SecondPort, Reason> {
+        if !service.has_domain || *topology.network.provider == Provider::Aws {
+            return Err(Reason::NoSiteProxy);
+        }
+        // The port is a variable of the compose file.
+        if service.placement.iter().any(|node| !topology.pool_of(*node).engine.has_compose_plugin()) {
+            return Err(Reason::NoComposePlugin);
+        }
+        if service.placement.iter().any(|node| self.nodes_with_shared_namespaces.contains(node)) {
+            return Err(Reason::NeighbourSharesNamespace);
+        }
+        let first = only_forwarded_port(topology, service)?;
+        let port = self.free_port(topology, service).ok_or(Reason::PortsTaken)?;
+        if !rules_allow_both(topology, first.host, port) {
+            return Err(Reason::PortBlocked(port));
+        }
+        Ok(SecondPort { first, port, alternates: true })
+    }
+
+    /// The candidates depend only on the name, so that hardly any other edit changes the port.
+    fn free_port(&self, topology: &Topology, service: &Service) -> Option<u16> {
+        let preferred = preferred_port(service);
+        let substitutes = (1..=PORT_COUNT / STRIDE)
+            .map(|step| FIRST_PORT + (preferred - FIRST_PORT + step * STRIDE) % PORT_COUNT)
+            .filter(|port| !self.preferred.contains(port));
+        [preferred].into_iter().chain(substitutes).find(|port| !is_taken(topology, *port))
+    }
+}
+
+fn preferred_port(service: &Service) -> u16 {
+    FIRST_PORT + (digest(&service.name) % 10_000) as u16
+}
+
+/// Returns why the regular container has to stay at the first port.
+fn reason_to_keep_port(topology: &Topology, id: ServiceId, first: PortRange) -> Option<Reason> {
+    let service = &topology[id];
+    if service.publish.len() != 1 || service.derived_ports.len() != 1 {
+        let is_written = service.publish.len() > service.derived_ports.len();
+        return Some(if is_written { Reason::WrittenPort } else { Reason::DirectClients });
+    }
+    has_direct_clients(topology, id, first).then_some(Reason::DirectClients)
 }
 
 /// Returns the published port to which load balancers forward, if there is one and all of them can follow it.
-fn only_forwarded_port(topology: &Topology, service: &Service) -> Option<Publish> {
+fn only_forwarded_port(topology: &Topology, service: &Service) -> Result<Publish, Reason> {
     let mut found = None;
     for balancer in &topology.load_balancers {
         let groups =
@@ -62,25 +116,26 @@ fn only_forwarded_port(topology: &Topology, service: &Service) -> Option<Publish
             if !service.placement.iter().any(|node| group.has(*node)) {
                 continue;
             }
-            if balancer.haproxy.is_none()
-                || !can_follow(listener, group, service)
-                || *found.get_or_insert(*publish) != *publish
-            {
-                return None;
+            if balancer.haproxy.is_none() || *found.get_or_insert(*publish) != *publish {
+                return Err(Reason::OtherListener);
             }
+            check_group(listener, group, service)?;
         }
     }
-    found.filter(|publish| publish.host.first() == publish.host.last() && !publish.is_on_loopback())
+    found
+        .filter(|publish| publish.host.first() == publish.host.last() && !publish.is_on_loopback())
+        .ok_or(Reason::OtherListener)
 }
 
-fn can_follow(listener: &Listener, group: &TargetGroup, service: &Service) -> bool {
+/// Fails if a target group cannot follow a service to another port.
+fn check_group(listener: &Listener, group: &TargetGroup, service: &Service) -> Result<(), Reason> {
     let is_http = matches!(group.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https);
     let served = service.placement.iter().filter(|node| group.has(**node)).count();
     if !is_http || group.health_check.port != group.forward.port || served != group.targets.len() {
-        return false;
+        return Err(Reason::OtherListener);
     }
     if served == 1 {
-        return true;
+        return Ok(());
     }
     // A switch trusts the probe. A check that asks more has to pass before the next replica changes, as after a drain.
     let repeats_probe = match service.health.as_ref().map(|health| &health.probe) {
@@ -89,8 +144,11 @@ fn can_follow(listener: &Listener, group: &TargetGroup, service: &Service) -> bo
         }
         _ => group.health_check.path.is_empty(),
     };
+    if !repeats_probe {
+        return Err(Reason::OtherHealthCheck);
+    }
     // Right after a reload, the proxy knows only one replica, and would give its cookie to the clients of the others.
-    repeats_probe && !group.is_sticky
+    if group.is_sticky { Err(Reason::Sticky) } else { Ok(()) }
 }
 
 /// True if the file has another use for a port, on any node.

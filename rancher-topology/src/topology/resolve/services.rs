@@ -150,7 +150,9 @@ impl Resolver<'_> {
                 quorum: quorum(spec.quorum),
                 active_passive: active_passive(spec.active_passive),
                 update: None,
-                stop_first_reason: None,
+                replacement: crate::topology::Replacement::StopFirst(
+                    crate::topology::ReplacementReason::NotASite,
+                ),
                 second_port: None,
                 update_delay: spec.update_delay,
                 derived_ports: Vec::new(),

@@ -169,7 +169,9 @@ impl Resolver<'_> {
                 quorum: quorum(None),
                 active_passive: active_passive(None),
                 update: None,
-                stop_first_reason: None,
+                replacement: crate::topology::Replacement::StopFirst(
+                    crate::topology::ReplacementReason::Starter,
+                ),
                 second_port: None,
                 update_delay: None,
                 derived_ports: Vec::new(),

@@ -1,13 +1,20 @@
-//! The key `update`: its default, and the services that cannot run twice on a node.
+//! Decides how each service is replaced. The key `update` and the second port follow from that.
 
 use std::collections::BTreeSet;
 
-use super::{Resolver, second_ports};
+use super::Resolver;
+use super::second_ports::SecondPorts;
 use crate::collections::CollectBTree as _;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{Provider, Quorum, Update};
 use crate::product::{named_or_recognised, written_volumes};
-use crate::topology::{Known, ServiceId, ServiceNetwork, StartedBy, StopFirstReason, Topology};
+use crate::topology::{
+    Known, NodeId, Replacement, ReplacementReason as Reason, Service, ServiceId, ServiceNetwork, StartedBy,
+    Topology,
+};
+
+/// The starts of the labels with which Traefik and caddy-docker-proxy find their servers. Both can also run on the host.
+const ROUTING_LABELS: [&str; 2] = ["traefik.", "caddy"];
 
 impl Resolver<'_> {
     pub(super) fn updates(&mut self, topology: &mut Topology) {
@@ -16,91 +23,120 @@ impl Resolver<'_> {
             _ => None,
         });
         let owners: BTreeSet<ServiceId> = owners.collect_btree();
+        let label_readers = topology.services.iter().filter(|service| service.mounts_docker_socket());
+        let nodes_with_readers: BTreeSet<NodeId> =
+            label_readers.flat_map(|service| service.placement.iter().copied()).collect_btree();
+        // After an error, the placements and the ports can be incomplete.
+        let ports = self.diagnostics.is_empty().then(|| SecondPorts::new(topology));
+
         for (id, spec) in topology.service_ids().zip(self.document.services.values()) {
-            let conflict = || conflict(topology, id, owners.contains(&id));
-            // After an error, the placements and the ports can be incomplete.
-            let is_site = !spec.domain.is_empty() && self.diagnostics.is_empty();
-            let second_port = if is_site { second_ports::of(topology, id) } else { None };
-            let update = match &spec.update {
-                None if spec.domain.is_empty() => continue,
+            let written = spec.update.as_ref().map(|update| update.value);
+            let conflict = conflict(topology, id, owners.contains(&id));
+            if let (Some(update), Some(reason)) = (&spec.update, conflict)
+                && update.value == Update::StartFirst
+                && !self.lost.values
+            {
+                self.diagnostics.push(cannot_start_first(&topology[id], reason, update.span));
+            }
+
+            // The ways depend on whether the file leaves the choice to us.
+            topology.services[id.position()].update = written.map(Known::stated);
+            let service = &topology[id];
+            let replacement = match conflict.or_else(|| reason_to_stop_first(topology, service, written)) {
+                Some(reason) => Replacement::StopFirst(reason),
                 None => {
-                    let reason =
-                        conflict().or_else(|| reason_to_stop_first(topology, id, second_port.is_some()));
-                    topology.services[id.position()].stop_first_reason = reason;
-                    match reason {
-                        Some(reason) => Known::assumed(Update::StopFirst, reason.text()),
-                        None if topology[id].placement.len() > 1 => {
-                            Known::assumed(Update::StartFirst, "it has a domain, and no writable volume")
-                        }
-                        None => {
-                            Known::assumed(Update::StartFirst, "it is the only instance behind its domain")
-                        }
+                    let by_ports = match &ports {
+                        Some(ports) => ports.replacement(topology, id),
+                        None => Replacement::StartTwice { reason: Reason::NoSiteProxy, second_port: None },
+                    };
+                    match reason_to_start_twice(topology, id, &nodes_with_readers) {
+                        Some(reason) => by_ports.limited_by(reason, service),
+                        None => by_ports,
                     }
                 }
-                Some(update) => {
-                    let is_checked = update.value == Update::StartFirst && !self.lost.values;
-                    self.diagnostics.extend(conflict().filter(|_| is_checked).map(|reason| {
-                        let message = format!("`{}` cannot start first, because {}", topology[id].name, reason.text());
-                        Diagnostic::error("wrong-value", message, update.span)
-                            .why("two containers would run side by side, until a health check lets the new one take over")
-                            .help(if reason == StopFirstReason::NoHealthCheck { "add one, such as `health: /up`" } else { "remove `update`" })
-                    }));
-                    Known::stated(update.value)
-                }
             };
-            let service = &mut topology.services[id.position()];
-            service.update = Some(update);
-            if service.starts_first() {
-                service.second_port = second_port;
-            }
+            set_replacement(&mut topology.services[id.position()], replacement);
         }
     }
 }
 
-fn first(reasons: &[(bool, &'static str)]) -> Option<&'static str> {
+fn set_replacement(service: &mut Service, replacement: Replacement) {
+    service.replacement = replacement;
+    service.second_port = replacement.second_port();
+    if service.update.is_some() || !service.has_domain {
+        return;
+    }
+    service.update = Some(match replacement {
+        Replacement::StopFirst(reason) => Known::assumed(Update::StopFirst, reason.cause()),
+        _ if service.placement.len() > 1 => {
+            Known::assumed(Update::StartFirst, "it has a domain, and no writable volume")
+        }
+        _ => Known::assumed(Update::StartFirst, "it is the only instance behind its domain"),
+    });
+}
+
+fn cannot_start_first(service: &Service, reason: Reason, span: Span) -> Diagnostic {
+    let help = reason.remedy().filter(|_| reason == Reason::NoHealthCheck);
+    Diagnostic::error("wrong-value", format!("`{}` cannot start first, because {reason}", service.name), span)
+        .why("two containers would run side by side, until a health check lets the new one take over")
+        .help(help.unwrap_or("remove `update`"))
+}
+
+fn first(reasons: &[(bool, Reason)]) -> Option<Reason> {
     reasons.iter().find(|(holds, _)| *holds).map(|(_, reason)| *reason)
 }
 
 /// Returns why no second container of a service can run beside the first.
-fn conflict(topology: &Topology, id: ServiceId, shares_network: bool) -> Option<StopFirstReason> {
+fn conflict(topology: &Topology, id: ServiceId, shares_network: bool) -> Option<Reason> {
     let own = &topology[id];
-    let setting = first(&[
-        (own.is_job(), "it is a job"),
-        (!own.is_container(), "it is no container"),
-        (own.started_by != StartedBy::Person, "another service starts it"),
+    first(&[
+        (own.is_job(), Reason::Job),
+        (!own.is_container(), Reason::HostProcess),
+        (own.started_by != StartedBy::Person, Reason::Starter),
         (
             named_or_recognised(topology, id).is_some_and(crate::document::Product::has_single_writer),
-            "it is a database",
+            Reason::Database,
         ),
-        (*own.active_passive || *own.quorum == Quorum::Majority, "its instances form a cluster"),
-        (own.network == ServiceNetwork::Host, "it uses the network of the host"),
-        (shares_network || matches!(own.network, ServiceNetwork::Of(_)), "it shares a network namespace"),
-        (!own.options.addresses.is_empty(), "it has a fixed address"),
-        (own.certificate.is_some(), "it has its own `certificate`"),
-    ]);
-    if let Some(text) = setting {
-        return Some(StopFirstReason::CannotRunTwice(text));
-    }
-    if own.health.is_none() {
-        return Some(StopFirstReason::NoHealthCheck);
-    }
-    None
+        (*own.active_passive || *own.quorum == Quorum::Majority, Reason::Cluster),
+        (own.network == ServiceNetwork::Host, Reason::HostNetwork),
+        (shares_network || matches!(own.network, ServiceNetwork::Of(_)), Reason::SharedNamespace),
+        (!own.options.addresses.is_empty(), Reason::FixedAddress),
+        (own.certificate.is_some(), Reason::OwnCertificate),
+        (own.health.is_none(), Reason::NoHealthCheck),
+    ])
 }
 
-fn reason_to_stop_first(
+/// Returns why a service stops first although two containers could run.
+fn reason_to_stop_first(topology: &Topology, service: &Service, written: Option<Update>) -> Option<Reason> {
+    match written {
+        Some(Update::StartFirst) => None,
+        Some(Update::StopFirst) => Some(Reason::Written),
+        None => first(&[
+            (!service.has_domain, Reason::NotASite),
+            (*topology.network.provider == Provider::Aws, Reason::AwsBalancer),
+            (written_volumes(service).next().is_some(), Reason::WritableVolume),
+        ]),
+    }
+}
+
+/// A container that stays has its final names, labels and log from its start, and so before it is healthy.
+fn reason_to_start_twice(
     topology: &Topology,
     id: ServiceId,
-    has_second_port: bool,
-) -> Option<StopFirstReason> {
-    let writes = written_volumes(&topology[id]).next().is_some();
-    if topology[id].placement.len() > 1 && (writes || !has_second_port) {
-        return Some(StopFirstReason::OtherInstancesServe);
-    }
-    if *topology.network.provider == Provider::Aws {
-        return Some(StopFirstReason::AwsKeepsConnections);
-    }
-    if writes {
-        return Some(StopFirstReason::WritableVolume);
-    }
-    None
+    nodes_with_readers: &BTreeSet<NodeId>,
+) -> Option<Reason> {
+    let service = &topology[id];
+    let has_other_name =
+        topology.instances_of(id).any(|instance| topology.container_name(instance) != service.name);
+    let has_reader = service.placement.iter().any(|node| nodes_with_readers.contains(node));
+    let has_read_label = service
+        .labels
+        .iter()
+        .any(|(key, _)| has_reader || ROUTING_LABELS.iter().any(|start| key.starts_with(start)));
+    let driver = service.logging.driver.as_deref();
+    first(&[
+        (has_other_name || !service.options.aliases.is_empty(), Reason::Aliases),
+        (has_read_label, Reason::Labels),
+        (!matches!(driver, None | Some("json-file" | "local" | "none")), Reason::LogDriver),
+    ])
 }

@@ -6,6 +6,7 @@ add_assets() { # add|stand-in CONTAINER
     local image told
     if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
     image=$(next_image_of "$2") || return 0
+    progress assets "$2"
     waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
         die "no service was changed, because $told"
 }

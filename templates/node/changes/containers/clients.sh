@@ -79,6 +79,7 @@ restart_clients() {
         if [ "${RESTARTED_FOR[$name]-}" = "$servers" ]; then continue; fi
         RESTARTED_FOR[$name]=$servers
         store_addresses "$lines"
+        progress restart "$name"
         say "  a server of $name has another address"
         run docker restart "$name"
         RESTARTED_CLIENTS+=" $name"

@@ -8,6 +8,7 @@ remove_container() { # ID
     # Somebody else can have removed it meanwhile.
     name=$(name_of "$1") || return 0
     if [ -z "$(anonymous_volumes "$name")" ]; then
+        progress remove "$name"
         say "  remove the container $name"
         { waiting_for "$name to stop" '' change_quietly docker stop "$1" && change_quietly docker rm "$1"; } ||
             die "the container $name cannot be removed: $told"
@@ -15,6 +16,7 @@ remove_container() { # ID
     fi
     ask_docker inspect -f '{{.State.Running}}/{{.HostConfig.RestartPolicy.Name}}' "$1"
     case $ANSWER in false/always | false/on-failure | true/*) ;; *) return ;; esac
+    progress stop "$name"
     say "  stop the container $name and keep it: it has data in an anonymous volume"
     waiting_for "$name to stop" '' change_quietly docker stop "$1"
     # Docker before 1.11 cannot change it. A removed container leaves its volumes.

@@ -155,6 +155,7 @@ plan_take_over() {
 
 stop_for_good() { # ID
     local name=${NAME_OF[$1]} told
+    progress stop "$name"
     say "  stop the container $name, and keep it from starting again"
     if is_wanted "$name"; then say "  rename it to $name.taken-over"; fi
     change docker update --restart=no "$1" >/dev/null || die "the restart policy of $name cannot be changed, which needs Docker 1.11. To go back: $(way_back_command)"
@@ -164,6 +165,7 @@ stop_for_good() { # ID
 
 copy_anonymous() { # ID TARGET FOLDER VOLUME
     local path
+    progress copy-volume "${NAME_OF[$1]}"
     say "  ${DRY:+note: the take-over will }copy the anonymous volume of ${NAME_OF[$1]} into $(place_of "$2")"
     if [ -n "$DRY" ]; then return; fi
     if [[ $2 == /* ]]; then change mkdir -p "$2"; else change docker volume create --name "$2" >/dev/null; fi || die "$2 cannot be created"
@@ -200,6 +202,7 @@ take_over() {
     local id row fields=() newest_first=()
     if ! live || [ -z "$TAKES_OVER" ]; then return; fi
     if takes_over_now; then
+        progress take-over
         say "$NODE: take-over"
         report changed true
         change mkdir -p "$STATE" || cannot_write "$STATE"

@@ -28,6 +28,7 @@ create_folders() {
         else
             run mkdir -p "$path"
         fi
+        progress volumes
         run chown "$owner" "$path"
         mark_changed
     done <"$HERE/folders"

@@ -42,6 +42,7 @@ give_volume() { # VOLUME
         owner=$(writer_of_volume "$1") || return 0
     fi
     if [ -z "$folder" ]; then
+        progress volumes
         run docker volume create --name "$1"
         if [ -n "$DRY" ] || ! folder=$(path_if_known "$1"); then return 0; fi
     fi

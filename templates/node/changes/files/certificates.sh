@@ -89,6 +89,7 @@ install_certificates() {
             { change mkdir -p "${link%/*}/" && change ln -sfnT "$folder" "$link"; } || cannot_write "$link"
             record_applied "$name" definition unknown
         elif docker_has container "$name"; then
+            progress stop "$name"
             run docker stop "$name"
         fi
         write_file "$folder/.digest" "$sum"

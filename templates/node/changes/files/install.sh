@@ -24,6 +24,7 @@ take_away_folders() { # FOLDERS as the list has them: those that are empty now
 
 install_files() { # [firewall]: only the files that the firewall needs
     local line target folders=() staged=() rest=()
+    progress files
     say "$NODE: files"
     keep_originals
     for line in ${PUT[@]+"${PUT[@]}"}; do
@@ -86,9 +87,10 @@ put_staged() { # SOURCE<tab>TARGET of each file
 }
 
 keep_originals() {
-    local target installed
+    local target installed LIST_LINES LISTED
     if [ -z "$PROCESSES" ]; then return; fi
-    installed=$(listed)
+    read_list
+    printf -v installed '%s\n' ${LISTED[@]+"${LISTED[@]}"}
     while IFS= read -r target; do
         if [ ! -e "$ROOT$target" ] || has_line "$installed" "$target" || is_original "$target"; then continue; fi
         keep_original "$target"

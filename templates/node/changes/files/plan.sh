@@ -119,7 +119,7 @@ plan() {
         if [ -e "$ROOT$target" ]; then
             if [ "$sum" = "${sums[$ROOT$target]-$(digest "$ROOT$target")}" ]; then
                 if has_mode "$target" "${modes[$ROOT$target]-}"; then continue; fi
-            elif ! ours "$target" && ! is_package_default "$target"; then
+            elif ! ours "$target" "${sums[$ROOT$target]-}" && ! is_package_default "$target"; then
                 KEEP+=("$target")
             fi
         fi
@@ -127,7 +127,7 @@ plan() {
         "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
         "$ETC"/compose*.yaml)
             # A newer file restarts supervised containers, so new comments wait for the next change.
-            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
+            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" "${sums[$ROOT$target]-}" && has_mode "$target" "${modes[$ROOT$target]-}"; then
                 NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
                 continue
             fi
@@ -192,10 +192,12 @@ show_differences() {
 process_files() { # SOURCE<tab>TARGET, a line each
     local name path templates
     for name in $PROCESSES; do
-        templates=$(process_setting "$HERE" "$name" template)
+        find_process_setting "$HERE" "$name" template
+        templates=$PROCESS_SETTING
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
         for path in "$HERE/processes/$name"/members/*; do goes "$path" "$ETC${path#"$HERE"}"; done
-        for path in $(process_setting "$HERE" "$name" variable); do
+        find_process_setting "$HERE" "$name" variable
+        for path in $PROCESS_SETTING; do
             goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
         done
         while IFS=$TAB read -r _ _ path; do

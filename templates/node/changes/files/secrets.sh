@@ -22,10 +22,12 @@ secrets_are_there() {
 fill_process_files() {
     local name path
     for name in $PROCESSES; do
+        find_process_setting "$HERE" "$name" template
+        if [ -z "$PROCESS_SETTING" ]; then continue; fi
         while IFS= read -r path; do
             provide_filled_files
             insert_secrets <"$HERE/processes/$name/files$path"
             { mkdir -p "$FILLED_FILES${path%/*}" && printf %s "$FILLED" >"$FILLED_FILES$path"; } || die "$FILLED_FILES cannot be written"
-        done < <(process_setting "$HERE" "$name" template)
+        done <<<"$PROCESS_SETTING"
     done
 }

@@ -19,6 +19,7 @@ units_are_whole() {
 # Without SELinux, getsebool is missing or fails.
 set_selinux_booleans() {
     local name
+    command -v getsebool >/dev/null || return 0
     for name in $SELINUX_BOOLEANS; do
         if [[ $(getsebool "$name" 2>/dev/null) == *' off' ]]; then run setsebool -P "$name" on; fi
     done

@@ -65,6 +65,7 @@ install_engine() {
     if [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; then return; fi
     [ -n "$ENGINE_REPOSITORY" ] ||
         die "Docker is not installed here, and no package repository has version $ENGINE for this system. Install it and Compose, then run this again"
+    progress engine
     say "$NODE: Docker is not installed here. Install version $ENGINE"
     if [ -n "$DRY" ]; then return; fi
     if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi

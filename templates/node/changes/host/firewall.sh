@@ -23,6 +23,7 @@ load_firewall() {
     local words=() told
     tell_allowed_addresses
     if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
+    progress load-firewall
     say "  firewall.sh load ${words[*]-}"
     # Its message about the confirmation would leave out the containers.
     told=$(change bash "$FIREWALL" load ${words[@]+"${words[@]}"} 2>&1) || die "the firewall could not be loaded: $told"

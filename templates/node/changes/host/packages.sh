@@ -92,6 +92,7 @@ install_packages() { # [PACKAGE]: only this one
     finish_packages
     lacks_packages || return 0
     names=${1-$MISSING_PACKAGES}
+    progress packages
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||

@@ -7,7 +7,8 @@
 is_running_here() { # CONTAINER or PROCESS
     local id
     if is_process "$1"; then
-        unit_is_active "$(process_setting "$ETC" "$1" unit)"
+        find_process_setting "$ETC" "$1" unit
+        unit_is_active "$PROCESS_SETTING"
         return
     fi
     for id in ${OWN[@]+"${OWN[@]}"}; do

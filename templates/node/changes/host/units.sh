@@ -6,6 +6,7 @@ retire() { # UNIT
     local project
     # The engine would stop with its firewall or its disk.
     if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
+        progress stop-services
         attempt systemctl stop "$1"
         reset_failed_units "$1"
         project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
@@ -54,6 +55,7 @@ enable_units() {
 }
 
 control() { # ACTION UNIT: ends when systemd has done it
+    progress services
     if [ "$1" != start ]; then
         # Without new files, a reload mostly changes nothing.
         if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi

@@ -23,6 +23,7 @@ images_are_there() {
     pull_private_images
     for image in ${absent[@]+"${absent[@]}"}; do
         if docker_has image "$image"; then continue; fi
+        progress pull "$image"
         say "  docker pull $image"
         report pull true
         waiting_for "the image $image" '' change pull_image "$image" || cannot_pull "$image"

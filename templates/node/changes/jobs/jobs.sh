@@ -87,6 +87,7 @@ install_job() { # JOB
 start_job() { # JOB
     local unit began code output told failed='' since=$BEGAN ending='was interrupted, or could not start'
     unit=$(job_unit "$1")
+    progress job "$1"
     say "  systemctl start $unit"
     if job_is_running "$1" && read -r began _ < <(last_run "$1"); then since=@$began; fi
     waiting_for "the job $1" "$(job_remedy "$1")" change_quietly systemctl start "$unit" || failed=yes

@@ -38,6 +38,7 @@ take_lead() { # PROCESS
 stop_member() { # PROCESS
     is_process "$1" || return 0
     hand_over_lead "$1"
+    progress stop "$1"
     run systemctl stop "$(process_setting "$ETC" "$1" unit)"
 }
 

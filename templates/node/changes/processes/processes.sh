@@ -3,7 +3,8 @@
 
 # Units and users come with packages, so this runs after their installation.
 processes_can_start() {
-    local name unit owner
+    local name unit owner key value
+    local -A properties
     for name in $PROCESSES; do
         while read -r owner; do
             numeric_owner "$owner" >/dev/null ||
@@ -11,18 +12,22 @@ processes_can_start() {
         done < <(
             process_setting "$HERE" "$name" user
             process_setting "$HERE" "$name" file | cut -f2
-            certificate_list | awk -F"$TAB" -v name="$name" '$1 == name { print $3 }'
+            if [ -e "$HERE/certificates.list" ]; then awk -F"$TAB" -v name="$name" '$1 == name { print $3 }' "$HERE/certificates.list"; fi
         )
-        unit=$(process_setting "$HERE" "$name" unit)
+        find_process_setting "$HERE" "$name" unit
+        unit=$PROCESS_SETTING
         if ! live || is_planned "$UNITS/$unit" || is_planned "$UNITS/${unit%@*}@.service"; then continue; fi
-        case $(property "$unit" LoadState) in
+        ask_systemd show -p LoadState -p Id -p Before "$unit"
+        properties=([LoadState]='' [Id]='' [Before]='')
+        while IFS='=' read -r key value; do properties[${key:-none}]=$value; done <<<"$ANSWER"
+        case ${properties[LoadState]} in
         not-found) die "$name needs the unit $unit, which does not exist here. Add its package to \`packages\`, or correct \`unit\`" ;;
         masked) die "$name needs the unit $unit, which is masked. If it may run here: systemctl unmask $unit" ;;
         esac
         # systemd does not enable a unit by an alias.
-        [ "$(property "$unit" Id)" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: $(property "$unit" Id)\`"
+        [ "${properties[Id]}" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: ${properties[Id]}\`"
         # The firewall starts after these targets, and systemd breaks an ordering cycle by leaving out any of its units.
-        if [[ " $(property "$unit" Before) " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
+        if [[ " ${properties[Before]} " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
             die "$unit starts before ${BASH_REMATCH[1]}, so it cannot wait for the firewall: the next boot could leave out the network or the firewall. Remove $name from the topology, or start its program with \`run\`"
         fi
         if ! is_process "$name" && unit_is_active "$unit"; then
@@ -35,8 +40,10 @@ processes_can_start() {
 retire_processes() { # [all]
     local name unit units=() member=''
     for name in $INSTALLED_PROCESSES; do
-        unit=$(process_setting "$ROOT$ETC" "$name" unit)
-        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
+        find_process_setting "$ROOT$ETC" "$name" unit
+        unit=$PROCESS_SETTING
+        find_process_setting "$HERE" "$name" unit
+        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$PROCESS_SETTING" ]; }; then continue; fi
         if [ -z "${1-}" ]; then hand_over_lead "$name"; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
         attempt "${SYSTEMCTL[@]}" disable "$unit"
@@ -48,7 +55,7 @@ retire_processes() { # [all]
     if live && [ -z "${1-}" ] && [ -n "$member" ]; then
         for name in $PROCESSES; do record_applied "$name" healthy once; done
     fi
-    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
+    if [ -n "${units[*]-}" ]; then progress stop-services && run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
     if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
 }
 
@@ -57,7 +64,8 @@ enable_processes() {
     # shellcheck disable=SC2086
     find_servers $PROCESSES
     for name in $SERVERS; do
-        unit=$(process_setting "$HERE" "$name" unit)
+        find_process_setting "$HERE" "$name" unit
+        unit=$PROCESS_SETTING
         if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
     done
     read_links
@@ -65,17 +73,25 @@ enable_processes() {
 
 # Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
 change_process() { # PROCESS
-    local unit secrets definition contents line action='' draining=''
-    unit=$(process_setting "$HERE" "$1" unit)
+    local unit definition contents line action='' draining=''
+    find_process_setting "$HERE" "$1" unit
+    unit=$PROCESS_SETTING
     if [ "$1" = "$KUBERNETES" ]; then set_up_kubernetes; fi
-    secrets=$(secrets_of "$1")
-    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
-    contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
-    if [[ $(property "$unit" ActiveState) =~ ^(inactive|failed|)$ ]]; then
+    find_secrets_of "$1"
+    find_digest <(process_setting "$HERE" "$1" definition && printf %s "$PROCESS_SECRETS" && values_for "$1" starts-with)
+    # The records have the whole line of sha256sum.
+    definition="$DIGEST  -"
+    find_process_setting "$HERE" "$1" contents
+    contents=$PROCESS_SETTING
+    if find_process_setting "$HERE" "$1" reloads-with && [ -n "$PROCESS_SETTING" ]; then
+        contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
+    fi
+    ask_systemd show -p ActiveState "$unit"
+    if [[ ${ANSWER#*=} =~ ^(inactive|failed|)$ ]]; then
         action=start
-    elif [ "$definition" != "$(applied "$1" definition)" ]; then
+    elif ! is_applied "$1" definition "$definition"; then
         action=restart
-    elif [ "$contents" = "$(applied "$1" contents)" ]; then
+    elif is_applied "$1" contents "$contents"; then
         return
     elif ! unit_is_active "$unit"; then
         action=restart
@@ -101,6 +117,7 @@ change_process() { # PROCESS
         if [ "$action" = restart ] && ! has_line "$(unfinished_restores)" "$1"; then hand_over_lead "$1"; fi
         record_applied "$1" definition unknown
         # The start of etcd, for example, ends only when a majority of its members runs.
+        progress start "$1"
         run systemctl "$action" --no-block "$unit"
         ;;
     esac
@@ -124,5 +141,5 @@ awaits_quorum() { # NAME, with its WHY
     if [ -n "$KUBERNETES" ] && [ -n "$NO_WAIT" ]; then return; fi
     if [ -n "$KUBERNETES" ] && [[ $1 == "$KUBERNETES" || $1 == keepalived ]]; then return 1; fi
     [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
-        [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
+        is_applied "$1" healthy '' && [[ $WHY != "it ended"* ]]
 }

@@ -19,7 +19,7 @@ drain_node() { # ADDRESS SECONDS
     record_drain "$1" "$2" "${drained[@]}" # never empty
     if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- & fi
     for target in "${drained[@]}"; do # never empty
-        is_fallback "$target" || say "  draining $target"
+        is_fallback "$target" || { progress drain && say "  draining $target"; }
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true

@@ -19,6 +19,7 @@ launch_stand_in() { # CONTAINER temporary|staying
         if is_needed_stand_in "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return 1; fi
         end_stand_in "$1"
     fi
+    progress start-stand-in "$1"
     say "  start a stand-in for $1"
     if [ -n "$DRY" ]; then return 1; fi
     create_folders
@@ -97,6 +98,7 @@ give_up_stand_in() { # CONTAINER REASON
 
 end_stand_in() { # CONTAINER
     local seconds told
+    progress remove-stand-in "$1"
     say "  remove the stand-in of $1"
     if [ -n "$DRY" ]; then return; fi
     lead_clients_back "$1"

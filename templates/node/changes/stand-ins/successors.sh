@@ -8,32 +8,22 @@
 # Only the containers of compose.yaml can start first.
 REGULAR_PROJECT=rancher-gen-person
 
-# It fails, and says why, if the container needs a temporary stand-in.
+# It fails if the container needs a temporary stand-in after all, and reports the reason. Only the node can know these reasons.
 start_successor() { # CONTAINER
-    local told reason='' image hashes start=(docker start "$STAND_IN$1")
+    local told reason='' message='' image hashes start=(docker start "$STAND_IN$1")
     find_stand_in_ports "$1" || return 1
-    if ! can_stay "$1" || ! create_draft "$1" || ! copy_draft "$1"; then
+    find_stand_in_folder "$1"
+    has_same_files "$1" || reason=files-change
+    if [ -n "$reason" ] || ! create_draft "$1" || ! copy_draft "$1"; then
         remove_draft "$1"
-        say "  note: the new $1 starts twice, because $reason"
+        report_row downgrades "$1" "$reason" "$message"
         return 1
     fi
     if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
     change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
 }
 
-# The next functions are the steps of `start_successor`, and work on its variables.
-
-can_stay() { # CONTAINER: sets `reason` if it fails
-    find_stand_in_folder "$1"
-    if find_stand_in_setting "$1" found-by; then
-        reason="clients could find it by its $SETTING before it is healthy"
-    elif [[ -n ${CLIENTS[*]-} && " ${CLIENTS[*]#* } " == *" $1 "* ]]; then
-        reason='the containers that connect to its name would have to restart for another address'
-    elif ! has_same_files "$1"; then
-        reason='the old container still uses the files that change'
-    fi
-    [ -z "$reason" ]
-}
+# The next functions are the steps of `start_successor`, and work on its variables. A `reason` is an id from the manual's table.
 
 create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     local pipe tagged
@@ -48,7 +38,8 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     depends_on: !reset []"
     # The two calls take equally long, so they run at the same time.
     exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
-    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" || reason="Compose cannot prepare it: $(tail -n1 <<<"$told" | without_secrets)"
+    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" ||
+        reason=old-compose message=$(tail -n1 <<<"$told" | without_secrets)
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]
@@ -80,11 +71,11 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     done <<<"$hashes"
     read_blueprint "$DRAFT.$1"
     if [[ -z $regular_hash || ${BLUEPRINT[hash]} != "$draft_hash" ]]; then
-        reason='this version of Compose would not recognise its container'
+        reason=old-compose
     elif [[ ${BLUEPRINT[body]} != *"\"HostPort\":\"$NEW_PORT\""* ]]; then
-        reason='its template of compose.yaml fixes its host port'
+        reason=fixed-port
     elif [[ ! ${BLUEPRINT[log_driver]} =~ ^(json-file|local|none)$ ]]; then
-        reason="the log driver ${BLUEPRINT[log_driver]} would keep the name of the stand-in"
+        reason=log-driver message="Docker's default is ${BLUEPRINT[log_driver]}"
     fi
     [ -z "$reason" ] || return 1
 
@@ -102,7 +93,7 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     change_quietly create_from_blueprint "$STAND_IN$1" "$image" || code=1
     return_tag
     if [ "$code" = 0 ]; then return; fi
-    reason="Docker cannot copy its definition: $(tail -n1 <<<"$told" | without_secrets)"
+    reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
     change_quietly docker rm -fv "$STAND_IN$1" || stop_if_unreached "$told"
     unmark_stand_in "$1" stays
     return 1
@@ -116,6 +107,7 @@ remove_draft() { # CONTAINER
 # job.sh relies on this order after a reboot: the stand-in counts as soon as it has a restart policy.
 adopt_successor() { # CONTAINER
     local told policy
+    progress replace "$1"
     say "  replace $1 with its stand-in"
     stand_in_has "$1" stays && policy=$FILE_TEXT
     find_stand_in_ports "$1"

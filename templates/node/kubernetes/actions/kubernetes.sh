@@ -37,6 +37,7 @@ kubernetes_drain() { # NODE
     if [[ $told != *'|True|'* ]]; then return; fi
     waiting_for "a ready pod of Rancher on another node, for $PATIENCE s at most" '' wait_for_other_rancher "$1"
     if [ "$(ask_api get node "$1" -o 'jsonpath={.spec.unschedulable}')" != true ]; then tell_api annotate --overwrite node "$1" "$K8S_DRAINED=true"; fi
+    progress evict "$1"
     say "  kubectl drain $1"
     waiting_for "the pods of $1 to move, for five minutes at most" '' evict_pods "$1" && return
     kubernetes_uncordon "$1"
@@ -69,17 +70,20 @@ kubernetes_stop() {
     set_kubernetes_mark stopped
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
     run systemctl disable "$(kubernetes_unit)"
+    progress stop Kubernetes
     run systemctl stop "$(kubernetes_unit)"
     stop_pods
 }
 
 kubernetes_restart() { # [rotate]
     local told
+    progress stop Kubernetes
     run systemctl stop "$(kubernetes_unit)"
     if [ -n "${1-}" ] && ! change_quietly "$K8S_BINARY" certificate rotate; then
         attempt systemctl start --no-block "$(kubernetes_unit)"
         die "the certificates cannot be rotated: $told"
     fi
+    progress start Kubernetes
     run systemctl start --no-block "$(kubernetes_unit)"
     wait_until_healthy "$KUBERNETES"
 }

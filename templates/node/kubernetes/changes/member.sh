@@ -102,6 +102,7 @@ set_join() { # [alone]
 
 # The pods outlive the unit. With RKE2, etcd and the API server are among them.
 stop_pods() {
+    progress stop-pods
     say "  stop the pods"
     # shellcheck disable=SC2046
     if change kill $(pod_processes) 2>/dev/null; then change sleep 3; fi

@@ -62,6 +62,7 @@ fetch_release() {
     done
     if ! lacks_release; then return; fi
     report pull true
+    progress download-kubernetes "$K8S_VERSION"
     say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
     if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
     folder=$(release_folder)

@@ -58,7 +58,7 @@ fn add_unchecked_states(input: PlanInput<'_>, schedule: &mut Schedule) {
         for down in &survey.down {
             schedule.plan.add_unchecked(down.text.clone());
         }
-        let reasons = super::stand_ins::forgotten_ports(input);
+        let reasons = super::replacements::forgotten_ports(input);
         schedule.plan.unchecked.extend(reasons);
         // The batches that the planner chooses keep most replicas of each service.
         if input.options.at_once > 1 || input.topology.kubernetes.is_some() {
@@ -142,22 +142,18 @@ impl<'a> Transition<'a> {
     }
 
     fn add_interruptions(&self, plan: &mut Plan) {
-        let PlanInput { topology: new, request, options, .. } = self.input;
+        let PlanInput { topology: new, options, .. } = self.input;
         let simulation = LazyCell::new(|| Simulation::of(new));
         for interruption in &self.outline.interruptions {
             let name = simulation.thing_name(interruption.thing);
             let is_copied = self.moves_data && options.moves.contains(&name);
             // An earlier run can have copied the data.
             let has_arrived = !is_copied && !options.leave.contains(&name) && plan.obstacles.is_empty();
-            let mut reason = if interruption.reason == Reason::DataMoves && has_arrived {
+            let reason = if interruption.reason == Reason::DataMoves && has_arrived {
                 "it moves to another node".to_owned()
             } else {
                 interruptions::reason((self.old, new), &self.outline, &simulation, interruption, is_copied)
             };
-            // No stand-in helps with a reboot or a restore.
-            if request.installs_version() && request.kubernetes_snapshot().is_none() {
-                reason += &interruptions::remedy(new, interruption);
-            }
             plan.interrupt(&name, self.period(interruption), reason);
         }
         for reason in &self.outline.unchecked {

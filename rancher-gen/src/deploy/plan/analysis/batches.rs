@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::document::Quorum;
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{LoadBalancer, NodeId, ServiceId, ServiceKind, Topology};
+use rancher_topology::topology::{LoadBalancer, NodeId, Replacement, ServiceId, ServiceKind, Topology};
 
 use crate::deploy::plan::PlanInput;
+use crate::deploy::step::stand_in::EarlyStarts;
 use crate::deploy::step::{Change, Effect, ServiceChange};
 
 /// One in so many replicas may stop together.
@@ -40,6 +41,32 @@ pub(in crate::deploy::plan) fn choose<'c>(input: PlanInput<'_>, changes: &'c [Ch
     batches
 }
 
+/// True if the first node only needs to switch before the `others`, and can share their installation.
+///
+/// That holds if all of them replace only sites that already run beside their old containers, and start once.
+pub(in crate::deploy::plan) fn can_install_together(
+    input: PlanInput<'_>,
+    first: &Change,
+    others: &[Change],
+    started: &EarlyStarts,
+) -> bool {
+    let tried =
+        first.services.iter().filter_map(|service| id_of(input.topology, first.node, service)).collect();
+    let only_switches = |change: &Change| {
+        let Some(running) = started.get(&change.node) else { return false };
+        let is_ready = |service: &ServiceChange| {
+            matches!(service.replacement, Some(Replacement::Alternate(_))) && running.contains(service)
+        };
+        can_share(input, change, &tried)
+            && change.services.iter().any(is_ready)
+            && change.services.iter().all(|service| is_ready(service) || service.effect == Effect::Schedule)
+    };
+    input.topology.kubernetes.is_none()
+        && others.len() < MOST_NODES
+        && only_switches(first)
+        && others.iter().all(|change| change.node != first.node && only_switches(change))
+}
+
 /// True if a change only replaces containers without state, whose new version has run on another node.
 fn can_share(input: PlanInput<'_>, change: &Change, tried: &BTreeSet<ServiceId>) -> bool {
     let topology = input.topology;
@@ -50,7 +77,7 @@ fn can_share(input: PlanInput<'_>, change: &Change, tried: &BTreeSet<ServiceId>)
         let Some(id) = id_of(topology, change.node, service) else { return false };
         // The version of a rollback was healthy before, and its stand-in costs no capacity.
         let is_tried =
-            tried.contains(&id) || (input.request.is_rollback() && overlaps(input, change, service));
+            tried.contains(&id) || (input.request.is_rollback() && service.alternating_port().is_some());
         match service.effect {
             Effect::Replace => is_tried && is_independent(topology, id, service),
             Effect::MayRestart => is_independent(topology, id, service),
@@ -68,12 +95,6 @@ fn is_independent(topology: &Topology, id: ServiceId, change: &ServiceChange) ->
         && !is_cluster
         && service.update_delay.is_none()
         && (change.starts_first || stored_data(topology, id).is_empty())
-}
-
-/// True if the new container serves before the old one stops, without a drain of its node.
-fn overlaps(input: PlanInput<'_>, change: &Change, service: &ServiceChange) -> bool {
-    service.starts_first
-        && input.survey.alternating_port(input.topology, change.node, &service.name).is_some()
 }
 
 fn id_of(topology: &Topology, node: NodeId, change: &ServiceChange) -> Option<ServiceId> {
@@ -98,7 +119,8 @@ impl Batch {
             return false;
         }
         let services = change.with_clients(topology).services;
-        if services.iter().all(|service| !service.effect.stops() || overlaps(input, change, service)) {
+        // With a port of its own, the new container serves before the old one stops, without a drain of its node.
+        if services.iter().all(|service| !service.effect.stops() || service.alternating_port().is_some()) {
             return true;
         }
         self.stopping.push(change.node);

@@ -19,6 +19,7 @@ pub(super) mod order;
 pub(super) mod preflight;
 pub(super) mod problems;
 mod promises;
+pub(super) mod replacements;
 pub(super) mod restore;
 pub(super) mod rollout;
 mod single_jobs;

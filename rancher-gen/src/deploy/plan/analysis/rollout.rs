@@ -31,6 +31,8 @@ pub(in crate::deploy::plan) struct Rollout<'a> {
     pub(in crate::deploy::plan) due_jobs: BTreeMap<ServiceId, Vec<NodeId>>,
     /// The stand-ins that the steps so far have started before the turns of their nodes.
     pub(in crate::deploy::plan) early_starts: EarlyStarts,
+    /// The node whose stand-ins have got their clients before the next installation.
+    pub(in crate::deploy::plan) switched_node: Option<NodeId>,
     /// The place of these two pieces of work depends on the installations, so several phases offer one.
     pub(in crate::deploy::plan) has_deleted_stale_nodes: bool,
     pub(in crate::deploy::plan) has_removed_former_members: bool,
@@ -68,7 +70,7 @@ impl<'a> Rollout<'a> {
         let restoration = Restoration::choose(input, &mut schedule.plan);
 
         // The order depends on the services that stop, so the changes are complete before it.
-        let mut changes = changes::all(input, &schedule.builds);
+        let mut changes = changes::all(input, &schedule.builds, &Vec::from_iter(due_jobs.keys().copied()));
         for change in changes.values() {
             let services = [&change.services[..], &change.outdated].concat();
             promises::check_unsaved_data(input, change.node, &services, &mut schedule.plan);
@@ -97,6 +99,7 @@ impl<'a> Rollout<'a> {
             installations,
             due_jobs,
             early_starts: EarlyStarts::new(),
+            switched_node: None,
             has_deleted_stale_nodes: false,
             has_removed_former_members: false,
         })

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::topology::{NodeId, Topology};
 
 use crate::deploy::plan::analysis::turns::Turns;
-use crate::deploy::plan::analysis::{notes, preflight, stand_ins};
+use crate::deploy::plan::analysis::{notes, preflight, replacements};
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::step::restart::{Restart, RestartCause};
@@ -34,6 +34,8 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, service: &str, schedul
     }
 
     turns.describe(schedule);
+    let ways = replacements::notes(input, schedule);
+    schedule.plan.notes.extend(ways);
     notes::of_nodes(input, &mut schedule.plan);
 }
 
@@ -48,7 +50,7 @@ fn restarts_by_node(input: PlanInput<'_>, service: &str) -> BTreeMap<NodeId, Cha
             continue;
         }
         let mut change = Change { outdated, ..Change::without_effects(node) };
-        stand_ins::add(input, &mut change);
+        replacements::choose(input, &[], &mut change);
         changes.insert(node, change);
     }
     changes

@@ -15,7 +15,7 @@ use crate::deploy::step::install::InstallNodes;
 use crate::deploy::step::move_data::DataMove;
 use crate::deploy::step::restart::{Restart, RestartCause};
 use crate::deploy::step::run_job::RunJob;
-use crate::deploy::step::stand_in::StartStandIns;
+use crate::deploy::step::stand_in::{StartStandIns, SwitchFirstNode};
 use crate::deploy::survey::Survey;
 use crate::remote::service_of;
 
@@ -47,12 +47,27 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
             None => changes.chunks(batch_size).collect(),
         };
         let steps: Vec<Vec<Change>> = batches.into_iter().flat_map(|batch| rounds(input, batch)).collect();
-        for (position, round) in steps.iter().enumerate() {
+        let mut remaining = &steps[..];
+        while let [round, later @ ..] = remaining {
+            let mut round = round.clone();
             if chooses_batches {
-                start_stand_ins(rollout, &steps[position..], schedule);
+                start_stand_ins(rollout, remaining, schedule);
             }
-            let moves_now = take_moves(input.survey, round, &mut moves);
-            install(rollout, round.clone(), moves_now, &pending_jobs, schedule);
+            remaining = later;
+            if let ([first], [others, rest @ ..]) = (&round[..], later)
+                && chooses_batches
+                && batches::can_install_together(input, first, others, &rollout.early_starts)
+            {
+                schedule.append(
+                    input.topology,
+                    SwitchFirstNode::new(input.topology, first, &rollout.early_starts),
+                );
+                rollout.switched_node = Some(first.node);
+                round.extend_from_slice(others);
+                remaining = rest;
+            }
+            let moves_now = take_moves(input.survey, &round, &mut moves);
+            install(rollout, round, moves_now, &pending_jobs, schedule);
         }
         if let Some((job, node)) = *job_run {
             let succeeded_jobs = succeeded_jobs(input, &pending_jobs).unwrap_or_default();
@@ -72,7 +87,7 @@ pub(in crate::deploy::plan) fn restart_for_new_files(rollout: &Rollout<'_>, sche
 
 /// Starts the new version of a site on all its nodes, if its first turn is the first of these steps.
 fn start_stand_ins(rollout: &mut Rollout<'_>, steps: &[Vec<Change>], schedule: &mut Schedule) {
-    let starts = stand_ins::early_starts(rollout.input, steps, &rollout.early_starts);
+    let starts = stand_ins::early_starts(steps, &rollout.early_starts);
     for (node, containers) in &starts {
         rollout.early_starts.entry(*node).or_default().extend_from_slice(containers);
     }
@@ -102,9 +117,18 @@ pub(super) fn install(
     for step in nodes.iter().filter_map(|node| rollout.members.additions.remove(node)).flatten() {
         schedule.append(topology, step);
     }
+    let switched_node = rollout.switched_node.take();
     schedule.append(
         topology,
-        InstallNodes::new(topology, survey, changes, moves, succeeded_jobs, &rollout.early_starts),
+        InstallNodes::new(
+            topology,
+            survey,
+            changes,
+            moves,
+            succeeded_jobs,
+            &rollout.early_starts,
+            switched_node,
+        ),
     );
     for step in nodes.iter().filter_map(|node| rollout.members.promotions.remove(node)).flatten() {
         schedule.append(topology, step);

@@ -58,6 +58,9 @@
 #
 # For `rancher-gen deploy`, the playbook and update.py:
 #   --result                      end with the line `result {JSON}`
+#   --progress                    print a line `progress ID [NAME]` when the node turns to other work
+#   --then                        between two actions of the same kind: run the second one if the first has succeeded
+#   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
@@ -80,8 +83,8 @@
 #   --drain ADDRESS SECONDS      send no new clients from this node's HAProxy to a target, and wait for its sessions; commas separate
 #                                several addresses
 #   --undrain ADDRESS SECONDS    return the target, and wait for its health check
-#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, or `withdraw`
-#                                them; both lists have commas
+#   --beside STEPS NAMES         `start` stand-ins that the next installation keeps, `observe` them, let them `serve`, `confirm` that
+#                                they bear their first clients, or `withdraw` them; both lists have commas
 #   --follow SWITCHES            send the requests of this node's HAProxy to such stand-ins: ADDRESS:OLD-PORT:NEW-PORT, with commas
 #   --mesh ACTION                report the public `key`, `join` the members on standard input, `await=NAME,NAME` their handshakes,
 #                                `revert` a new port or endpoint, or `leave` the mesh
@@ -197,14 +200,15 @@ find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
 
 digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
 
-# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+# Sets EPOCH to the seconds since 1970. The forms of Docker and systemd are calculated, in years that begin in March and so end with the leap day.
 to_epoch() { # TIME
-    local year month day hour minute second
-    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+    local time=$1 year month day hour minute second
+    if [[ $time == ???\ [1-9]???-??-??\ ??:??:??\ UTC ]]; then time=${time:4:10}T${time:15:8}Z; fi
+    if [[ $time != [1-9]???-??-??T??:??:??*Z ]]; then
         EPOCH=$(date -d "$1" +%s)
         return
     fi
-    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    IFS=-T: read -r year month day hour minute second <<<"${time:0:19}"
     month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
     day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
     EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
@@ -318,7 +322,7 @@ declare -A ACTIONS=(
     [beside]='2 run_beside changes'
     [follow]='1 follow_option changes'
     [mesh]='1 mesh_action changes'
-    [visit]='1 visit_sites reads'
+    [visit]='1 visit_sites reads quick'
     [acme]='1 acme_action changes'
     [backup]='1 backup_option changes'
     [members]='1 members_option changes'
@@ -339,6 +343,9 @@ declare -A ACTIONS=(
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
+WITH_PROGRESS='' STARTING_TWICE=''
+# The action before `--then`, with its operands.
+EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
 DRY_RUN='' DRY=''
 
@@ -369,6 +376,9 @@ read_options() { # ARGUMENTS
         --restoring) RESTORING=yes ;;
         --no-wait) NO_WAIT=yes ;;
         --result) WITH_RESULT=yes ;;
+        --progress) WITH_PROGRESS=yes ;;
+        --twice) STARTING_TWICE+=" ${2-}" && shift ;;
+        --then) EARLIER_ACTION=("$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}) ;;
         --holder) HOLDER=${2-} && shift ;;
         --lease) LEASE=${2:-none} && shift ;;
         --dry-run) DRY_RUN=yes DRY=yes ;;
@@ -393,6 +403,8 @@ read_options() { # ARGUMENTS
         esac
         shift || usage
     done
+    # One lock and one mode serve both actions.
+    if [ -n "${EARLIER_ACTION[*]-}" ] && [ "${ACTIONS[${EARLIER_ACTION[0]}]#* * }" != "${ACTIONS[$ACTION]#* * }" ]; then usage; fi
     case $WAY_BACK$LEASE in *[!0-9]*) usage ;; esac
     if [ "$ROOT" = / ]; then ROOT=; fi
     if [ -n "$ROOT" ] && [ -n "$NEW_SECRETS" ]; then die "--secrets is for the running host, without --root"; fi
@@ -453,6 +465,11 @@ say() {
     '  note: '*) report_text notes "${1#'  note: '}" ;;
     '  still to do: '*) report_text to-do "${1#'  still to do: '}" ;;
     esac
+}
+
+# Tells `rancher-gen deploy` what the node does from now on. Its `deploy/activity.rs` has the words for each id.
+progress() { # ID [NAME]
+    if [ -n "$WITH_PROGRESS" ]; then echo "progress $*"; fi
 }
 
 die() {
@@ -1287,11 +1304,18 @@ is_unit_of_process() { # UNIT
 }
 
 # A process gets only its own secrets, under the names of its variables.
-secrets_of() { # PROCESS
+find_secrets_of() { # PROCESS: sets PROCESS_SECRETS to a line for each
     local variable secret
+    PROCESS_SECRETS=''
+    find_process_setting "$HERE" "$1" secret
     while read -r variable secret; do
-        printf '%s=%s\n' "$variable" "${SECRET_LINES[$secret]#*=}"
-    done < <(process_setting "$HERE" "$1" secret)
+        if [ -n "$variable" ]; then PROCESS_SECRETS+=${PROCESS_SECRETS:+$'\n'}$variable=${SECRET_LINES[$secret]#*=}; fi
+    done <<<"$PROCESS_SETTING"
+}
+
+secrets_of() { # PROCESS
+    find_secrets_of "$1"
+    if [ -n "$PROCESS_SECRETS" ]; then printf '%s\n' "$PROCESS_SECRETS"; fi
 }
 
 variables_with_secrets() { # PROCESS
@@ -1301,7 +1325,8 @@ variables_with_secrets() { # PROCESS
 
 values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whose change has this effect
     local secret
-    for secret in $(process_setting "$HERE" "$1" "$2"); do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
+    find_process_setting "$HERE" "$1" "$2"
+    for secret in $PROCESS_SETTING; do printf '%q\n' "${SECRET_VALUES[$secret]}"; done
 }
 
 # Prints the sites that the installed proxy has in maintenance.
@@ -3586,9 +3611,10 @@ write_list() { # LINES
 }
 
 # Succeeds if a file on the disk is as we installed it, now or in an interrupted run, or if we have a copy of it.
-ours() { # TARGET
+ours() { # TARGET [its DIGEST]
+    local DIGEST=${2-}
     if is_original "$1"; then return; fi
-    has_list && find_digest "$ROOT$1" && file_has_line "$ROOT$LIST" "$DIGEST  $1"
+    has_list && { [ -n "$DIGEST" ] || find_digest "$ROOT$1"; } && file_has_line "$ROOT$LIST" "$DIGEST  $1"
 }
 
 # --- the lock of the installer ---------------------------------------------------------------------------------------
@@ -4078,14 +4104,14 @@ forget_site_ports() {
 # For each process: its secrets, digests of the settings that it runs with, whether it was healthy once, and the variables with which it joins.
 APPLIED=$STATE/processes
 
-applied() { # PROCESS RECORD
-    local text=''
-    IFS= read -r -d '' text 2>/dev/null <"$APPLIED/$1/$2"
-    printf %s "$text"
+is_applied() { # PROCESS RECORD TEXT: a missing record is empty
+    local FILE_TEXT
+    read_file "$APPLIED/$1/$2" 2>/dev/null
+    [ "$FILE_TEXT" = "$3" ]
 }
 
 record_applied() { # PROCESS RECORD TEXT
-    if [ ! -e "$APPLIED/$1/$2" ] || [ "$(applied "$1" "$2")" != "$3" ]; then write_private "$APPLIED/$1/$2" "$3"; fi
+    if [ ! -e "$APPLIED/$1/$2" ] || ! is_applied "$@"; then write_private "$APPLIED/$1/$2" "$3"; fi
 }
 
 has_applied() { [ -e "$APPLIED/$1/$2" ]; } # PROCESS RECORD
@@ -4256,7 +4282,6 @@ has_secret_file() { [ -f "$SECRETS_OF_CONTAINERS/$1" ] && [ "$(digest "$SECRETS_
 #   port             a host port, the container's port, and perhaps an address
 #   second           the second host port of a site
 #   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
-#   found-by         `aliases` or `labels`, if the container has some
 #
 # A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
 #
@@ -4644,7 +4669,7 @@ outlasts_crashes() { # RESTARTS START COMMAND...
 
 container_outlasts_crashes() { # CONTAINER, with its FACT
     local unit=''
-    if [ "${FACT[policy]}" = no ] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
+    if [[ ${FACT[policy]} == no && -n ${UNIT_OF[$1]-} ]] && ! is_older "${FACT[started]}" "$SETTLED"; then unit=$(supervisor_of "$1"); fi
     if [ -n "$unit" ]; then
         outlasts_crashes "$(restarts_of_unit "$unit")" "${FACT[started]}" previous_run_of_unit "$unit"
     else
@@ -5238,12 +5263,15 @@ choose_mode() {
     read_stacks
 }
 
+# Set once this run has found an address of its node.
+IS_RIGHT_HOST=''
+
 right_host() {
     local address remedy='--any-host skips this check'
     right_environment
-    if [ -n "$ANY_HOST" ]; then return; fi
+    if [ -n "$ANY_HOST$IS_RIGHT_HOST" ]; then return; fi
     for address in ${MACHINE_ADDRESS:-$ADDRESSES}; do
-        if [ -n "$(ip -o addr show to "$address")" ]; then return; fi
+        if [ -n "$(ip -o addr show to "$address")" ]; then IS_RIGHT_HOST=yes && return; fi
     done
     # The programs that call this script have no such option.
     if [ -n "$WITH_RESULT" ]; then remedy="check \`address\` and \`ssh\` of the host in the topology file"; fi
@@ -5476,6 +5504,45 @@ report_new_secrets() {
     done
 }
 
+# --- the answers of the sites, for install.sh --visit ----------------------------------------------------------------
+# Owns the requests that `rancher-gen status` and `deploy` send through this node's proxy.
+
+# Prints the status, `none` if there is no answer, `unchecked`, or `elsewhere` for the address of another proxy. Other checks judge the certificate.
+request_site() { # ADDRESS PORT http|https HOST PATH
+    local request addresses status=''
+    printf -v request 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: rancher-gen\r\nAccept: */*\r\nConnection: close\r\n\r\n' "$5" "$4"
+    if [ "$1" != 127.0.0.1 ] && addresses=$(hostname -I) && [[ " $addresses " != *" $1 "* ]]; then
+        status=elsewhere
+    elif [ "$3" = http ]; then
+        # shellcheck disable=SC2016 # the inner shell expands them
+        read -r _ status _ < <(timeout 10 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$1" "$2" "$request")
+    elif command -v openssl >/dev/null; then
+        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 10 openssl s_client -quiet -connect "$1:$2" -servername "$4")
+    else
+        status=unchecked
+    fi
+    status=${status%$'\r'}
+    echo "${status:-none}"
+}
+
+# All requests run at once, so that sites that hang share one time limit.
+request_sites() { # REQUESTS
+    local address port scheme host path number=0
+    while read -r address port scheme host path; do
+        echo "$number $(request_site "$address" "$port" "$scheme" "$host" "$path")" &
+        number=$((number + 1))
+    done <<<"$1"
+}
+
+visit_sites() { # REQUESTS
+    local status
+    if ! live; then die "--visit is for the running host, without --root"; fi
+    while read -r _ status; do
+        say "$status"
+        report_text site-statuses "$status"
+    done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
+}
+
 # --- the versions of host processes ---------------------------------------------------------------------------------
 # Owns their report, for the products of which some versions lose data. `rancher-gen deploy` judges them.
 
@@ -5483,7 +5550,9 @@ report_new_secrets() {
 report_versions() {
     local name program package unit path text state
     for name in $PROCESSES; do
-        IFS=$TAB read -r program package < <(process_setting "$HERE" "$name" version-of) || continue
+        find_process_setting "$HERE" "$name" version-of
+        if [ -z "$PROCESS_SETTING" ]; then continue; fi
+        IFS=$TAB read -r program package <<<"$PROCESS_SETTING"
         unit=$(process_setting "$HERE" "$name" unit)
         if path=$(started_program "$unit" "$program"); then
             text=$(timeout 60 "$path" --version 2>/dev/null </dev/null) || text=''
@@ -5502,7 +5571,6 @@ report_versions() {
 # Owns the order of a run.
 
 main() { # ARGUMENTS
-    local function
     export LC_ALL=C
     umask 022
     # Bash before 5.1 writes each `<<<` to a file. In memory, that also works on a full disk. Other programs do not inherit it.
@@ -5517,8 +5585,14 @@ main() { # ARGUMENTS
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
+    if [ -n "${EARLIER_ACTION[*]-}" ]; then run_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
+    run_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
+}
+
+run_action() { # ACTION OPERANDS
+    local ACTION=$1 function
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
-    "$function" ${OPERANDS[@]+"${OPERANDS[@]}"}
+    "$function" "${@:2}"
 }
 
 on_exit() {
@@ -5586,6 +5660,7 @@ kubernetes_drain() { # NODE
     if [[ $told != *'|True|'* ]]; then return; fi
     waiting_for "a ready pod of Rancher on another node, for $PATIENCE s at most" '' wait_for_other_rancher "$1"
     if [ "$(ask_api get node "$1" -o 'jsonpath={.spec.unschedulable}')" != true ]; then tell_api annotate --overwrite node "$1" "$K8S_DRAINED=true"; fi
+    progress evict "$1"
     say "  kubectl drain $1"
     waiting_for "the pods of $1 to move, for five minutes at most" '' evict_pods "$1" && return
     kubernetes_uncordon "$1"
@@ -5618,17 +5693,20 @@ kubernetes_stop() {
     set_kubernetes_mark stopped
     if [ ! -e "$ETC/kubernetes.conf" ]; then return; fi
     run systemctl disable "$(kubernetes_unit)"
+    progress stop Kubernetes
     run systemctl stop "$(kubernetes_unit)"
     stop_pods
 }
 
 kubernetes_restart() { # [rotate]
     local told
+    progress stop Kubernetes
     run systemctl stop "$(kubernetes_unit)"
     if [ -n "${1-}" ] && ! change_quietly "$K8S_BINARY" certificate rotate; then
         attempt systemctl start --no-block "$(kubernetes_unit)"
         die "the certificates cannot be rotated: $told"
     fi
+    progress start Kubernetes
     run systemctl start --no-block "$(kubernetes_unit)"
     wait_until_healthy "$KUBERNETES"
 }
@@ -5973,6 +6051,7 @@ set_join() { # [alone]
 
 # The pods outlive the unit. With RKE2, etcd and the API server are among them.
 stop_pods() {
+    progress stop-pods
     say "  stop the pods"
     # shellcheck disable=SC2046
     if change kill $(pod_processes) 2>/dev/null; then change sleep 3; fi
@@ -6164,6 +6243,7 @@ fetch_release() {
     done
     if ! lacks_release; then return; fi
     report pull true
+    progress download-kubernetes "$K8S_VERSION"
     say "$NODE: fetch and check $K8S_PROGRAM $K8S_VERSION"
     if [ -n "$DRY" ] && [ -z "$K8S_AIR_GAP" ]; then return; fi
     folder=$(release_folder)
@@ -7309,6 +7389,7 @@ add_assets() { # add|stand-in CONTAINER
     local image told
     if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
     image=$(next_image_of "$2") || return 0
+    progress assets "$2"
     waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
         die "no service was changed, because $told"
 }
@@ -7411,6 +7492,7 @@ restart_clients() {
         if [ "${RESTARTED_FOR[$name]-}" = "$servers" ]; then continue; fi
         RESTARTED_FOR[$name]=$servers
         store_addresses "$lines"
+        progress restart "$name"
         say "  a server of $name has another address"
         run docker restart "$name"
         RESTARTED_CLIENTS+=" $name"
@@ -7433,6 +7515,7 @@ remove_container() { # ID
     # Somebody else can have removed it meanwhile.
     name=$(name_of "$1") || return 0
     if [ -z "$(anonymous_volumes "$name")" ]; then
+        progress remove "$name"
         say "  remove the container $name"
         { waiting_for "$name to stop" '' change_quietly docker stop "$1" && change_quietly docker rm "$1"; } ||
             die "the container $name cannot be removed: $told"
@@ -7440,6 +7523,7 @@ remove_container() { # ID
     fi
     ask_docker inspect -f '{{.State.Running}}/{{.HostConfig.RestartPolicy.Name}}' "$1"
     case $ANSWER in false/always | false/on-failure | true/*) ;; *) return ;; esac
+    progress stop "$name"
     say "  stop the container $name and keep it: it has data in an anonymous volume"
     waiting_for "$name to stop" '' change_quietly docker stop "$1"
     # Docker before 1.11 cannot change it. A removed container leaves its volumes.
@@ -7985,6 +8069,7 @@ plan_take_over() {
 
 stop_for_good() { # ID
     local name=${NAME_OF[$1]} told
+    progress stop "$name"
     say "  stop the container $name, and keep it from starting again"
     if is_wanted "$name"; then say "  rename it to $name.taken-over"; fi
     change docker update --restart=no "$1" >/dev/null || die "the restart policy of $name cannot be changed, which needs Docker 1.11. To go back: $(way_back_command)"
@@ -7994,6 +8079,7 @@ stop_for_good() { # ID
 
 copy_anonymous() { # ID TARGET FOLDER VOLUME
     local path
+    progress copy-volume "${NAME_OF[$1]}"
     say "  ${DRY:+note: the take-over will }copy the anonymous volume of ${NAME_OF[$1]} into $(place_of "$2")"
     if [ -n "$DRY" ]; then return; fi
     if [[ $2 == /* ]]; then change mkdir -p "$2"; else change docker volume create --name "$2" >/dev/null; fi || die "$2 cannot be created"
@@ -8030,6 +8116,7 @@ take_over() {
     local id row fields=() newest_first=()
     if ! live || [ -z "$TAKES_OVER" ]; then return; fi
     if takes_over_now; then
+        progress take-over
         say "$NODE: take-over"
         report changed true
         change mkdir -p "$STATE" || cannot_write "$STATE"
@@ -8348,6 +8435,7 @@ create_folders() {
         else
             run mkdir -p "$path"
         fi
+        progress volumes
         run chown "$owner" "$path"
         mark_changed
     done <"$HERE/folders"
@@ -8481,6 +8569,7 @@ give_volume() { # VOLUME
         owner=$(writer_of_volume "$1") || return 0
     fi
     if [ -z "$folder" ]; then
+        progress volumes
         run docker volume create --name "$1"
         if [ -n "$DRY" ] || ! folder=$(path_if_known "$1"); then return 0; fi
     fi
@@ -8593,6 +8682,7 @@ install_certificates() {
             { change mkdir -p "${link%/*}/" && change ln -sfnT "$folder" "$link"; } || cannot_write "$link"
             record_applied "$name" definition unknown
         elif docker_has container "$name"; then
+            progress stop "$name"
             run docker stop "$name"
         fi
         write_file "$folder/.digest" "$sum"
@@ -8639,6 +8729,7 @@ take_away_folders() { # FOLDERS as the list has them: those that are empty now
 
 install_files() { # [firewall]: only the files that the firewall needs
     local line target folders=() staged=() rest=()
+    progress files
     say "$NODE: files"
     keep_originals
     for line in ${PUT[@]+"${PUT[@]}"}; do
@@ -8701,9 +8792,10 @@ put_staged() { # SOURCE<tab>TARGET of each file
 }
 
 keep_originals() {
-    local target installed
+    local target installed LIST_LINES LISTED
     if [ -z "$PROCESSES" ]; then return; fi
-    installed=$(listed)
+    read_list
+    printf -v installed '%s\n' ${LISTED[@]+"${LISTED[@]}"}
     while IFS= read -r target; do
         if [ ! -e "$ROOT$target" ] || has_line "$installed" "$target" || is_original "$target"; then continue; fi
         keep_original "$target"
@@ -8831,7 +8923,7 @@ plan() {
         if [ -e "$ROOT$target" ]; then
             if [ "$sum" = "${sums[$ROOT$target]-$(digest "$ROOT$target")}" ]; then
                 if has_mode "$target" "${modes[$ROOT$target]-}"; then continue; fi
-            elif ! ours "$target" && ! is_package_default "$target"; then
+            elif ! ours "$target" "${sums[$ROOT$target]-}" && ! is_package_default "$target"; then
                 KEEP+=("$target")
             fi
         fi
@@ -8839,7 +8931,7 @@ plan() {
         "$ETC"/iptables/*) differs_in_comments_only "$source" "$target" || NEW_RULES=yes ;;
         "$ETC"/compose*.yaml)
             # A newer file restarts supervised containers, so new comments wait for the next change.
-            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" && has_mode "$target" "${modes[$ROOT$target]-}"; then
+            if [ -e "$ROOT$target" ] && has_same_definitions "$source" "$ROOT$target" && ours "$target" "${sums[$ROOT$target]-}" && has_mode "$target" "${modes[$ROOT$target]-}"; then
                 NEW[${#NEW[@]} - 1]="$(digest "$ROOT$target")  $target"
                 continue
             fi
@@ -8904,10 +8996,12 @@ show_differences() {
 process_files() { # SOURCE<tab>TARGET, a line each
     local name path templates
     for name in $PROCESSES; do
-        templates=$(process_setting "$HERE" "$name" template)
+        find_process_setting "$HERE" "$name" template
+        templates=$PROCESS_SETTING
         for path in settings environment; do goes "$HERE/processes/$name/$path" "$ETC/processes/$name/$path"; done
         for path in "$HERE/processes/$name"/members/*; do goes "$path" "$ETC${path#"$HERE"}"; done
-        for path in $(process_setting "$HERE" "$name" variable); do
+        find_process_setting "$HERE" "$name" variable
+        for path in $PROCESS_SETTING; do
             goes "$HERE/processes/$name/variables/$path" "$ETC/processes/$name/variables/$path"
         done
         while IFS=$TAB read -r _ _ path; do
@@ -9009,11 +9103,13 @@ secrets_are_there() {
 fill_process_files() {
     local name path
     for name in $PROCESSES; do
+        find_process_setting "$HERE" "$name" template
+        if [ -z "$PROCESS_SETTING" ]; then continue; fi
         while IFS= read -r path; do
             provide_filled_files
             insert_secrets <"$HERE/processes/$name/files$path"
             { mkdir -p "$FILLED_FILES${path%/*}" && printf %s "$FILLED" >"$FILLED_FILES$path"; } || die "$FILLED_FILES cannot be written"
-        done < <(process_setting "$HERE" "$name" template)
+        done <<<"$PROCESS_SETTING"
     done
 }
 
@@ -9056,6 +9152,7 @@ units_are_whole() {
 # Without SELinux, getsebool is missing or fails.
 set_selinux_booleans() {
     local name
+    command -v getsebool >/dev/null || return 0
     for name in $SELINUX_BOOLEANS; do
         if [[ $(getsebool "$name" 2>/dev/null) == *' off' ]]; then run setsebool -P "$name" on; fi
     done
@@ -9244,6 +9341,7 @@ install_engine() {
     if [ -z "$COMPOSE" ] || command -v docker >/dev/null 2>&1; then return; fi
     [ -n "$ENGINE_REPOSITORY" ] ||
         die "Docker is not installed here, and no package repository has version $ENGINE for this system. Install it and Compose, then run this again"
+    progress engine
     say "$NODE: Docker is not installed here. Install version $ENGINE"
     if [ -n "$DRY" ]; then return; fi
     if command -v apt-get >/dev/null 2>&1; then install_with_apt; else install_with_yum; fi
@@ -9283,6 +9381,7 @@ load_firewall() {
     local words=() told
     tell_allowed_addresses
     if [ -n "$WAY_BACK" ]; then words=(--way-back "$WAY_BACK"); fi
+    progress load-firewall
     say "  firewall.sh load ${words[*]-}"
     # Its message about the confirmation would leave out the containers.
     told=$(change bash "$FIREWALL" load ${words[@]+"${words[@]}"} 2>&1) || die "the firewall could not be loaded: $told"
@@ -9482,6 +9581,7 @@ install_packages() { # [PACKAGE]: only this one
     finish_packages
     lacks_packages || return 0
     names=${1-$MISSING_PACKAGES}
+    progress packages
     say "$NODE: install packages, without starting them: $names"
     if [ -n "$DRY" ]; then return; fi
     command -v apt-get dnf yum >/dev/null 2>&1 ||
@@ -9513,7 +9613,8 @@ install_packages() { # [PACKAGE]: only this one
 is_running_here() { # CONTAINER or PROCESS
     local id
     if is_process "$1"; then
-        unit_is_active "$(process_setting "$ETC" "$1" unit)"
+        find_process_setting "$ETC" "$1" unit
+        unit_is_active "$PROCESS_SETTING"
         return
     fi
     for id in ${OWN[@]+"${OWN[@]}"}; do
@@ -9650,6 +9751,7 @@ retire() { # UNIT
     local project
     # The engine would stop with its firewall or its disk.
     if live && [ "$1" != rancher-gen-firewall.service ] && [ "$1" != rancher-gen-disk.service ]; then
+        progress stop-services
         attempt systemctl stop "$1"
         reset_failed_units "$1"
         project=$(sed -n 's/^ExecStop.* -p \([^ ]*\) .* stop$/\1/p' "$UNITS/$1" 2>/dev/null)
@@ -9698,6 +9800,7 @@ enable_units() {
 }
 
 control() { # ACTION UNIT: ends when systemd has done it
+    progress services
     if [ "$1" != start ]; then
         # Without new files, a reload mostly changes nothing.
         if [ -z "$STILL" ]; then say "  systemctl $1 $2"; fi
@@ -9747,6 +9850,7 @@ images_are_there() {
     pull_private_images
     for image in ${absent[@]+"${absent[@]}"}; do
         if docker_has image "$image"; then continue; fi
+        progress pull "$image"
         say "  docker pull $image"
         report pull true
         waiting_for "the image $image" '' change pull_image "$image" || cannot_pull "$image"
@@ -9878,6 +9982,7 @@ pull_build() { # IMAGE BUILD REGISTRY_DIGEST|'': sets IMAGE_ID
     local problem="$NODE does not have the build ${2:0:12} of $1, and no service was changed"
     local remedy="If another machine has it, copy it with \`docker save\` and \`docker load\`. Otherwise deploy another version, or the present build of the tag with --pull"
     [ -n "$3" ] || die "$problem. No registry is known to have that build. $remedy"
+    progress pull "$3"
     say "  docker pull $3"
     begin_transfer "$3"
     waiting_for "the image $1" '' change pull_like "$1" "$3" || fail_transfer "$problem. $3 cannot be pulled. $remedy"
@@ -10111,6 +10216,7 @@ install_job() { # JOB
 start_job() { # JOB
     local unit began code output told failed='' since=$BEGAN ending='was interrupted, or could not start'
     unit=$(job_unit "$1")
+    progress job "$1"
     say "  systemctl start $unit"
     if job_is_running "$1" && read -r began _ < <(last_run "$1"); then since=@$began; fi
     waiting_for "the job $1" "$(job_remedy "$1")" change_quietly systemctl start "$unit" || failed=yes
@@ -10295,7 +10401,7 @@ provide_for_services() {
 }
 
 change_services() {
-    if [ -z "$STILL" ]; then say "$NODE: $KIND" && forget_running_builds; fi
+    if [ -z "$STILL" ]; then progress services && say "$NODE: $KIND" && forget_running_builds; fi
     settle_successors
     leave_former_second_ports
     # shellcheck disable=SC2086
@@ -10385,6 +10491,7 @@ install_the_rest() {
     install_files
     install_secrets
     if live && has_engine; then tell_log_driver; fi
+    progress units
     say "$NODE: units"
     if live; then
         if reloads_units; then run systemctl daemon-reload; fi
@@ -10573,6 +10680,7 @@ take_lead() { # PROCESS
 stop_member() { # PROCESS
     is_process "$1" || return 0
     hand_over_lead "$1"
+    progress stop "$1"
     run systemctl stop "$(process_setting "$ETC" "$1" unit)"
 }
 
@@ -10594,7 +10702,8 @@ set_member_data_aside() { # PROCESS
 
 # Units and users come with packages, so this runs after their installation.
 processes_can_start() {
-    local name unit owner
+    local name unit owner key value
+    local -A properties
     for name in $PROCESSES; do
         while read -r owner; do
             numeric_owner "$owner" >/dev/null ||
@@ -10602,18 +10711,22 @@ processes_can_start() {
         done < <(
             process_setting "$HERE" "$name" user
             process_setting "$HERE" "$name" file | cut -f2
-            certificate_list | awk -F"$TAB" -v name="$name" '$1 == name { print $3 }'
+            if [ -e "$HERE/certificates.list" ]; then awk -F"$TAB" -v name="$name" '$1 == name { print $3 }' "$HERE/certificates.list"; fi
         )
-        unit=$(process_setting "$HERE" "$name" unit)
+        find_process_setting "$HERE" "$name" unit
+        unit=$PROCESS_SETTING
         if ! live || is_planned "$UNITS/$unit" || is_planned "$UNITS/${unit%@*}@.service"; then continue; fi
-        case $(property "$unit" LoadState) in
+        ask_systemd show -p LoadState -p Id -p Before "$unit"
+        properties=([LoadState]='' [Id]='' [Before]='')
+        while IFS='=' read -r key value; do properties[${key:-none}]=$value; done <<<"$ANSWER"
+        case ${properties[LoadState]} in
         not-found) die "$name needs the unit $unit, which does not exist here. Add its package to \`packages\`, or correct \`unit\`" ;;
         masked) die "$name needs the unit $unit, which is masked. If it may run here: systemctl unmask $unit" ;;
         esac
         # systemd does not enable a unit by an alias.
-        [ "$(property "$unit" Id)" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: $(property "$unit" Id)\`"
+        [ "${properties[Id]}" = "$unit" ] || die "$unit is an alias. In $name, write \`unit: ${properties[Id]}\`"
         # The firewall starts after these targets, and systemd breaks an ordering cycle by leaving out any of its units.
-        if [[ " $(property "$unit" Before) " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
+        if [[ " ${properties[Before]} " =~ \ ((sysinit|basic|network(-pre|-online)?)\.target)\  ]]; then
             die "$unit starts before ${BASH_REMATCH[1]}, so it cannot wait for the firewall: the next boot could leave out the network or the firewall. Remove $name from the topology, or start its program with \`run\`"
         fi
         if ! is_process "$name" && unit_is_active "$unit"; then
@@ -10626,8 +10739,10 @@ processes_can_start() {
 retire_processes() { # [all]
     local name unit units=() member=''
     for name in $INSTALLED_PROCESSES; do
-        unit=$(process_setting "$ROOT$ETC" "$name" unit)
-        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$(process_setting "$HERE" "$name" unit)" ]; }; then continue; fi
+        find_process_setting "$ROOT$ETC" "$name" unit
+        unit=$PROCESS_SETTING
+        find_process_setting "$HERE" "$name" unit
+        if [ -z "${1-}" ] && { is_held "$name" || [ "$unit" = "$PROCESS_SETTING" ]; }; then continue; fi
         if [ -z "${1-}" ]; then hand_over_lead "$name"; fi
         member+=$(process_setting "$ROOT$ETC" "$name" quorum)
         attempt "${SYSTEMCTL[@]}" disable "$unit"
@@ -10639,7 +10754,7 @@ retire_processes() { # [all]
     if live && [ -z "${1-}" ] && [ -n "$member" ]; then
         for name in $PROCESSES; do record_applied "$name" healthy once; done
     fi
-    if [ -n "${units[*]-}" ]; then run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
+    if [ -n "${units[*]-}" ]; then progress stop-services && run systemctl stop "${units[@]}" && reset_failed_units "${units[@]}"; fi # never empty
     if live && [ -e "$ETC/kubernetes.conf" ] && { [ -n "${1-}" ] || ! wants_kubernetes; }; then retire_kubernetes; fi
 }
 
@@ -10648,7 +10763,8 @@ enable_processes() {
     # shellcheck disable=SC2086
     find_servers $PROCESSES
     for name in $SERVERS; do
-        unit=$(process_setting "$HERE" "$name" unit)
+        find_process_setting "$HERE" "$name" unit
+        unit=$PROCESS_SETTING
         if [ "$("${SYSTEMCTL[@]}" is-enabled "$unit" 2>/dev/null)" != enabled ]; then set_enabled enable "$unit"; fi
     done
     read_links
@@ -10656,17 +10772,25 @@ enable_processes() {
 
 # Starts, restarts or reloads a process as far as its settings need it. The records make an interrupted run repeatable.
 change_process() { # PROCESS
-    local unit secrets definition contents line action='' draining=''
-    unit=$(process_setting "$HERE" "$1" unit)
+    local unit definition contents line action='' draining=''
+    find_process_setting "$HERE" "$1" unit
+    unit=$PROCESS_SETTING
     if [ "$1" = "$KUBERNETES" ]; then set_up_kubernetes; fi
-    secrets=$(secrets_of "$1")
-    definition=$({ process_setting "$HERE" "$1" definition && printf %s "$secrets" && values_for "$1" starts-with; } | sha256sum)
-    contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
-    if [[ $(property "$unit" ActiveState) =~ ^(inactive|failed|)$ ]]; then
+    find_secrets_of "$1"
+    find_digest <(process_setting "$HERE" "$1" definition && printf %s "$PROCESS_SECRETS" && values_for "$1" starts-with)
+    # The records have the whole line of sha256sum.
+    definition="$DIGEST  -"
+    find_process_setting "$HERE" "$1" contents
+    contents=$PROCESS_SETTING
+    if find_process_setting "$HERE" "$1" reloads-with && [ -n "$PROCESS_SETTING" ]; then
+        contents=$(process_setting "$HERE" "$1" contents && values_for "$1" reloads-with | while read -r line; do printf %s "$line" | sha256sum; done)
+    fi
+    ask_systemd show -p ActiveState "$unit"
+    if [[ ${ANSWER#*=} =~ ^(inactive|failed|)$ ]]; then
         action=start
-    elif [ "$definition" != "$(applied "$1" definition)" ]; then
+    elif ! is_applied "$1" definition "$definition"; then
         action=restart
-    elif [ "$contents" = "$(applied "$1" contents)" ]; then
+    elif is_applied "$1" contents "$contents"; then
         return
     elif ! unit_is_active "$unit"; then
         action=restart
@@ -10692,6 +10816,7 @@ change_process() { # PROCESS
         if [ "$action" = restart ] && ! has_line "$(unfinished_restores)" "$1"; then hand_over_lead "$1"; fi
         record_applied "$1" definition unknown
         # The start of etcd, for example, ends only when a majority of its members runs.
+        progress start "$1"
         run systemctl "$action" --no-block "$unit"
         ;;
     esac
@@ -10715,7 +10840,7 @@ awaits_quorum() { # NAME, with its WHY
     if [ -n "$KUBERNETES" ] && [ -n "$NO_WAIT" ]; then return; fi
     if [ -n "$KUBERNETES" ] && [[ $1 == "$KUBERNETES" || $1 == keepalived ]]; then return 1; fi
     [ "$ACTION" != restart ] && [ -n "$(process_setting "$HERE" "$1" quorum)" ] &&
-        [ -z "$(applied "$1" healthy)" ] && [[ $WHY != "it ended"* ]]
+        is_applied "$1" healthy '' && [[ $WHY != "it ended"* ]]
 }
 
 # --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
@@ -10781,7 +10906,7 @@ drain_node() { # ADDRESS SECONDS
     record_drain "$1" "$2" "${drained[@]}" # never empty
     if [ -n "$HOLDER" ]; then undrain_after_deployment "$1" </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- & fi
     for target in "${drained[@]}"; do # never empty
-        is_fallback "$target" || say "  draining $target"
+        is_fallback "$target" || { progress drain && say "  draining $target"; }
         set_target "$target" drain || die "HAProxy did not drain $target"
     done
     report changed true
@@ -11043,6 +11168,7 @@ return_clients_after() { # CONTAINER, with the FACT of its stand-in
 await_remote_proxies() { if find_stand_in_setting "$1" remote-checks; then pause "$DISCOVERY_SECONDS"; fi; } # CONTAINER
 
 open_stand_in() { # CONTAINER, with the FACT of its stand-in
+    progress switch "$1"
     say "  lead the clients of $1 to its stand-in"
     mark_stand_in "$1" serves "${FACT[pid]}"
     (exec </dev/null >/dev/null 2>&1 4>&- 5>&- 7>&- 8>&- && change return_clients_after "$1") &
@@ -11133,6 +11259,7 @@ launch_stand_in() { # CONTAINER temporary|staying
         if is_needed_stand_in "$1"; then say "  note: $1 is not healthy, so its earlier stand-in stays" && return 1; fi
         end_stand_in "$1"
     fi
+    progress start-stand-in "$1"
     say "  start a stand-in for $1"
     if [ -n "$DRY" ]; then return 1; fi
     create_folders
@@ -11211,6 +11338,7 @@ give_up_stand_in() { # CONTAINER REASON
 
 end_stand_in() { # CONTAINER
     local seconds told
+    progress remove-stand-in "$1"
     say "  remove the stand-in of $1"
     if [ -n "$DRY" ]; then return; fi
     lead_clients_back "$1"
@@ -11299,32 +11427,22 @@ leave_former_second_ports() {
 # Only the containers of compose.yaml can start first.
 REGULAR_PROJECT=rancher-gen-person
 
-# It fails, and says why, if the container needs a temporary stand-in.
+# It fails if the container needs a temporary stand-in after all, and reports the reason. Only the node can know these reasons.
 start_successor() { # CONTAINER
-    local told reason='' image hashes start=(docker start "$STAND_IN$1")
+    local told reason='' message='' image hashes start=(docker start "$STAND_IN$1")
     find_stand_in_ports "$1" || return 1
-    if ! can_stay "$1" || ! create_draft "$1" || ! copy_draft "$1"; then
+    find_stand_in_folder "$1"
+    has_same_files "$1" || reason=files-change
+    if [ -n "$reason" ] || ! create_draft "$1" || ! copy_draft "$1"; then
         remove_draft "$1"
-        say "  note: the new $1 starts twice, because $reason"
+        report_row downgrades "$1" "$reason" "$message"
         return 1
     fi
     if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
     change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
 }
 
-# The next functions are the steps of `start_successor`, and work on its variables.
-
-can_stay() { # CONTAINER: sets `reason` if it fails
-    find_stand_in_folder "$1"
-    if find_stand_in_setting "$1" found-by; then
-        reason="clients could find it by its $SETTING before it is healthy"
-    elif [[ -n ${CLIENTS[*]-} && " ${CLIENTS[*]#* } " == *" $1 "* ]]; then
-        reason='the containers that connect to its name would have to restart for another address'
-    elif ! has_same_files "$1"; then
-        reason='the old container still uses the files that change'
-    fi
-    [ -z "$reason" ]
-}
+# The next functions are the steps of `start_successor`, and work on its variables. A `reason` is an id from the manual's table.
 
 create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     local pipe tagged
@@ -11339,7 +11457,8 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     depends_on: !reset []"
     # The two calls take equally long, so they run at the same time.
     exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
-    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" || reason="Compose cannot prepare it: $(tail -n1 <<<"$told" | without_secrets)"
+    change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" ||
+        reason=old-compose message=$(tail -n1 <<<"$told" | without_secrets)
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]
@@ -11371,11 +11490,11 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     done <<<"$hashes"
     read_blueprint "$DRAFT.$1"
     if [[ -z $regular_hash || ${BLUEPRINT[hash]} != "$draft_hash" ]]; then
-        reason='this version of Compose would not recognise its container'
+        reason=old-compose
     elif [[ ${BLUEPRINT[body]} != *"\"HostPort\":\"$NEW_PORT\""* ]]; then
-        reason='its template of compose.yaml fixes its host port'
+        reason=fixed-port
     elif [[ ! ${BLUEPRINT[log_driver]} =~ ^(json-file|local|none)$ ]]; then
-        reason="the log driver ${BLUEPRINT[log_driver]} would keep the name of the stand-in"
+        reason=log-driver message="Docker's default is ${BLUEPRINT[log_driver]}"
     fi
     [ -z "$reason" ] || return 1
 
@@ -11393,7 +11512,7 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     change_quietly create_from_blueprint "$STAND_IN$1" "$image" || code=1
     return_tag
     if [ "$code" = 0 ]; then return; fi
-    reason="Docker cannot copy its definition: $(tail -n1 <<<"$told" | without_secrets)"
+    reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
     change_quietly docker rm -fv "$STAND_IN$1" || stop_if_unreached "$told"
     unmark_stand_in "$1" stays
     return 1
@@ -11407,6 +11526,7 @@ remove_draft() { # CONTAINER
 # job.sh relies on this order after a reboot: the stand-in counts as soon as it has a restart policy.
 adopt_successor() { # CONTAINER
     local told policy
+    progress replace "$1"
     say "  replace $1 with its stand-in"
     stand_in_has "$1" stays && policy=$FILE_TEXT
     find_stand_in_ports "$1"
@@ -11555,6 +11675,7 @@ hand_back() {
         read_installed
         [[ -z $is_partly_removed || -z $INSTALLED_MODE ]] || die "the services of $NODE could not be removed, so the old containers stay stopped"
     fi
+    progress hand-back
     say "$NODE: hand-back"
     read_containers
     [ -n "$DRY" ] || remove_own_containers
@@ -11646,6 +11767,7 @@ fetch_image() { # IMAGE
     begin_transfer "$1"
     keep_running_builds
     if find_image "$1"; then tagged=$IMAGE_ID && keep_build "$1" "$tagged"; fi
+    progress pull "$1"
     say "  docker pull $1"
     # A lost connection must not end this run while the tag is moved.
     trap '' HUP PIPE
@@ -11709,6 +11831,7 @@ confirm_all() {
     if waits_for_confirmation; then
         recall_options
         say "$NODE: firewall"
+        progress confirm-firewall
         say "  firewall.sh confirm"
         # It refuses a firewall that was taken back.
         change bash "$FIREWALL" confirm >/dev/null 2>&1 ||
@@ -11726,6 +11849,7 @@ open_all() {
     right_host
     plan
     if ! firewall_changes; then say "$NODE: the firewall has these rules already" && return; fi
+    progress load-firewall
     run bash "$HERE/iptables/firewall.sh" open
 }
 
@@ -11742,6 +11866,7 @@ restart_all() {
     if [ -z "$names" ]; then say "$NODE: nothing to do"; fi
     for name in $names; do
         remember_addresses
+        progress restart "$name"
         run docker restart "$name"
         if [ -n "$DRY" ]; then continue; fi
         wait_until_healthy "$name"
@@ -11762,6 +11887,7 @@ restart_all() {
 run_due_jobs() {
     local name job node
     if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
+    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/waits.list" ]; then return; fi
     if [ -n "$DRY" ]; then
         if [ -n "$JOB_OPTION" ]; then return; fi
         for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done
@@ -11868,6 +11994,7 @@ upgrade_packages() {
 
 upgrade_system() {
     local told
+    progress upgrade
     say "  install the updates of the system"
     if ! waiting_for 'the package manager' '' change_quietly upgrade_packages </dev/null; then
         tail -n 12 <<<"$told" | sed 's/^/    /' >&2
@@ -11897,6 +12024,7 @@ restart_in_turn() { # NAMES of containers and processes
     for name; do
         if is_process "$name"; then
             hand_over_lead "$name"
+            progress restart "$name"
             run systemctl restart --no-block "$(process_setting "$ETC" "$name" unit)"
         else
             has_line "$PRESENT_CONTAINERS" "$name" || die "$name is not installed here"
@@ -11904,6 +12032,7 @@ restart_in_turn() { # NAMES of containers and processes
             unit=$(supervisor_of "$name")
             remember_addresses
             if [ -z "$unit" ]; then
+                progress restart "$name"
                 run docker restart "$name"
             elif ! has_line "$restarted" "$unit"; then
                 control restart "$unit"
@@ -12412,13 +12541,17 @@ start_stand_in() { # CONTAINER
     say "$NODE: the stand-in serves until an installation has replaced $1"
 }
 
+# The time in which a busy site shows that its new version cannot answer a request.
+FIRST_CLIENTS_SECONDS=0.3
+
 # Each step covers all containers before the next one begins, so they boot together.
 run_beside() { # STEP,STEP CONTAINER,CONTAINER
     local step name
-    if [[ ! ",$1" =~ ^(,(start|observe|serve|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
+    if [[ ! ",$1" =~ ^(,(start|observe|serve|confirm|withdraw))+$ || -z $HOLDER$DRY ]]; then usage; fi
     for name in ${2//,/ }; do check_starts_first "$name"; done
     if [[ $1 == *start* ]]; then prepare_stand_ins; fi
     for step in ${1//,/ }; do
+        if [ "$step" = confirm ]; then pause "$FIRST_CLIENTS_SECONDS"; fi
         for name in ${2//,/ }; do run_step_beside "$step" "$name"; done
     done
     return 0
@@ -12438,14 +12571,17 @@ prepare_stand_ins() {
 }
 
 run_step_beside() { # STEP CONTAINER
+    local kind=staying
     if [ "$1" = start ]; then
-        launch_stand_in "$2" staying || return 0
+        if [[ "$STARTING_TWICE " == *" $2 "* ]]; then kind=temporary; fi
+        launch_stand_in "$2" "$kind" || return 0
         is_own_stand_in "$2" || give_up_stand_in "$2" 'has no second port on this node yet'
     fi
     if [ -n "$DRY" ] || ! is_own_stand_in "$2"; then return; fi
     case $1 in
     observe) await_stand_in "$2" "$STEADY" ;;
     serve) await_stand_in "$2" 0 && open_stand_in "$2" ;;
+    confirm) confirm_stand_in "$2" ;;
     withdraw) stand_in_has "$2" alone || end_stand_in "$2" ;;
     esac
 }
@@ -12496,6 +12632,7 @@ uninstall_all() {
         die "Docker is down, so its containers cannot be removed, and nothing was changed. Run \`systemctl start docker\`, or remove Docker's package"
     fi
     mapfile -t folders < <(listed_folders)
+    progress stop-services
     say "$NODE: units"
     retire_processes all
     # Targets first: they stop what they started.
@@ -12509,6 +12646,7 @@ uninstall_all() {
     fi
     leave_mesh
     if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
+    progress remove-files
     say "$NODE: files"
     while IFS= read -r target; do
         if [ "$target" = "$DAEMON" ] && [ -e "$ROOT$target" ] && ! ours "$target"; then continue; fi
@@ -12548,45 +12686,6 @@ uninstall_all() {
     fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
-}
-
-# --- install.sh --visit ----------------------------------------------------------------------------------------------
-# Owns the requests that `rancher-gen status` and `deploy` send through this node's proxy.
-
-# Prints the status, `none` if there is no answer, `unchecked`, or `elsewhere` for the address of another proxy. Other checks judge the certificate.
-request_site() { # ADDRESS PORT http|https HOST PATH
-    local request addresses status=''
-    printf -v request 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: rancher-gen\r\nAccept: */*\r\nConnection: close\r\n\r\n' "$5" "$4"
-    if [ "$1" != 127.0.0.1 ] && addresses=$(hostname -I) && [[ " $addresses " != *" $1 "* ]]; then
-        status=elsewhere
-    elif [ "$3" = http ]; then
-        # shellcheck disable=SC2016 # the inner shell expands them
-        read -r _ status _ < <(timeout 10 bash -c 'exec 3<>"/dev/tcp/$1/$2" && env printf %s "$3" >&3 && head -n1 <&3' - "$1" "$2" "$request")
-    elif command -v openssl >/dev/null; then
-        read -r _ status _ < <(printf %s "$request" | SSL_CERT_FILE=/dev/null timeout 10 openssl s_client -quiet -connect "$1:$2" -servername "$4")
-    else
-        status=unchecked
-    fi
-    status=${status%$'\r'}
-    echo "${status:-none}"
-}
-
-# All requests run at once, so that sites that hang share one time limit.
-request_sites() { # REQUESTS
-    local address port scheme host path number=0
-    while read -r address port scheme host path; do
-        echo "$number $(request_site "$address" "$port" "$scheme" "$host" "$path")" &
-        number=$((number + 1))
-    done <<<"$1"
-}
-
-visit_sites() { # REQUESTS
-    local status
-    if ! live; then die "--visit is for the running host, without --root"; fi
-    while read -r _ status; do
-        say "$status"
-        report_text site-statuses "$status"
-    done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

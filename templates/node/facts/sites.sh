@@ -1,4 +1,4 @@
-# --- install.sh --visit ----------------------------------------------------------------------------------------------
+# --- the answers of the sites, for install.sh --visit ----------------------------------------------------------------
 # Owns the requests that `rancher-gen status` and `deploy` send through this node's proxy.
 
 # Prints the status, `none` if there is no answer, `unchecked`, or `elsewhere` for the address of another proxy. Other checks judge the certificate.
