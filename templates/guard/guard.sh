@@ -185,8 +185,14 @@ create_networks() {
 
 # An installer can be changing the tunnel.
 repair_mesh() {
-    if ! has_mesh || ! installed_mesh fault >/dev/null; then return 0; fi
-    { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK"
+    has_mesh || return 0
+    installed_mesh fault >/dev/null
+    case $? in
+    0) { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK" ;;
+    1) return 0 ;;
+    # mesh.sh cannot tell, and has printed the reason.
+    *) return 1 ;;
+    esac
 }
 
 main() { # ACTION OPERANDS

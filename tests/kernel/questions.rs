@@ -1,5 +1,7 @@
 //! Fails each question to Docker and systemd in turn. The action has to stop, or to reach the same state as without the failure.
 
+mod mesh;
+
 use std::fs;
 use std::path::Path;
 

@@ -11,7 +11,12 @@ report_mesh() {
 }
 
 report_mesh_change() {
-    if wants_mesh && ! bash "$HERE/mesh/mesh.sh" is-current 2>/dev/null; then report joins-mesh true; fi
+    wants_mesh || return 0
+    try_mesh bash "$HERE/mesh/mesh.sh" is-current
+    case $? in
+    1) report joins-mesh true ;;
+    2) cannot_tell "$ANSWER" ;;
+    esac
 }
 
 lacks_wireguard() {

@@ -11,7 +11,7 @@ installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
 mesh_members() { print_file "$MESH_FOLDER/members"; }
 
 # Sets JOINED_ADDRESS to this node's address in the tunnel.
-# shellcheck disable=SC2034 # guard.sh does not use it
+# shellcheck disable=SC2034 # guard.sh and mesh.sh do not use it
 find_joined_address() {
     local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
     read_file "$MESH_FOLDER/mesh.conf"

@@ -7,6 +7,9 @@ use super::syntax::{Function, INSTALLER, Part, parts_of};
 /// A part calls only its own layer and the ones before it.
 const LAYERS: [&str; 8] = ["base", "tables", "system", "state", "facts", "checks", "changes", "actions"];
 
+/// These run on a node beside the installer, and include some of its parts.
+const OTHER_PROGRAMS: [&str; 4] = ["guard/guard.sh", "backup/backup.sh", "alerts/watch.sh", "mesh/mesh.sh"];
+
 /// These run the command in their arguments, and do nothing in a dry run.
 const GUARDS: [&str; 6] = ["change", "change_quietly", "change_lock", "run", "attempt", "try_to_run"];
 
@@ -153,8 +156,9 @@ const EXEMPT: [&str; 7] = [
     "disks_answer",
 ];
 
-fn is_change(words: &[String]) -> bool {
-    CHANGES.split(", ").any(|change| {
+/// Returns whether a command is in a list of the form of [`CHANGES`].
+fn is_among(changes: &str, words: &[String]) -> bool {
+    changes.split(", ").any(|change| {
         let mut expected = change.split(' ');
         expected.next() == Some(&words[0])
             && expected.all(|word| words.iter().any(|argument| argument == word))
@@ -178,7 +182,8 @@ fn every_change_passes_through_one_function() {
         for (_, function) in functions(&INSTALLER).filter(|(_, function)| !EXEMPT.contains(&&*function.name))
         {
             let commands = started(function, false);
-            let change = commands.iter().find(|words| is_change(words) || changing.contains_key(&*words[0]));
+            let change =
+                commands.iter().find(|words| is_among(CHANGES, words) || changing.contains_key(&*words[0]));
             if let Some([program, ..]) = change {
                 changing.entry(&function.name).or_insert(program);
             } else if function.writes_file {
@@ -207,7 +212,7 @@ fn a_quick_action_needs_nothing_that_comes_after_its_end() {
 
 #[test]
 fn the_other_programs_have_the_parts_that_they_use() {
-    for path in ["guard/guard.sh", "backup/backup.sh", "alerts/watch.sh"] {
+    for path in OTHER_PROGRAMS {
         let parts = parts_of(path);
         let (mut defined, mut roots) = (BTreeSet::new(), Vec::new());
         for (part, function) in functions(&parts) {
@@ -225,8 +230,24 @@ fn the_other_programs_have_the_parts_that_they_use() {
 }
 
 #[test]
+fn the_mesh_asks_only_through_the_layer_system() {
+    let programs = ["ip", "wg", "systemctl", "journalctl", "timeout"];
+    let changes = "ip add, ip replace, ip set, ip flush, ip delete, wg genkey, wg set, wg setconf, wg syncconf, \
+        systemctl enable, systemctl disable, systemctl restart, systemctl stop, systemctl daemon-reload";
+    let mut questions = Vec::new();
+    for function in &parts_of("mesh/mesh.sh")[0].functions {
+        for words in &function.commands {
+            if programs.contains(&words[0].as_str()) && !is_among(changes, words) {
+                questions.push(format!("{} runs {}", function.name, words.join(" ")));
+            }
+        }
+    }
+    assert!(questions.is_empty(), "{questions:?}");
+}
+
+#[test]
 fn each_function_has_a_caller() {
-    let programs = ["guard/guard.sh", "backup/backup.sh", "alerts/watch.sh"].map(parts_of);
+    let programs = OTHER_PROGRAMS.map(parts_of);
     let code =
         INSTALLER.iter().chain(programs.iter().flatten().filter(|part| !part.path.starts_with("node/")));
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();

@@ -41,8 +41,9 @@ pub(super) fn parts_of(path: &str) -> Vec<Part> {
         return paths.iter().flat_map(|path| parts_of(path)).collect();
     }
     let part = parse(&templates, path);
-    let included: Vec<Part> =
-        part.text.lines().filter_map(|line| line.strip_prefix(". ")).flat_map(parts_of).collect();
+    // A quoted path is a file of the node.
+    let paths = part.text.lines().filter_map(|line| line.strip_prefix(". "));
+    let included: Vec<Part> = paths.filter(|path| !path.starts_with('"')).flat_map(parts_of).collect();
     [part].into_iter().chain(included).collect()
 }
 

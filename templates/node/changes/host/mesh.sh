@@ -6,7 +6,8 @@ mesh_range_is_free() {
     local route range
     if ! wants_mesh || { find_joined_address && [ "$JOINED_ADDRESS" = "$ADDRESSES" ]; }; then return; fi
     range=$(sed -n "s/^RANGE=['\"]*\([0-9./]*\).*/\1/p" "$HERE/mesh/mesh.conf")
-    if route=$(ip -4 route show type unicast root "$range" | grep -vm1 ' dev rgen-mesh '); then
+    ask_network ip -4 route show type unicast root "$range"
+    if route=$(printf %s "$ANSWER" | grep -vm1 ' dev rgen-mesh '); then
         die "this host already has a route to ${route%% *}, inside the range of the mesh, and nothing was changed. Write a free range: \`mesh: {kind: wireguard, cidr: RANGE}\`"
     fi
 }
