@@ -2,10 +2,12 @@
 
 use std::fs;
 
+use rancher_gen::output::{Selection, render};
+use rancher_gen::template::Templates;
 use rancher_topology::validate;
 
 use crate::support::cli::{Ran, assert_says, rancher_gen};
-use crate::support::examples::topology;
+use crate::support::examples::{file, topology};
 
 const FILE: &str = "name: shop
 nodes:
@@ -46,6 +48,33 @@ fn each_client_has_a_proxy_on_its_node_and_no_way_to_etcd() {
     }
     assert_says(&ask(FILE, "reach web db --port 5432").out, "yes: web");
     assert_says(&ask(FILE, "reach web db-etcd --port 2379").out, "no: web");
+}
+
+/// Returns Patroni's configuration on s2.
+fn patroni_configuration(text: &str, templates: &Templates) -> String {
+    let selection = Selection { only: vec!["compose", "systemd", "install"], node: None };
+    let tree = render(&topology(text), templates, &selection).unwrap().tree;
+    file(&tree, "nodes/s2/processes/db/files/etc/patroni/config.yml").to_owned()
+}
+
+#[test]
+fn an_awkward_setting_stays_text_in_the_configuration_of_patroni() {
+    // YAML 1.1, which Patroni reads, takes U+2028 for a line break.
+    let settings = r#"settings: {max_locks_per_transaction: 128, shared_preload_libraries: "a\"}, b: #\\ {{ port }}\u2028c"}"#;
+    let text = FILE.replace("placement: data,", &format!("placement: data, {settings},"));
+    let configuration = patroni_configuration(&text, &Templates::embedded());
+    let expected = r#"      parameters: {"max_locks_per_transaction":"128","shared_preload_libraries":"a\"}, b: #\\ {{ port }}\U00002028c"}"#;
+    assert!(configuration.lines().any(|line| line == expected), "{configuration}");
+}
+
+#[test]
+fn a_template_overrides_the_configuration_of_patroni() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir(folder.path().join("postgres")).unwrap();
+    fs::write(folder.path().join("postgres/patroni.yml.j2"), "name: {{ node }}\nttl: {{ settings.ttl }}\n")
+        .unwrap();
+    let templates = Templates::from_dir(folder.path()).unwrap();
+    assert_eq!(patroni_configuration(FILE, &templates), "name: \"s2\"\nttl: 20\n");
 }
 
 #[test]

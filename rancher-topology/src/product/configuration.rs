@@ -27,6 +27,9 @@ impl Configuration {
             let is_setting = |line: &&str| !line.starts_with(['#', ';']) && !line.starts_with("//");
             lines.extend(text.lines().map(str::trim).filter(is_setting).map(str::to_owned));
         }
+        for outline in service.files.iter().filter_map(|file| file.outline.as_ref()) {
+            lines.extend(outline.settings.iter().map(|(name, value)| format!("{name}={value}")));
+        }
         Self { words: Words::of(lines.iter().map(String::as_str)), lines }
     }
 
@@ -90,7 +93,7 @@ pub(super) fn has_hidden_settings(service: &Service) -> bool {
         !is_of_system && (contains("/etc", target) || target.contains("conf"))
     };
     !service.options.env_files.is_empty()
-        || service.files.iter().any(|file| file.text.is_none())
+        || service.files.iter().any(|file| file.text.is_none() && file.outline.is_none())
         || service.volumes.iter().any(is_settings)
         || service.mounted_files().any(|file| crate::topology::is_configuration(file.in_container))
         || service.options.secrets.iter().any(|file| crate::topology::is_configuration(&file.path))

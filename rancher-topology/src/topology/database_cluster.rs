@@ -1,5 +1,9 @@
 //! A database that runs on the nodes, and fails over between them.
 
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
 use super::{DatabaseUser, Known, LoadBalancerId, ServiceId, Topology};
 use crate::diagnostic::Span;
 use crate::document::DatabaseReplication;
@@ -21,9 +25,9 @@ pub struct DatabaseCluster {
     /// The copies that a commit waits for.
     pub replication: Known<DatabaseReplication>,
     /// The written settings of PostgreSQL.
-    pub settings: std::collections::BTreeMap<String, String>,
+    pub settings: BTreeMap<String, String>,
     /// The settings that follow from `extensions`, `slots` and `archive`. They replace written ones.
-    pub derived_settings: std::collections::BTreeMap<String, String>,
+    pub derived_settings: BTreeMap<String, String>,
     /// The sort order of new databases.
     pub locale: Known<String>,
     /// The users for applications.
@@ -59,6 +63,34 @@ impl DatabaseCluster {
     #[doc(hidden)]
     pub const MEMBER_PROGRAM: &'static str = "/etc/patroni/member";
 
+    /// Patroni's configuration file. It has no text in the topology, because the outputs render it.
+    #[doc(hidden)]
+    pub const PATRONI_CONFIG: &'static str = "/etc/patroni/config.yml";
+
+    /// The user with which the replicas log in.
+    #[doc(hidden)]
+    pub const REPLICATOR: &'static str = "replicator";
+
+    /// Returns the settings with which Patroni founds the cluster.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn patroni_settings(&self) -> PatroniSettings {
+        PatroniSettings::new(*self.replication)
+    }
+
+    /// Returns the settings of PostgreSQL that a dump can need. A restore loads it before the job applies the others.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn settings_for_restore(&self) -> Vec<(&'static str, &str)> {
+        let mut settings = Vec::new();
+        for name in ["max_locks_per_transaction", "shared_preload_libraries"] {
+            if let Some(value) = self.derived_settings.get(name).or(self.settings.get(name)) {
+                settings.push((name, value.as_str()));
+            }
+        }
+        settings
+    }
+
     /// Returns the data folder of a major version on the nodes.
     #[must_use]
     pub fn data_folder(major: u32) -> String {
@@ -79,6 +111,43 @@ impl DatabaseCluster {
     /// Returns the engines and systems that work, for a help.
     pub(crate) fn choices() -> String {
         SYSTEMS.map(|(os, major)| format!("`engine: postgres-{major}` with `os: {os}`")).join(", or ")
+    }
+}
+
+/// The settings that Patroni keeps in etcd, without PostgreSQL's. Source: Patroni, "Dynamic Configuration Settings".
+#[doc(hidden)]
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct PatroniSettings {
+    pub ttl: u32,
+    pub loop_wait: u32,
+    pub retry_timeout: u32,
+    pub primary_start_timeout: u32,
+    pub synchronous_mode: bool,
+    pub synchronous_mode_strict: bool,
+    pub maximum_lag_on_failover: u64,
+    pub failsafe_mode: bool,
+    pub member_slots_ttl: &'static str,
+}
+
+impl PatroniSettings {
+    pub(crate) fn new(replication: DatabaseReplication) -> Self {
+        let is_synchronous = replication != DatabaseReplication::Asynchronous;
+        Self {
+            // A failover waits for the end of the leader's lease, and Patroni supports no shorter one.
+            ttl: 20,
+            loop_wait: 1,
+            retry_timeout: 9,
+            primary_start_timeout: 15,
+            synchronous_mode: is_synchronous,
+            synchronous_mode_strict: replication == DatabaseReplication::Strict,
+            // The synchronous replica has all confirmed writes, however far it is behind a long transaction.
+            maximum_lag_on_failover: if is_synchronous { 1 << 40 } else { 1 << 20 },
+            // Without etcd, the leader stays writable as long as it reaches all replicas.
+            failsafe_mode: true,
+            // With the default of 30 minutes, a server that was off for a night could not catch up.
+            member_slots_ttl: "14d",
+        }
     }
 }
 

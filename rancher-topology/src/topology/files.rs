@@ -17,7 +17,7 @@ pub struct ConfigFile {
     /// The path in the container.
     pub path: String,
     /// The contents. `None` until [`Topology::read_sources`] has read them from `source`. A file of a load balancer has
-    /// neither: the outputs render it.
+    /// neither, and nor has Patroni's file of a database with `placement`: the outputs render these.
     pub text: Option<Arc<str>>,
     /// If `source` is a folder, the archive that [`Sources::read`] has returned for it. `text` is `None` then.
     pub archive: Option<Arc<str>>,
@@ -34,6 +34,16 @@ pub struct ConfigFile {
     pub span: Span,
     /// The secrets within `text`.
     pub(crate) secrets: BTreeSet<Name>,
+    pub(crate) outline: Option<FileOutline>,
+}
+
+/// The facts that the analysis would read from the text of a file that the outputs render.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct FileOutline {
+    /// The switches that the rows of a product ask for.
+    pub(crate) settings: Vec<(&'static str, bool)>,
+    /// The service whose members the file lists.
+    pub(crate) member_list: Name,
 }
 
 impl ConfigFile {

@@ -71,6 +71,8 @@ pub use data_disk::DataDisk;
 pub use data_users::DataUser;
 pub use database::DatabaseUser;
 pub use database_cluster::DatabaseCluster;
+#[doc(hidden)]
+pub use database_cluster::PatroniSettings;
 pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;

@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use rancher_topology::scalar::FileMode;
 use rancher_topology::topology::{
-    Archive, ArchiveStorage, Backups, DatabaseCluster, InstanceId, NodeId, Process, Topology,
+    Archive, ArchiveStorage, Backups, DatabaseCluster, InstanceId, NodeId, PatroniSettings, Process, Topology,
 };
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::output::{Context, RenderError};
-use crate::template::built_in_file;
+use crate::quote::Format;
+use crate::template::{Piece, Raw, built_in_file};
 
 /// It belongs to etcd, which runs on every member's node.
 const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
@@ -82,6 +84,51 @@ pub(super) fn files(
         files.extend(member_program(cx, cluster, node)?);
     }
     Ok(files)
+}
+
+#[derive(Serialize)]
+struct PatroniView<'t> {
+    node: &'t str,
+    address: Raw,
+    /// The addresses of the members of etcd.
+    voters: Vec<Raw>,
+    major: u32,
+    port: u16,
+    certificate: Raw,
+    authority: Raw,
+    member_program: Raw,
+    replicator: Raw,
+    /// The name of the job that applies later changes.
+    setup: &'t str,
+    settings: PatroniSettings,
+    /// The names and values of PostgreSQL's first settings.
+    parameters: Vec<(&'static str, &'t str)>,
+}
+
+/// Renders [`DatabaseCluster::PATRONI_CONFIG`], the only file of a database that has no text in the topology.
+pub(super) fn patroni_configuration(
+    cx: &Context<'_>,
+    cluster: &DatabaseCluster,
+    node: NodeId,
+) -> Result<String, RenderError> {
+    let topology = cx.topology;
+    let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
+    let voters = topology[cluster.store].placement.iter();
+    let view = PatroniView {
+        node: &topology[node].name,
+        address: Raw::number(topology[node].address),
+        voters: voters.map(|voter| Raw::number(topology[*voter].address)).collect(),
+        major: cluster.major,
+        port: DatabaseCluster::SERVER_PORT,
+        certificate: Raw::quoted(Format::Yaml, &[Piece::Checked(&certificate)])?,
+        authority: Raw::quoted(Format::Yaml, &[Piece::Checked(&authority)])?,
+        member_program: Raw::word(DatabaseCluster::MEMBER_PROGRAM),
+        replicator: Raw::word(DatabaseCluster::REPLICATOR),
+        setup: &topology[cluster.setup].name,
+        settings: cluster.patroni_settings(),
+        parameters: cluster.settings_for_restore(),
+    };
+    Ok(cx.templates.render("postgres/patroni.yml.j2", &view)?)
 }
 
 fn member_program(

@@ -48,7 +48,10 @@ fn files(
         let (text, written) = if let Some(texts) = texts {
             texts
         } else {
-            let text: Arc<str> = haproxy::contents(cx, own.node, file, out)?.into();
+            let text: Arc<str> = match cx.topology.database_cluster_of(own.service) {
+                Some(cluster) => super::database::patroni_configuration(cx, cluster, own.node)?.into(),
+                None => haproxy::contents(cx, own.node, file, out)?.into(),
+            };
             (Arc::clone(&text), text)
         };
         all.push(File {

@@ -117,6 +117,9 @@ impl Service {
         let settings = self.command.iter().chain(self.option_texts()).chain(variables);
         let files = self.files.iter().filter_map(|file| Some((file.text.as_deref()?, true)));
         let mut all = BTreeMap::new();
+        for outline in self.files.iter().filter_map(|file| file.outline.as_ref()) {
+            all.insert(outline.member_list.as_str(), true);
+        }
         for (text, is_file) in files.chain(settings.map(|text| (text.as_str(), false))) {
             for (_, part) in parts(text) {
                 if let Part::Members(list) = part {

@@ -24,6 +24,7 @@ impl Resolver<'_> {
                 text,
                 archive: None,
                 secrets: std::collections::BTreeSet::new(),
+                outline: None,
                 is_outside: source.as_ref().is_some_and(|path| path.starts_with('/')),
                 source,
                 mode: Known::or(

@@ -157,6 +157,7 @@ fn process(
         source: None,
         is_outside: false,
         secrets: std::collections::BTreeSet::new(),
+        outline: None,
         mode: Known::stated(FileMode::READABLE),
         owner: Known::stated(FileOwner::default()),
         span,

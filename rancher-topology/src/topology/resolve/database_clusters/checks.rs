@@ -231,7 +231,7 @@ fn keys_of_providers(spec: &Database, errors: &mut Vec<Diagnostic>) {
         let error = wrong("`extensions` has no effect without `users`", span);
         errors.push(error.help("add a user: the extensions are created in each user's database"));
     }
-    for user in spec.users.keys().filter(|user| user.as_str() == super::configuration::REPLICATOR) {
+    for user in spec.users.keys().filter(|user| user.as_str() == DatabaseCluster::REPLICATOR) {
         let error = wrong(format!("the replicas log in as `{}`", user.value), user.span);
         errors.push(error.help("use the name of the application"));
     }

@@ -1,4 +1,4 @@
-//! The settings of etcd and Patroni, and the input of the job.
+//! The settings of etcd and PostgreSQL, and the input of the job.
 //!
 //! No path and no key in etcd has the name of the database, so a renamed one finds its data.
 
@@ -7,11 +7,8 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::Placed;
-use crate::document::DatabaseReplication;
 use crate::scalar::Name;
-use crate::topology::{Archive, DatabaseCluster};
-
-pub(super) const REPLICATOR: &str = "replicator";
+use crate::topology::{Archive, DatabaseCluster, PatroniSettings};
 
 /// The settings of PostgreSQL that `settings` can override.
 const DEFAULT_PARAMETERS: [(&str, &str); 4] = [
@@ -120,47 +117,6 @@ pub(super) fn etcd(database: &Placed) -> Vec<(&'static str, String)> {
     variables.into_iter().map(|(name, text)| (name, text.to_owned())).collect()
 }
 
-/// Returns the settings that Patroni keeps in etcd, without PostgreSQL's. Source: Patroni, "Dynamic Configuration Settings".
-fn cluster_settings(database: &Placed) -> Vec<(&'static str, Value)> {
-    let replication = *database.replication();
-    let is_synchronous = replication != DatabaseReplication::Asynchronous;
-    vec![
-        // A failover waits for the end of the leader's lease, and Patroni supports no shorter one.
-        ("ttl", json!(20)),
-        ("loop_wait", json!(1)),
-        ("retry_timeout", json!(9)),
-        ("primary_start_timeout", json!(15)),
-        ("synchronous_mode", json!(is_synchronous)),
-        ("synchronous_mode_strict", json!(replication == DatabaseReplication::Strict)),
-        // The synchronous replica has all confirmed writes, however far it is behind a long transaction.
-        ("maximum_lag_on_failover", json!(if is_synchronous { 1_u64 << 40 } else { 1 << 20 })),
-        // Without etcd, the leader stays writable as long as it reaches all replicas.
-        ("failsafe_mode", json!(true)),
-        // With the default of 30 minutes, a server that was off for a night could not catch up.
-        ("member_slots_ttl", json!("14d")),
-    ]
-}
-
-pub(super) fn patroni(database: &Placed) -> String {
-    let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
-    let settings: Vec<String> =
-        cluster_settings(database).iter().map(|(key, value)| format!("{key}: {value}")).collect();
-    // A restore loads its dump before the job runs, and a dump can need these.
-    let mut for_restore = parameters(database);
-    for_restore.retain(|name, _| name == "shared_preload_libraries" || name == "max_locks_per_transaction");
-    include_str!("patroni.yml")
-        .replace("@SETTINGS", &settings.join("\n    "))
-        .replace("@CERTIFICATE", &certificate)
-        .replace("@AUTHORITY", &authority)
-        .replace("@MEMBER", DatabaseCluster::MEMBER_PROGRAM)
-        .replace("@MAJOR", &database.major().to_string())
-        .replace("@PORT", &DatabaseCluster::SERVER_PORT.to_string())
-        .replace("@REPLICATOR", REPLICATOR)
-        .replace("@STORE", &database.store())
-        .replace("@SETUP", &database.setup())
-        .replace("@PARAMETERS", &Value::Object(for_restore).to_string())
-}
-
 /// The prefix keeps a secret such as `PGPASSWORD` from configuring the job's own client.
 pub(super) fn password_variable(secret: &Name) -> String {
     format!("SECRET_{}", secret.replace(['-', '.'], "_"))
@@ -171,12 +127,11 @@ pub(super) fn setup(database: &Placed) -> String {
     let mut all_parameters: Map<String, Value> =
         DEFAULT_PARAMETERS.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
     all_parameters.extend(parameters(database));
-    let mut settings: Map<String, Value> =
-        cluster_settings(database).into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-    settings.insert("postgresql".to_owned(), json!({"parameters": all_parameters}));
+    let mut settings = json!(PatroniSettings::new(*database.replication()));
+    settings["postgresql"] = json!({"parameters": all_parameters});
     let slots = slots(database);
     if !slots.is_empty() {
-        settings.insert("slots".to_owned(), Value::Object(slots));
+        settings["slots"] = Value::Object(slots);
     }
     let users = spec.users.iter().map(|(name, user)| {
         json!({

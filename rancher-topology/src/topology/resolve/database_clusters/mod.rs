@@ -17,6 +17,7 @@ use super::nodes::MOST_NODES;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{Database, DatabaseReplication, Document, Lost, Product, Spanned};
 use crate::scalar::Name;
+use crate::topology::files::FileOutline;
 use crate::topology::{DatabaseCluster, DatabaseUser, Known, LoadBalancerId, ServiceId, Topology};
 
 /// A database that has left `databases` in the copy of the document.
@@ -190,7 +191,25 @@ impl Resolver<'_> {
                 engine_span: database.spec.engine.span,
             };
             self.diagnostics.extend(checks::systems(topology, &cluster, database.span));
+            leave_configuration_to_outputs(topology, &cluster);
             topology.database_clusters.push(cluster);
         }
+    }
+}
+
+/// Gives Patroni's file an outline in place of a text, so the analysis does not depend on a template.
+fn leave_configuration_to_outputs(topology: &mut Topology, cluster: &DatabaseCluster) {
+    let settings = cluster.patroni_settings();
+    let outline = FileOutline {
+        settings: vec![
+            ("bootstrap.dcs.synchronous_mode", settings.synchronous_mode),
+            ("bootstrap.dcs.synchronous_mode_strict", settings.synchronous_mode_strict),
+        ],
+        member_list: topology[cluster.store].name.clone(),
+    };
+    let mut files = topology.services[cluster.server.0].files.iter_mut();
+    if let Some(file) = files.find(|file| file.path == DatabaseCluster::PATRONI_CONFIG) {
+        file.text = None;
+        file.outline = Some(outline);
     }
 }

@@ -61,7 +61,8 @@ fn server(database: &Placed) -> Service {
         requires: OneOrMany(vec![database.store()]),
         traffic_to: OneOrMany(vec![connection(&database.store(), span)]),
         environment: [(at("PATRONI_POSTGRESQL_DATA_DIR", span), Spanned::new(folder, span))].into(),
-        files: file("/etc/patroni/config.yml", configuration::patroni(database), span),
+        // A document needs a text here. `leave_configuration_to_outputs` removes it from the topology.
+        files: file(DatabaseCluster::PATRONI_CONFIG, String::new(), span),
         on_change: Some(Spanned::new(OnChange::Reload, span)),
         health: Some(Spanned::new(Health { start_period: Some(COPY_TIME), ..Health::new(probe) }, span)),
         backup: spec.backup.clone(),
