@@ -162,14 +162,20 @@ impl<'d> Resolver<'d> {
         }
     }
 
+    /// Each step reads only the results of the steps before it. The fields of later steps are still empty.
     fn topology(&mut self) -> Topology {
         let document = self.document;
+
+        // The nodes and the names of all targets come first, because the other sections refer to them.
         let (network, subnets) = self.network();
         let (pools, nodes) = self.nodes(&network, &subnets);
         self.collect_targets();
         let externals = self.externals(&nodes);
         let groups = self.groups(&pools);
         let bridges = self.bridges(&network);
+
+        // `builds` can set the image, which the products read. A product can add the mounts that `disposable` and `assets` check.
+        // The services of tunnels come last, so that each declared service keeps its position in the document.
         let mut services = self.services(&pools, &nodes);
         self.builds(&mut services);
         let products = self.products(&mut services);
@@ -177,6 +183,8 @@ impl<'d> Resolver<'d> {
         self.assets(&mut services);
         let meshes = self.meshes(&pools, &nodes, &mut services);
         services.iter_mut().for_each(crate::topology::Service::find_secrets);
+
+        // These sections need no resolved service.
         let overlays = self.overlays();
         let starters = self.starters();
         let databases = self.databases(&subnets, nodes.len());
@@ -218,6 +226,9 @@ impl<'d> Resolver<'d> {
             services_by_name: std::collections::BTreeMap::new(),
             services_by_alias: std::collections::BTreeMap::new(),
         };
+
+        // References between entries need both ends. `traffic` sets `after`, which `jobs` follows, and
+        // assigns `traffic_to`, which `member_traffic` extends. `backups` gives an archive only to a database cluster.
         self.renamed(&mut topology);
         self.traffic(&mut topology);
         self.jobs(&mut topology);
@@ -225,19 +236,29 @@ impl<'d> Resolver<'d> {
         self.database_clusters(&mut topology);
         self.member_traffic(&mut topology);
         self.backups(&mut topology);
+
+        // `haproxies` needs the finished listeners, and adds the last services. `acme` and `kubernetes` read its proxies.
         self.rule_settings(&mut topology);
         self.haproxies(&mut topology);
         topology.acme = self.acme(&topology);
         self.kubernetes(&mut topology);
+
+        // From here on, no step may add or move a service: the instances and the look-up by name are built once.
         self.populate(&mut topology);
+        // These steps derive ports and settings. After an error, they would do so from incomplete services.
         if self.diagnostics.is_empty() {
             remote_names::derive(document, &mut topology);
             sites::publish(document, &mut topology);
             products::needs::apply(document, &mut topology);
         }
+
+        // Each of these needs a port that no service uses, so all published ports have to be known.
         topology.alerts = self.alerts(&topology);
         topology.wireguard = self.wireguard(&topology);
         self.updates(&mut topology);
+
+        // The checks see the derived entries too. They come after `updates` and the other steps that do less after an error.
+        // `access` also sets the permissions of the pools, which include the bucket of the backups.
         self.vpc(&topology);
         self.distinct_domains(&topology);
         self.placement_of_data(&topology);
@@ -252,10 +273,13 @@ impl<'d> Resolver<'d> {
         self.carried(&topology);
         self.check_certificates(&topology);
         self.diagnostics.extend(Checker::new(&topology, !self.has_lost("services")).document(document));
+
+        // No step above reads these two, and an assertion can name any endpoint.
         if let Some(spec) = &document.rancher_1 {
             topology.rancher_1 = self.rancher_1(spec, &topology);
         }
         topology.assertions = self.assertions(&topology);
+        // `render` compares these lengths, to notice a list that a program has changed.
         topology.resolved_lengths = topology.lengths();
         topology
     }
