@@ -98,6 +98,10 @@ pub struct ProductBackup {
     /// With `active`, it brings back the data that the last `restore` has kept.
     #[serde(default)]
     pub undo: String,
+    /// With `undo`, it prints the names of the data that `restore` has kept. If it prints nothing, an undo is refused before
+    /// any client stops.
+    #[serde(default)]
+    pub earlier_data: String,
     /// With `active`, it starts an empty server in the folder `$SCRATCH_FOLDER`, for the weekly check. While that variable is set,
     /// all scripts have to use this server. Without this script, the check only reads the dump.
     #[serde(default)]

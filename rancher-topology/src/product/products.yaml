@@ -833,6 +833,7 @@ postgresql:
         { echo 'ERROR: the dump has ended before its last statements' >&2; exit 1; }
       [ -z "$SCRATCH" ] || printf '%s\n' "select format('alter database %I is_template false', datname), format('drop database %I', datname)
         from pg_database where datname ~ '^before-restore-' \\gexec" | sql
+    earlier-data: sql -c "select datname from pg_database where datname ~ '^before-restore-'"
     # The first 33 characters of such a name have the time of the restore. The rest can be cut.
     undo: |
       start=$(sql -c "select max(left(datname, 33)) from pg_database where datname ~ '^before-restore-[0-9-]{18}'")

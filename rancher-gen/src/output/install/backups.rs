@@ -54,9 +54,12 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
                 ("dump", scripts(own))
             }
             BackupMethod::InPlace(own) => {
-                let of_check =
-                    vec![("start-scratch", own.start_scratch.as_str()), ("stop-scratch", &own.stop_scratch)];
-                ("in-place", [scripts(own), of_check].concat())
+                let only_in_place = vec![
+                    ("earlier-data", own.earlier_data.as_str()),
+                    ("start-scratch", &own.start_scratch),
+                    ("stop-scratch", &own.stop_scratch),
+                ];
+                ("in-place", [scripts(own), only_in_place].concat())
             }
             BackupMethod::Copy(FolderCopy::Running) => ("running", Vec::new()),
             _ => ("stopped", Vec::new()),
