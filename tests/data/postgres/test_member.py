@@ -3,7 +3,7 @@
 import random
 import unittest
 
-import dumps
+import conversion
 import fence
 import monitor
 import spans
@@ -123,7 +123,7 @@ DROP DATABASE shop;
 
 
 def converted(text):
-    return b"".join(dumps.convert(text.splitlines(keepends=True)))
+    return b"".join(conversion.convert(text.splitlines(keepends=True)))
 
 
 class Dumps(unittest.TestCase):

@@ -20,9 +20,10 @@ const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
 const UNITS: &str = "/etc/systemd/system";
 
 /// The files of `templates/postgres/member`.
-const MODULES: [&str; 16] = [
+const MODULES: [&str; 18] = [
     "__main__",
     "archive",
+    "conversion",
     "disk",
     "dumps",
     "fence",
@@ -36,6 +37,7 @@ const MODULES: [&str; 16] = [
     "repository",
     "slots",
     "spans",
+    "standalone",
     "store",
 ];
 
