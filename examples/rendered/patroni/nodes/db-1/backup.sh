@@ -793,15 +793,14 @@ compare_with_dump() { # ADVICE
 
 indented() { awk -v most="$1" 'NR <= most { print "    " substr($0, 1, 300) } END { if (NR > most) print "    and " NR - most " more lines" }'; } # LINES
 
-# Refuses an undo before any client stops. Only for PostgreSQL's script is it known where the earlier data is.
+# Refuses an undo before any client stops. Without the script `earlier-data`, only the script `undo` notices that the data is missing.
 expect_earlier_data() {
     local names
     [ -n "${SCRIPTS[undo]-}" ] || die "the product of $SERVICE has no script \`undo\`"
-    if [[ ${SCRIPTS[undo]} != *pg_database*before-restore-* ]] || ! is_running; then return; fi
-    SCRIPTS[earlier]="sql -c \"select datname from pg_database where datname ~ '^before-restore-'\""
+    if [ -z "${SCRIPTS[earlier-data]-}" ] || ! is_running; then return; fi
     # A member that does not answer leaves the decision to the active one.
-    names=$(on_server earlier </dev/null 2>/dev/null) || return 0
-    [ -n "$names" ] || die "there is nothing to undo: no restore has replaced the data of $SERVICE, or its databases before-restore-… were dropped"
+    names=$(on_server earlier-data </dev/null 2>/dev/null) || return 0
+    [ -n "$names" ] || die "there is nothing to undo: no restore has replaced the data of $SERVICE, or its earlier data was removed"
 }
 
 load() {

@@ -529,7 +529,7 @@ installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
 mesh_members() { print_file "$MESH_FOLDER/members"; }
 
 # Sets JOINED_ADDRESS to this node's address in the tunnel.
-# shellcheck disable=SC2034 # guard.sh does not use it
+# shellcheck disable=SC2034 # guard.sh and mesh.sh do not use it
 find_joined_address() {
     local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
     read_file "$MESH_FOLDER/mesh.conf"
@@ -681,8 +681,14 @@ create_networks() {
 
 # An installer can be changing the tunnel.
 repair_mesh() {
-    if ! has_mesh || ! installed_mesh fault >/dev/null; then return 0; fi
-    { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK"
+    has_mesh || return 0
+    installed_mesh fault >/dev/null
+    case $? in
+    0) { if flock -n 8; then installed_mesh repair; fi; } 8>>"$INSTALLER_LOCK" ;;
+    1) return 0 ;;
+    # mesh.sh cannot tell, and has printed the reason.
+    *) return 1 ;;
+    esac
 }
 
 main() { # ACTION OPERANDS

@@ -11,23 +11,262 @@
 #   mesh.sh start|stop      for systemd. After `stop`, packets for the other nodes are refused
 #   mesh.sh repair          for a timer: restore the tunnel, unless its unit was stopped
 #   mesh.sh remove          remove the tunnel, its unit and the key
+#
+# If `ip`, `wg` or systemd does not answer a question, the script prints the reason, changes nothing more, and exits 3.
 set -uo pipefail
 export LC_ALL=C
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 HERE=$(dirname "${BASH_SOURCE[0]}")
 NODE='' ADDRESS='' RANGE='' ENDPOINT='' MACHINE_ADDRESS=''
+
+# --- questions without an answer -------------------------------------------------------------------------------------
+# Owns the rule that a failed question counts neither as yes nor as no.
+#
+# Most questions run in a subshell, whose exit its caller can miss. So the reason goes into a pipe that all subshells share.
+# While the pipe has a line, the program changes nothing, and cannot end with success.
+
+exec {DOUBTS}<> <(:)
+
+has_doubts() { read -rt 0 -u "$DOUBTS"; }
+
+# Ends this shell. The pipe gets only the first reason, so it never fills up.
+cannot_tell() { # REASON
+    local reason=${1//$'\n'/ }
+    has_doubts || printf '%s\n' "${reason:0:600}" >&"$DOUBTS"
+    exit 1
+}
+
+stop_in_doubt() { if has_doubts; then exit 1; fi; }
+
+# For the end of a program. It prints the reason and sets DOUBT, and fails if there is none.
+explain_doubt() { # PROGRAM
+    has_doubts && IFS= read -ru "$DOUBTS" DOUBT && echo "$1: $DOUBT" >&2
+}
+# --- texts -----------------------------------------------------------------------------------------------------------
+# Owns the search for a line, digests, and the comparison of times and versions.
+
+has_line() { [[ -n $2 && $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]; } # TEXT LINE
+
+# For a short file, this is much faster than the start of grep.
+file_has_line() { # FILE LINE
+    local FILE_TEXT
+    read_file "$1"
+    has_line "$FILE_TEXT" "$2"
+}
+
+find_digest() { # FILE: sets DIGEST
+    DIGEST=$(sha256sum -- "$1")
+    # A backslash marks an unusual name.
+    DIGEST=${DIGEST#\\} DIGEST=${DIGEST%% *}
+}
+
+digest() { find_digest "$1" && echo "$DIGEST"; } # FILE
+
+# The texts are on no command line, because printf is part of the shell.
+find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
+
+digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
+
+# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+to_epoch() { # TIME
+    local year month day hour minute second
+    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+        EPOCH=$(date -d "$1" +%s)
+        return
+    fi
+    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
+    day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
+    EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
+}
+
+to_utc() { # TIME: sets UTC_TIME to the date and the time of day
+    # shellcheck disable=SC2034 # not every script with this part prints a time
+    if [[ $1 == ????-??-??T??:??:??*Z ]]; then UTC_TIME="${1:0:10} ${1:11:8}"; else UTC_TIME=$(date -ud "$1" '+%F %T'); fi
+}
+
+is_older() { # TIME SECONDS
+    local now
+    printf -v now '%(%s)T' -1
+    to_epoch "$1" && [ "$((now - EPOCH))" -ge "$2" ]
+}
+
+is_ahead() { # TIME
+    local now
+    printf -v now '%(%s)T' -1
+    [ "$1" -gt "$((now + CLOCK_TOLERANCE))" ]
+}
+
+# The clocks of two nodes can differ by so many seconds without a report.
+CLOCK_TOLERANCE=600
+
+first_version() { # TEXT
+    if [[ $1 =~ [0-9]+\.[0-9]+\.[0-9]+ ]]; then echo "${BASH_REMATCH[0]}"; fi
+}
+
+place_of() { # FOLDER|VOLUME
+    if [[ $1 == /* ]]; then echo "$1"; else echo "the volume $1"; fi
+}
+
+# IPv6 ranges are compared as text.
+ranges_overlap() { # RANGE RANGE
+    local range a b c d length shortest=32 starts=()
+    if [[ $1$2 == *:* ]]; then
+        [ "$1" = "$2" ]
+        return
+    fi
+    for range; do
+        IFS=./ read -r a b c d length <<<"$range"
+        starts+=($((a << 24 | b << 16 | c << 8 | d)))
+        shortest=$((length < shortest ? length : shortest))
+    done
+    [ $(((starts[0] ^ starts[1]) >> (32 - shortest))) = 0 ]
+}
+
+# Sets FILE_TEXT to a short file without its last line break, or to nothing for a missing one. It starts no process.
+read_file() { # FILE
+    FILE_TEXT=''
+    if [ -f "$1" ]; then IFS= read -rd '' FILE_TEXT <"$1"; fi
+    FILE_TEXT=${FILE_TEXT%$'\n'}
+}
+
+# Prints a short file without the start of a program, and nothing for a missing one.
+print_file() { # FILE
+    local text=''
+    if [ -f "$1" ]; then IFS= read -rd '' text <"$1"; fi
+    printf %s "$text"
+}
+
+# Sets DISTINCT to the first occurrence of each word, a line each.
+find_distinct() { # WORDS
+    local word
+    DISTINCT=''
+    for word; do has_line "$DISTINCT" "$word" || DISTINCT+=${DISTINCT:+$'\n'}$word; done
+}
+
+prefixed() { # PREFIX for each line of the standard input
+    local line
+    while IFS= read -r line; do printf '%s%s\n' "$1" "$line"; done
+}
+
+# --- systemd ---------------------------------------------------------------------------------------------------------
+# Owns the one way to ask it. A question that it does not answer ends the run.
+
+# Sets ANSWER, and fails if systemd does not answer.
+try_systemd() { # ARGUMENTS
+    local code=0
+    { ANSWER=$(TZ=UTC systemctl "$@"); } 2>/dev/null || code=$?
+    if [ "$code" = 0 ] || [ "$1" != show ]; then return "$code"; fi
+    # Some versions before 233, also that of CentOS 7, fail for a property that they lack. Each unit has an id, so that shows an answer.
+    ANSWER=$(TZ=UTC systemctl show -p Id "${@:2}" 2>/dev/null)
+    [[ $'\n'$ANSWER == *$'\nId='* ]] || return 1
+    if [[ " $* " != *' Id '* ]]; then ANSWER=$(sed /^Id=/d <<<"$ANSWER"); fi
+}
+
+systemd_cannot_tell() { cannot_tell "systemd does not answer \`systemctl $*\`, so nothing more was changed. Run this again when it does"; } # ARGUMENTS
+
+ask_systemd() { try_systemd "$@" || systemd_cannot_tell "$@"; } # ARGUMENTS
+
+property() { # UNIT NAME
+    ask_systemd show -p "$2" "$1"
+    if [ -n "$ANSWER" ]; then printf '%s\n' "${ANSWER#*=}"; fi
+}
+
+# The exit code is 3 for a unit that is not active, and 4 for an unknown one. Source: systemctl(1), "Exit status".
+unit_is_active() { # UNIT
+    systemctl -q is-active "$1" 2>/dev/null
+    case $? in
+    0) return 0 ;;
+    3 | 4) return 1 ;;
+    *) systemd_cannot_tell is-active "$1" ;;
+    esac
+}
+
+# Sets ANSWER to a word such as `active` or `failed` for each unit, a line each.
+read_unit_states() { # UNITS
+    try_systemd is-active "$@"
+    case $? in 0 | 3 | 4) ;; *) systemd_cannot_tell is-active "$@" ;; esac
+}
+
+unit_has_state() { read_unit_states "$1" && [[ $ANSWER =~ ^($2)$ ]]; } # UNIT STATE|STATE...
+
+# --- the tunnel to the other nodes -----------------------------------------------------------------------------------
+# Owns the one way to ask `ip`, `wg` and mesh.sh about it. In a reason, the output of other programs follows the first colon.
+
+# Sets ANSWER to the output, or fails and sets it to the reason. A wireguard-go that hangs would never answer.
+try_network() { # ip|wg ARGUMENTS
+    local seconds=10 code=0
+    ANSWER=$(output_or_error timeout "$seconds" "$@") || code=$?
+    if [ "$code" = 0 ]; then return 0; fi
+    if [ "$code" = 124 ]; then ANSWER="no answer within $seconds s"; fi
+    ANSWER="\`$*\` has failed, so the state of the mesh is unknown: ${ANSWER:-exit code $code}"
+    return 1
+}
+
+ask_network() { try_network "$@" || cannot_tell "$ANSWER"; } # ip|wg ARGUMENTS
+
+# Returns 0 for yes and 1 for no, and sets ANSWER to the output. If mesh.sh cannot tell, it returns 2 and sets the reason.
+try_mesh() { # COMMAND that runs mesh.sh
+    local code=0
+    ANSWER=$(output_or_error "$@") || code=$?
+    if [ "$code" -le 1 ]; then return "$code"; fi
+    if [[ $ANSWER == *'mesh.sh: '* ]]; then
+        ANSWER=${ANSWER##*mesh.sh: }
+    else
+        ANSWER="mesh.sh has ended with the exit code $code${ANSWER:+: $ANSWER}"
+    fi
+    return 2
+}
+
+# Prints the standard error only after a failure, so that a warning cannot pass for an answer.
+output_or_error() { # COMMAND...
+    local error code=0
+    { error=$("$@" 2>&1 >&3) || code=$?; } 3>&1
+    if [ "$code" != 0 ]; then printf '%s\n' "$error"; fi
+    return "$code"
+}
+
+last_error_of_mesh() { # UNIT
+    local unit=$1
+    journalctl --quiet --output cat --unit "$unit" --lines 20 | sed -n 's/^mesh.sh: //p' | tail -n 1
+}
+
+# --- the installed mesh ----------------------------------------------------------------------------------------------
+# Owns the place of its script, its key and its members. mesh.sh writes them.
+
+MESH_FOLDER=/var/lib/rancher-gen/mesh
+
+has_mesh() { [ -e "$MESH_FOLDER/mesh.sh" ]; }
+
+installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
+
+# Prints NAME ADDRESS ENDPOINT PUBLIC-KEY of each member, also of this node.
+mesh_members() { print_file "$MESH_FOLDER/members"; }
+
+# Sets JOINED_ADDRESS to this node's address in the tunnel.
+# shellcheck disable=SC2034 # guard.sh and mesh.sh do not use it
+find_joined_address() {
+    local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
+    read_file "$MESH_FOLDER/mesh.conf"
+    [[ $FILE_TEXT =~ $pattern ]] && JOINED_ADDRESS=${BASH_REMATCH[1]}
+}
+
+# --- settings -----------------------------------------------------------------------------------------------------
+
+# The exit code 1 is the answer "no" of `fault` and `is-current`.
+trap 'if explain_doubt mesh.sh; then exit 3; fi' EXIT
 # shellcheck source=/dev/null
-. "$HERE/mesh.conf" || exit 1
+. "$HERE/mesh.conf" || cannot_tell "$HERE/mesh.conf cannot be read"
 
 DEVICE=rgen-mesh
 UNIT=rancher-gen-mesh@wireguard.service
 UNITS=/etc/systemd/system
-# It has a copy of this folder, the key, the lines of the `members`, and the mark `unproven` between `join` and `await`.
-STATE=/var/lib/rancher-gen/mesh
+# MESH_FOLDER has a copy of this folder, the key, the lines of the `members`, and this mark between `join` and `await`.
+UNPROVEN=$MESH_FOLDER/unproven
 # The settings for `revert`.
-EARLIER=$STATE/earlier
+EARLIER=$MESH_FOLDER/earlier
 # A copy of the disk at another address thus makes a new key.
-KEY=$STATE/key.$MACHINE_ADDRESS
+KEY=$MESH_FOLDER/key.$MACHINE_ADDRESS
 # WireGuard gives a session up at this age (REJECT_AFTER_TIME). With keepalives, it makes a new one every two minutes.
 SESSION_SECONDS=180
 # WireGuard repeats a handshake every 5 s.
@@ -42,7 +281,9 @@ die() {
 
 # After a power loss, the file has either its earlier contents or the whole standard input.
 store() { # MODE FILE
-    { (umask 077 && cat >"$2.new") && chmod "$1" "$2.new" && sync "$2.new" && mv -f "$2.new" "$2" && sync "${2%/*}"; } || die "$2 cannot be written"
+    local mode=$1 file=$2
+    { (umask 077 && cat >"$file.new") && chmod "$mode" "$file.new" && sync "$file.new" && mv -f "$file.new" "$file" && sync "${file%/*}"; } ||
+        die "$file cannot be written"
 }
 
 # --- keys and members ---------------------------------------------------------------------------------------------
@@ -51,21 +292,27 @@ make_key() {
     local key
     if [ -s "$KEY" ]; then return; fi
     key=$(wg genkey) || die "no key can be made. Install the package wireguard-tools"
-    install -d -m 700 "$STATE"
+    install -d -m 700 "$MESH_FOLDER"
     echo "$key" | store 600 "$KEY" || exit
 }
 
 # `wg` gets keys only through pipes, because its AppArmor profile allows no files outside /etc/wireguard.
-own_line() {
-    local private public
-    read -r private <"$KEY" && public=$(echo "$private" | wg pubkey) && echo "$NODE $ADDRESS $ENDPOINT $public"
+find_own_line() {
+    local private
+    read -r private <"$KEY" || return 1
+    ask_network wg pubkey < <(echo "$private")
+    OWN_LINE="$NODE $ADDRESS $ENDPOINT $ANSWER"
 }
 
-is_installed_machine() { [ -n "$(ip -o address show to "$MACHINE_ADDRESS")" ]; }
+# Sets MACHINE_DEVICES to the interfaces with the address of the machine. A copy of the machine has none.
+find_machine_devices() {
+    ask_network ip -o address show to "$MACHINE_ADDRESS"
+    MACHINE_DEVICES=$(echo "$ANSWER" | awk '{ print $2 }')
+}
 
-# A copy of this machine has no peers, because it would take over the sessions of its original.
+# Needs `find_machine_devices`. A copy of this machine has no peers, because it would take over the sessions of its original.
 peers() {
-    if is_installed_machine; then awk -v own="$ADDRESS" '$2 != own' "$STATE/members"; fi
+    if [ -n "$MACHINE_DEVICES" ]; then mesh_members | awk -v own="$ADDRESS" '$2 != own'; fi
 }
 
 configuration() {
@@ -88,22 +335,24 @@ create_device() {
     "$program" "$DEVICE" >/dev/null || die "this kernel has no WireGuard, and wireguard-go does not start. It needs access to /dev/net/tun"
 }
 
-# WireGuard adds up to 80 bytes. Frames above 1500 bytes do not cross the internet.
-tunnel_mtu() {
+# Sets TUNNEL_MTU and MACHINE_DEVICES for `configure`. WireGuard adds up to 80 bytes. Frames above 1500 bytes do not cross the internet.
+read_outer_network() {
     local device mtu smallest=1500
-    for device in $(ip -4 -o route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p') $(ip -o address show to "$MACHINE_ADDRESS" | awk '{ print $2 }'); do
+    find_machine_devices
+    ask_network ip -4 -o route show default
+    for device in $(echo "$ANSWER" | sed -n 's/.* dev \([^ ]*\).*/\1/p') $MACHINE_DEVICES; do
         if read -r mtu <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done
-    echo "$((smallest - 80))"
+    TUNNEL_MTU=$((smallest - 80))
 }
 
 configure() {
     [ -s "$KEY" ] || die "$KEY is gone. A deployment makes a new key"
-    { ip address replace "$ADDRESS/${RANGE#*/}" dev "$DEVICE" && ip link set "$DEVICE" mtu "$(tunnel_mtu)" up; } || die "$DEVICE cannot get its address"
+    { ip address replace "$ADDRESS/${RANGE#*/}" dev "$DEVICE" && ip link set "$DEVICE" mtu "$TUNNEL_MTU" up; } || die "$DEVICE cannot get its address"
     configuration | wg syncconf "$DEVICE" /dev/stdin ||
         die "$DEVICE cannot be configured. If another program uses the port ${ENDPOINT##*:}/udp, write a free one as \`port\` under \`mesh\`"
     # From this time on, `silent` gives the members time for their handshakes.
-    touch "$STATE/members" || true
+    touch "$MESH_FOLDER/members" || true
 }
 
 device_exists() { [ -e "/sys/class/net/$DEVICE" ]; }
@@ -112,7 +361,9 @@ device_exists() { [ -e "/sys/class/net/$DEVICE" ]; }
 stop() { if device_exists; then ip link set "$DEVICE" down; fi; }
 
 start() {
+    # This protection depends on no answer, so it comes before the questions.
     refuse_clear_text
+    read_outer_network
     if device_exists; then ip address flush dev "$DEVICE"; else create_device; fi
     # The handshakes from before would pass for living sessions.
     echo | wg setconf "$DEVICE" /dev/stdin
@@ -120,43 +371,78 @@ start() {
 }
 
 has_device() {
-    [[ $(ip -o address show dev "$DEVICE" up 2>/dev/null) == *" $ADDRESS/${RANGE#*/} "* ]] &&
-        [ "$(timeout 10 wg show "$DEVICE" listen-port 2>/dev/null)" = "${ENDPOINT##*:}" ]
+    # `ip` fails for a missing device as it does for any other error.
+    device_exists || return 1
+    ask_network ip -o address show dev "$DEVICE" up
+    [[ $ANSWER == *" $ADDRESS/${RANGE#*/} "* ]] || return 1
+    ask_network wg show "$DEVICE" listen-port
+    [ "$ANSWER" = "${ENDPOINT##*:}" ]
+}
+
+# `systemctl is-enabled` has the same exit code for "no" and for an error.
+is_enabled() { [ -L "$UNITS/multi-user.target.wants/$UNIT" ]; }
+
+# Asks the questions of `apply`, so that its callers have all answers before they change the tunnel or its files.
+read_tunnel() {
+    IS_RUNNING=''
+    if has_device && unit_is_active "$UNIT"; then
+        IS_RUNNING=yes
+        read_outer_network
+    fi
 }
 
 # Only the unit creates the device, so that wireguard-go outlives the caller.
 apply() {
-    if has_device && systemctl -q is-active "$UNIT"; then
+    if [ -n "$IS_RUNNING" ]; then
         refuse_clear_text
         configure
     elif ! systemctl restart "$UNIT"; then
-        die "the tunnel does not start: $(journalctl --quiet --output cat --unit "$UNIT" --lines 20 | sed -n 's/^mesh.sh: //p' | tail -n 1)"
+        die "the tunnel does not start: $(last_error_of_mesh "$UNIT")"
     fi
 }
 
 # --- checks -------------------------------------------------------------------------------------------------------
 
+has_deployed_peers() {
+    find_machine_devices
+    ask_network wg show "$DEVICE" allowed-ips
+    [ "$(echo "$ANSWER" | sort)" = "$(peers | awk '{ print $4 "\t" $2 "/32" }' | sort)" ]
+}
+
+refuses_clear_text() {
+    ask_network ip route show type unreachable exact "$RANGE"
+    [ -n "$ANSWER" ]
+}
+
 fault() {
     if ! has_device; then
         echo 'is down. This node reaches no other node'
-    elif [ "$(wg show "$DEVICE" allowed-ips | sort)" != "$(peers | awk '{ print $4 "\t" $2 "/32" }' | sort)" ]; then
+    elif ! has_deployed_peers; then
         echo 'has other peers than the deployed ones. Nodes can be cut off, or strangers let in'
-    elif [ -z "$(ip route show type unreachable exact "$RANGE")" ]; then
+    elif ! refuses_clear_text; then
         echo 'has lost a route. If it fails, packets can leave in clear text'
-    elif [ ! -s "$KEY" ] || [ ! -L "$UNITS/multi-user.target.wants/$UNIT" ]; then
+    elif [ ! -s "$KEY" ] || ! is_enabled; then
         echo 'has lost its key, or is disabled. It will not start after a reboot'
     else
         return 1
     fi
 }
 
-without_session() { # NAMES, or nothing for all
-    local name endpoint key time now
+# Sets ANSWER to the key and the time of each peer's last handshake. Like `try_network`, it fails with the reason.
+try_handshakes() {
+    ANSWER=''
+    if device_exists; then try_network wg show "$DEVICE" latest-handshakes; fi
+}
+
+without_session() { # HANDSHAKES, and NAMES or nothing for all
+    local lines=$1 names=${*:2} name endpoint key time now
     local -A handshakes=()
-    while read -r key time; do handshakes[$key]=$time; done < <(wg show "$DEVICE" latest-handshakes)
+    while read -r key time; do
+        if [ -n "$key" ]; then handshakes[$key]=$time; fi
+    done < <(echo "$lines")
     printf -v now '%(%s)T' -1
     while read -r name _ endpoint key; do
-        if [[ $# != 0 && " $* " != *" $name "* ]]; then continue; fi
+        if [[ -n $names && " $names " != *" $name "* ]]; then continue; fi
         time=${handshakes[$key]-0}
         if [ "$((now - time))" -gt "$SESSION_SECONDS" ]; then echo "$name $endpoint"; fi
     done < <(peers)
@@ -164,62 +450,78 @@ without_session() { # NAMES, or nothing for all
 
 silent() {
     local since
-    since=$(date -r "$STATE/members" +%s)
-    if [ "$(($(date +%s) - since))" -ge "$HANDSHAKE_SECONDS" ]; then without_session; fi
+    since=$(date -r "$MESH_FOLDER/members" +%s)
+    if [ "$(($(date +%s) - since))" -lt "$HANDSHAKE_SECONDS" ]; then return 0; fi
+    find_machine_devices
+    try_handshakes || cannot_tell "$ANSWER"
+    without_session "$ANSWER"
 }
 
 is_current() {
-    [ ! -e "$STATE/unproven" ] && [ -e "$STATE/mesh.sh" ] && ! fault >/dev/null && grep -qxF -- "$(own_line)" "$STATE/members" &&
-        [ "$(cat "$HERE"/mesh.{sh,conf,service})" = "$(cat "$STATE"/mesh.{sh,conf} "$UNITS/$UNIT")" ]
+    if [ -e "$UNPROVEN" ] || ! has_mesh; then return 1; fi
+    # A missing package is an answer. Otherwise it would stop the deployment that installs it.
+    command -v wg >/dev/null || return 1
+    if fault >/dev/null; then return 1; fi
+    find_own_line && has_line "$(mesh_members)" "$OWN_LINE" &&
+        [ "$(cat "$HERE"/mesh.{sh,conf,service})" = "$(cat "$MESH_FOLDER"/mesh.{sh,conf} "$UNITS/$UNIT")" ]
 }
 
 # --- changes ------------------------------------------------------------------------------------------------------
 
 # Prints the keys of the members that stay, and get another endpoint.
 moved_members() { # LINES
-    if [ ! -e "$STATE/mesh.sh" ]; then return; fi
-    echo "$1" | awk 'NR == FNR { endpoint[$4] = $3; next } $4 in endpoint && endpoint[$4] != $3 { print $4 }' - "$STATE/members"
+    local lines=$1
+    if ! has_mesh; then return; fi
+    echo "$lines" | awk 'NR == FNR { endpoint[$4] = $3; next } $4 in endpoint && endpoint[$4] != $3 { print $4 }' - "$MESH_FOLDER/members"
 }
 
 keep_earlier_settings() {
     local file
     mkdir -p "$EARLIER"
-    for file in members mesh.conf mesh.service mesh.sh; do store 600 "$EARLIER/$file" <"$STATE/$file"; done
+    for file in members mesh.conf mesh.service mesh.sh; do store 600 "$EARLIER/$file" <"$MESH_FOLDER/$file"; done
 }
 
 join() {
-    local lines line file moved key
+    local lines file moved key
     lines=$(cat)
     if echo "$lines" | grep -Eqvx '[A-Za-z0-9@.-]+ [0-9.]+ [0-9.]+:[0-9]+ [A-Za-z0-9+/]{43}='; then
         die "each line has to be the output of \`mesh.sh key\` on a node"
     fi
-    if ! line=$(own_line) || [[ $'\n'$lines$'\n' != *$'\n'"$line"$'\n'* ]]; then die "the lines lack the output of \`mesh.sh key\` on this node"; fi
+    if ! find_own_line || ! has_line "$lines" "$OWN_LINE"; then die "the lines lack the output of \`mesh.sh key\` on this node"; fi
+    read_tunnel
     moved=$(moved_members "$lines")
     if [[ -n $moved && $HERE != "$EARLIER" ]]; then keep_earlier_settings; fi
-    store 600 "$STATE/unproven" </dev/null
+    store 600 "$UNPROVEN" </dev/null
     # Otherwise their last handshakes would count as the proof of the new way.
     for key in $moved; do wg set "$DEVICE" peer "$key" remove 2>/dev/null; done
-    echo "$lines" | store 600 "$STATE/members" || exit
+    echo "$lines" | store 600 "$MESH_FOLDER/members" || exit
     # The script comes last, because its callers take it as the sign of a complete folder.
-    for file in mesh.conf mesh.service mesh.sh; do store 600 "$STATE/$file" <"$HERE/$file"; done
-    if [ "$(cat "$UNITS/$UNIT" 2>/dev/null)" != "$(<"$HERE/mesh.service")" ] || ! systemctl -q is-enabled "$UNIT"; then
+    for file in mesh.conf mesh.service mesh.sh; do store 600 "$MESH_FOLDER/$file" <"$HERE/$file"; done
+    if [ "$(cat "$UNITS/$UNIT" 2>/dev/null)" != "$(<"$HERE/mesh.service")" ] || ! is_enabled; then
         store 644 "$UNITS/$UNIT" <"$HERE/mesh.service"
         { systemctl -q enable "$UNIT" && sync "$UNITS" "$UNITS"/*.wants; } || die "$UNIT cannot be enabled"
     fi
     apply
-    find "$STATE" -name 'key.*' ! -path "$KEY" -delete
+    find "$MESH_FOLDER" -name 'key.*' ! -path "$KEY" -delete
 }
 
 await() { # NAMES
     local missing
-    while missing=$(without_session "$@") && [ -n "$missing" ]; do
-        if [ "$SECONDS" -ge "$HANDSHAKE_SECONDS" ]; then
-            missing=${missing// / at }
-            die "the tunnel gets no answer from ${missing//$'\n'/, }. Allow ${ENDPOINT##*:}/udp between the nodes in the firewalls of your providers, and in ufw"
+    find_machine_devices
+    while true; do
+        if try_handshakes; then
+            missing=$(without_session "$ANSWER" "$@")
+            if [ -z "$missing" ]; then break; fi
+            if [ "$SECONDS" -ge "$HANDSHAKE_SECONDS" ]; then
+                missing=${missing// / at }
+                die "the tunnel gets no answer from ${missing//$'\n'/, }. Allow ${ENDPOINT##*:}/udp between the nodes in the firewalls of your providers, and in ufw"
+            fi
+        elif [ "$SECONDS" -ge "$HANDSHAKE_SECONDS" ]; then
+            cannot_tell "$ANSWER"
         fi
         sleep 0.3
     done
-    rm -f "$STATE/unproven"
+    rm -f "$UNPROVEN"
 }
 
 revert() {
@@ -229,7 +531,8 @@ revert() {
 
 repair() {
     refuse_clear_text
-    if [[ ! $(systemctl is-active "$UNIT") =~ ^(active|failed)$ ]]; then return 0; fi
+    if ! unit_has_state "$UNIT" 'active|failed'; then return 0; fi
+    read_tunnel
     apply
     if ! fault >/dev/null; then echo 'the tunnel to the other nodes was gone or changed, and is restored'; fi
 }
@@ -242,12 +545,12 @@ remove() {
     fi
     if device_exists; then ip link delete "$DEVICE"; fi
     ip route flush type unreachable "${REFUSAL[@]}"
-    rm -rf "$STATE"
+    rm -rf "$MESH_FOLDER"
 }
 
 case ${1-} in
 # Each change begins with `key`, so `revert` cannot go back behind a change that has succeeded.
-key) rm -rf "$EARLIER" && make_key && own_line ;;
+key) rm -rf "$EARLIER" && make_key && find_own_line && echo "$OWN_LINE" ;;
 is-current) is_current ;;
 await) await "${@:2}" ;;
 join | revert | fault | silent | start | stop | repair | remove) "$1" ;;

@@ -13,6 +13,7 @@ import sys
 from pathlib import Path
 
 import archive
+import conversion
 import dumps
 import fence
 import lead
@@ -98,7 +99,7 @@ def perform(words: list[str]) -> None:
         case ["dump", database]:
             dumps.dump(database)
         case ["convert"]:
-            dumps.convert_input()
+            conversion.convert_input()
         case ["pgbackrest", *arguments]:
             call_pgbackrest(arguments)
         case _:

@@ -13,6 +13,7 @@ from pathlib import Path
 import archive
 import positions
 import spans
+import standalone
 import store
 from node import COMMAND, DATA, MEBIBYTE, NAME, PORT, PROGRAMS, SERVICE, SETTINGS, MemberError, free_bytes, log, read_record, run, sql, time_in_words, write_record
 from repository import open_repository
@@ -21,14 +22,10 @@ from repository import open_repository
 STAGED, COPY, CHECKED = (DATA.parent / name for name in ("staged", "copy", "checked"))
 RESERVE_BYTES = 512 * MEBIBYTE
 
-# A copy has no network port, archives nothing, and starts no work of its own that could reach another system.
+# A copy archives nothing, and starts no work of its own that could reach another system.
 ISOLATION = {
-    "listen_addresses": "",
-    "port": PORT,
-    "ssl": "off",
     "archive_mode": "off",
     "synchronous_standby_names": "",
-    "primary_conninfo": "",
     "max_logical_replication_workers": 0,
     "cron.launch_active_jobs": "off",
     "timescaledb.max_background_workers": 0,
@@ -54,11 +51,10 @@ def is_running(folder: Path) -> bool:
 
 def start(folder: Path, variables: dict[str, str] | None = None, **settings: str) -> None:
     """Returns when the server accepts connections."""
-    (folder / "pg_hba.conf").write_text("local all all peer\n", encoding="utf-8")
-    places = {"unix_socket_directories": folder, "hba_file": folder / "pg_hba.conf", "ident_file": folder / "data/pg_ident.conf"}
-    options = " ".join(f"--{name}='{value}'" for name, value in {**ISOLATION, **places, **settings}.items())
+    places = {"unix_socket_directories": folder, "ident_file": folder / "data/pg_ident.conf"}
+    options = standalone.prepare_options(folder / "pg_hba.conf", {**ISOLATION, **places, **settings})
     with contextlib.suppress(MemberError):
-        control(folder, "start", f"--log={folder / 'log'}", f"--options={options}", variables=variables)
+        control(folder, "start", f"--log={folder / 'log'}", options, variables=variables)
     while is_running(folder):
         with contextlib.suppress(MemberError):
             sql("select", host=str(folder))
