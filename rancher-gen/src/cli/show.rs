@@ -2,6 +2,7 @@
 
 use clap::ValueEnum;
 use rancher_gen::exit::Exit;
+use rancher_gen::output::install::add_patroni_texts;
 use rancher_gen::show::{Shown, resolved};
 
 use super::Failure;
@@ -28,7 +29,8 @@ enum Format {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let topology = args.input.topology()?;
+    let mut topology = args.input.topology()?;
+    add_patroni_texts(&mut topology)?;
     let shown = resolved(&topology);
     let text = match args.format {
         Format::Yaml => for_people(shown).to_yaml(),

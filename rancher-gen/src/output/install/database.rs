@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::output::{Context, RenderError};
 use crate::quote::Format;
-use crate::template::{Piece, Raw, built_in_file};
+use crate::template::{Piece, Raw, Templates, built_in_file};
 
 /// It belongs to etcd, which runs on every member's node.
 const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
@@ -113,12 +113,41 @@ pub(super) fn patroni_configuration(
     cluster: &DatabaseCluster,
     node: NodeId,
 ) -> Result<String, RenderError> {
-    let topology = cx.topology;
+    let node = &cx.topology[node];
+    render_patroni(cx.topology, cx.templates, cluster, &node.name, Raw::number(node.address))
+}
+
+/// Gives Patroni's files the text of the built-in template, with references for the node. The JSON of `show` has released that key.
+///
+/// # Errors
+/// Fails if YAML cannot represent a setting.
+#[doc(hidden)]
+pub fn add_patroni_texts(topology: &mut Topology) -> Result<(), RenderError> {
+    for cluster in topology.database_clusters.clone() {
+        let address = Raw::word("${{ address }}");
+        let text = render_patroni(topology, &Templates::embedded(), &cluster, "${{ node }}", address)?;
+        let servers = topology.services.iter_mut().filter(|service| service.name == cluster.name);
+        for file in servers.flat_map(|server| &mut server.files) {
+            if file.path == DatabaseCluster::PATRONI_CONFIG {
+                file.text = Some(text.as_str().into());
+            }
+        }
+    }
+    Ok(())
+}
+
+fn render_patroni(
+    topology: &Topology,
+    templates: &Templates,
+    cluster: &DatabaseCluster,
+    node: &str,
+    address: Raw,
+) -> Result<String, RenderError> {
     let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
     let voters = topology[cluster.store].placement.iter();
     let view = PatroniView {
-        node: &topology[node].name,
-        address: Raw::number(topology[node].address),
+        node,
+        address,
         voters: voters.map(|voter| Raw::number(topology[*voter].address)).collect(),
         major: cluster.major,
         port: DatabaseCluster::SERVER_PORT,
@@ -130,7 +159,7 @@ pub(super) fn patroni_configuration(
         settings: cluster.patroni_settings(),
         parameters: cluster.settings_for_restore(),
     };
-    Ok(cx.templates.render("postgres/patroni.yml.j2", &view)?)
+    Ok(templates.render("postgres/patroni.yml.j2", &view)?)
 }
 
 fn member_program(

@@ -29,6 +29,8 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering, compose, jobs, systemd};
 use crate::tree::Mode;
 
+#[doc(hidden)]
+pub use database::add_patroni_texts;
 pub(crate) use process::file_path;
 pub use process::restarted;
 
