@@ -118,3 +118,13 @@ fn the_reason_reaches_the_user_and_nothing_is_repaired() {
         assert_eq!(outcome.changes, "", "{action}");
     }
 }
+
+#[test]
+fn a_missing_device_is_an_answer_and_is_repaired() {
+    let machine = joined_node();
+    machine.lab.node.ip("link delete rgen-mesh");
+    assert_says(&perform(&machine, &format!("bash {INSTALLER} --problems"), 0).output, "tunnel is down");
+    assert_says(&perform(&machine, "bash $NEW --inspect --result", 0).output, "\"joins-mesh\":true");
+    assert_says(&perform(&machine, "bash /etc/rancher-gen/guard.sh round", 0).output, "is restored");
+    assert!(perform(&machine, &format!("{MESH} is-current"), 0).succeeds);
+}
