@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use rancher_topology::scalar::FileMode;
 use rancher_topology::topology::{
-    Archive, ArchiveStorage, Backups, DatabaseCluster, InstanceId, NodeId, Process, Topology,
+    Archive, ArchiveStorage, Backups, DatabaseCluster, InstanceId, NodeId, PatroniSettings, Process, Topology,
 };
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::output::{Context, RenderError};
-use crate::template::built_in_file;
+use crate::quote::Format;
+use crate::template::{Piece, Raw, Templates, built_in_file};
 
 /// It belongs to etcd, which runs on every member's node.
 const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
@@ -18,9 +20,10 @@ const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
 const UNITS: &str = "/etc/systemd/system";
 
 /// The files of `templates/postgres/member`.
-const MODULES: [&str; 16] = [
+const MODULES: [&str; 18] = [
     "__main__",
     "archive",
+    "conversion",
     "disk",
     "dumps",
     "fence",
@@ -34,6 +37,7 @@ const MODULES: [&str; 16] = [
     "repository",
     "slots",
     "spans",
+    "standalone",
     "store",
 ];
 
@@ -82,6 +86,80 @@ pub(super) fn files(
         files.extend(member_program(cx, cluster, node)?);
     }
     Ok(files)
+}
+
+#[derive(Serialize)]
+struct PatroniView<'t> {
+    node: &'t str,
+    address: Raw,
+    /// The addresses of the members of etcd.
+    voters: Vec<Raw>,
+    major: u32,
+    port: u16,
+    certificate: Raw,
+    authority: Raw,
+    member_program: Raw,
+    replicator: Raw,
+    /// The name of the job that applies later changes.
+    setup: &'t str,
+    settings: PatroniSettings,
+    /// The names and values of PostgreSQL's first settings.
+    parameters: Vec<(&'static str, &'t str)>,
+}
+
+/// Renders [`DatabaseCluster::PATRONI_CONFIG`], the only file of a database that has no text in the topology.
+pub(super) fn patroni_configuration(
+    cx: &Context<'_>,
+    cluster: &DatabaseCluster,
+    node: NodeId,
+) -> Result<String, RenderError> {
+    let node = &cx.topology[node];
+    render_patroni(cx.topology, cx.templates, cluster, &node.name, Raw::number(node.address))
+}
+
+/// Gives Patroni's files the text of the built-in template, with references for the node. The JSON of `show` has released that key.
+///
+/// # Errors
+/// Fails if YAML cannot represent a setting.
+#[doc(hidden)]
+pub fn add_patroni_texts(topology: &mut Topology) -> Result<(), RenderError> {
+    for cluster in topology.database_clusters.clone() {
+        let address = Raw::word("${{ address }}");
+        let text = render_patroni(topology, &Templates::embedded(), &cluster, "${{ node }}", address)?;
+        let servers = topology.services.iter_mut().filter(|service| service.name == cluster.name);
+        for file in servers.flat_map(|server| &mut server.files) {
+            if file.path == DatabaseCluster::PATRONI_CONFIG {
+                file.text = Some(text.as_str().into());
+            }
+        }
+    }
+    Ok(())
+}
+
+fn render_patroni(
+    topology: &Topology,
+    templates: &Templates,
+    cluster: &DatabaseCluster,
+    node: &str,
+    address: Raw,
+) -> Result<String, RenderError> {
+    let [certificate, authority] = DatabaseCluster::certificate_files("postgres");
+    let voters = topology[cluster.store].placement.iter();
+    let view = PatroniView {
+        node,
+        address,
+        voters: voters.map(|voter| Raw::number(topology[*voter].address)).collect(),
+        major: cluster.major,
+        port: DatabaseCluster::SERVER_PORT,
+        certificate: Raw::quoted(Format::Yaml, &[Piece::Checked(&certificate)])?,
+        authority: Raw::quoted(Format::Yaml, &[Piece::Checked(&authority)])?,
+        member_program: Raw::word(DatabaseCluster::MEMBER_PROGRAM),
+        replicator: Raw::word(DatabaseCluster::REPLICATOR),
+        setup: &topology[cluster.setup].name,
+        settings: cluster.patroni_settings(),
+        parameters: cluster.settings_for_restore(),
+    };
+    Ok(templates.render("postgres/patroni.yml.j2", &view)?)
 }
 
 fn member_program(
