@@ -15,7 +15,7 @@ use crate::remote::protocol::Remarks;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::Install;
 use crate::remote::protocol::members::ChangeMembers;
-use crate::remote::{Host, Nodes};
+use crate::remote::{Host, IN_ORDER, Nodes};
 
 const DATABASE: &str = "databases: {db: {engine: postgres-17, placement: all, backup: '@daily', allow: {database-package: It is there}}}";
 
@@ -33,7 +33,10 @@ fn file(nodes: &str, entry: &str) -> Version {
 
 fn running(nodes: &str, dead: &str) -> Machines {
     let machines = Machines::default();
+    // The member that is installed first leads, so the order must not depend on threads.
+    IN_ORDER.set(true);
     let (outcome, _) = run(&machines, &file(nodes, DATABASE), &options());
+    IN_ORDER.set(false);
     assert_eq!(outcome.result, Some(Ok(())), "{}", refusals(&outcome.schedule.plan));
     dead.chars().for_each(|digit| machines.switch_off(&format!("s{digit}")));
     machines

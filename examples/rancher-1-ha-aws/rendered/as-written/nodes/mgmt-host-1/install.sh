@@ -2175,6 +2175,47 @@ has_just_panicked() { # UNIT
     [[ $'\n'$lines == *$'\npanic: '* && $lines != *'no space left'* ]]
 }
 
+# --- the tunnel to the other nodes -----------------------------------------------------------------------------------
+# Owns the one way to ask `ip`, `wg` and mesh.sh about it. In a reason, the output of other programs follows the first colon.
+
+# Sets ANSWER to the output, or fails and sets it to the reason. A wireguard-go that hangs would never answer.
+try_network() { # ip|wg ARGUMENTS
+    local seconds=10 code=0
+    ANSWER=$(output_or_error timeout "$seconds" "$@") || code=$?
+    if [ "$code" = 0 ]; then return 0; fi
+    if [ "$code" = 124 ]; then ANSWER="no answer within $seconds s"; fi
+    ANSWER="\`$*\` has failed, so the state of the mesh is unknown: ${ANSWER:-exit code $code}"
+    return 1
+}
+
+ask_network() { try_network "$@" || cannot_tell "$ANSWER"; } # ip|wg ARGUMENTS
+
+# Returns 0 for yes and 1 for no, and sets ANSWER to the output. If mesh.sh cannot tell, it returns 2 and sets the reason.
+try_mesh() { # COMMAND that runs mesh.sh
+    local code=0
+    ANSWER=$(output_or_error "$@") || code=$?
+    if [ "$code" -le 1 ]; then return "$code"; fi
+    if [[ $ANSWER == *'mesh.sh: '* ]]; then
+        ANSWER=${ANSWER##*mesh.sh: }
+    else
+        ANSWER="mesh.sh has ended with the exit code $code${ANSWER:+: $ANSWER}"
+    fi
+    return 2
+}
+
+# Prints the standard error only after a failure, so that a warning cannot pass for an answer.
+output_or_error() { # COMMAND...
+    local error code=0
+    { error=$("$@" 2>&1 >&3) || code=$?; } 3>&1
+    if [ "$code" != 0 ]; then printf '%s\n' "$error"; fi
+    return "$code"
+}
+
+last_error_of_mesh() { # UNIT
+    local unit=$1
+    journalctl --quiet --output cat --unit "$unit" --lines 20 | sed -n 's/^mesh.sh: //p' | tail -n 1
+}
+
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
 # Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
 
@@ -3922,7 +3963,7 @@ installed_mesh() { bash "$MESH_FOLDER/mesh.sh" "$@"; } # ARGUMENTS
 mesh_members() { print_file "$MESH_FOLDER/members"; }
 
 # Sets JOINED_ADDRESS to this node's address in the tunnel.
-# shellcheck disable=SC2034 # guard.sh does not use it
+# shellcheck disable=SC2034 # guard.sh and mesh.sh do not use it
 find_joined_address() {
     local pattern=$'\n'"ADDRESS=['\"]*([0-9.]+)"
     read_file "$MESH_FOLDER/mesh.conf"
@@ -5453,7 +5494,12 @@ report_mesh() {
 }
 
 report_mesh_change() {
-    if wants_mesh && ! bash "$HERE/mesh/mesh.sh" is-current 2>/dev/null; then report joins-mesh true; fi
+    wants_mesh || return 0
+    try_mesh bash "$HERE/mesh/mesh.sh" is-current
+    case $? in
+    1) report joins-mesh true ;;
+    2) cannot_tell "$ANSWER" ;;
+    esac
 }
 
 lacks_wireguard() {
@@ -6906,16 +6952,35 @@ report_memory_for_stand_ins() {
 # Owns its check.
 
 check_mesh() {
-    local fault name endpoint
     has_mesh || return 0
-    if fault=$(installed_mesh fault); then
-        broken_promise tunnel - "the WireGuard tunnel $fault" 'To restore it' "$(command_to_install_again)" repairs
+    try_mesh installed_mesh fault
+    case $? in
+    0) broken_promise tunnel - "the WireGuard tunnel $ANSWER" 'To restore it' "$(command_to_install_again)" repairs ;;
+    1) check_mesh_sessions ;;
+    *) mesh_is_unchecked "$ANSWER" ;;
+    esac
+}
+
+check_mesh_sessions() {
+    local name endpoint
+    if ! try_mesh installed_mesh silent; then
+        mesh_is_unchecked "$ANSWER"
         return
     fi
     while read -r name endpoint; do
+        if [ -z "$name" ]; then continue; fi
         broken_promise tunnel "$name" "the WireGuard tunnel to $name is dead, so no traffic passes. That node is off, lacks this node's key, or $endpoint/udp is blocked" \
             'To see the last handshake, run there' 'wg show rgen-mesh' looks
-    done < <(installed_mesh silent)
+    done <<<"$ANSWER"
+}
+
+# The other checks go on, and the open alerts about single members neither end nor count again.
+mesh_is_unchecked() { # REASON
+    local reason=${1//$'\n'/ } name
+    # The watcher reads no result. Its text goes into a chat, so it gets no output of another program.
+    if [ -z "$WITH_RESULT" ]; then reason=${reason%%:*}; fi
+    broken_promise tunnel - "the WireGuard tunnel cannot be checked. $reason" 'To see the tunnel, run there' 'wg show rgen-mesh' looks
+    while read -r name _; do undecided tunnel "$name"; done < <(mesh_members)
 }
 
 # --- jobs, stand-ins and certificates --------------------------------------------------------------------------------
@@ -9403,7 +9468,8 @@ mesh_range_is_free() {
     local route range
     if ! wants_mesh || { find_joined_address && [ "$JOINED_ADDRESS" = "$ADDRESSES" ]; }; then return; fi
     range=$(sed -n "s/^RANGE=['\"]*\([0-9./]*\).*/\1/p" "$HERE/mesh/mesh.conf")
-    if route=$(ip -4 route show type unicast root "$range" | grep -vm1 ' dev rgen-mesh '); then
+    ask_network ip -4 route show type unicast root "$range"
+    if route=$(printf %s "$ANSWER" | grep -vm1 ' dev rgen-mesh '); then
         die "this host already has a route to ${route%% *}, inside the range of the mesh, and nothing was changed. Write a free range: \`mesh: {kind: wireguard, cidr: RANGE}\`"
     fi
 }

@@ -67,14 +67,15 @@ find_digest_of() { find_digest <(printf '%s\0' "$@"); } # TEXTS
 
 digest_of() { find_digest_of "$@" && echo "$DIGEST"; } # TEXTS
 
-# Sets EPOCH to the seconds since 1970. Docker's form is calculated, in years that begin in March and so end with the leap day.
+# Sets EPOCH to the seconds since 1970. The forms of Docker and systemd are calculated, in years that begin in March and so end with the leap day.
 to_epoch() { # TIME
-    local year month day hour minute second
-    if [[ $1 != [1-9]???-??-??T??:??:??*Z ]]; then
+    local time=$1 year month day hour minute second
+    if [[ $time == ???\ [1-9]???-??-??\ ??:??:??\ UTC ]]; then time=${time:4:10}T${time:15:8}Z; fi
+    if [[ $time != [1-9]???-??-??T??:??:??*Z ]]; then
         EPOCH=$(date -d "$1" +%s)
         return
     fi
-    IFS=-T: read -r year month day hour minute second <<<"${1:0:19}"
+    IFS=-T: read -r year month day hour minute second <<<"${time:0:19}"
     month=$(((10#$month + 9) % 12)) year=$((year - month / 10))
     day=$((365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + 10#$day - 719469))
     EPOCH=$((day * 86400 + 10#$hour * 3600 + 10#$minute * 60 + 10#$second))
