@@ -152,8 +152,13 @@ has_device() {
     device_exists || return 1
     ask_network ip -o address show dev "$DEVICE" up
     [[ $ANSWER == *" $ADDRESS/${RANGE#*/} "* ]] || return 1
-    ask_network wg show "$DEVICE" listen-port
-    [ "$ANSWER" = "${ENDPOINT##*:}" ]
+    try_network wg show "$DEVICE" listen-port
+    case $? in
+    0) [ "$ANSWER" = "${ENDPOINT##*:}" ] ;;
+    # A wireguard-go that hangs forwards nothing either, and only a restart repairs it.
+    2) return 1 ;;
+    *) cannot_tell "$ANSWER" ;;
+    esac
 }
 
 # `systemctl is-enabled` has the same exit code for "no" and for an error.

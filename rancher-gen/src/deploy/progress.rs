@@ -218,7 +218,7 @@ impl Progress {
         })
     }
 
-    /// Changes the way of a container in the tasks of its node that have not ended.
+    /// Changes the way of a container in the remaining tasks of its node.
     pub(super) fn correct_replacement(
         &self,
         node: &str,

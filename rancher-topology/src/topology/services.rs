@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
 
 use super::{
     Certificate, ConfigFile, DatabaseId, Known, LoadBalancerId, MeshId, NodeId, OverlayId, PoolId, ServiceId,
@@ -131,6 +132,10 @@ pub struct Service {
 }
 
 impl Service {
+    /// The folders of a node that contain Docker's socket. `/var` is missing because `/var/run` is a symbolic link,
+    /// which a container resolves in its own file system.
+    pub(crate) const DOCKER_FOLDERS: [&str; 3] = ["/", "/run", "/var/run"];
+
     /// Returns whether the file says that the instances are separate servers.
     pub(crate) fn has_independent_instances(&self) -> bool {
         !self.quorum.is_assumed() && *self.quorum == Quorum::One
@@ -151,8 +156,11 @@ impl Service {
 
     /// Returns whether its containers can use the API of Docker through a mount.
     pub(crate) fn mounts_docker_socket(&self) -> bool {
-        let mut sources = self.volumes.iter().filter_map(|volume| Some(volume.split_once(':')?.0));
-        sources.any(|source| matches!(source, "/run" | "/var/run") || source.ends_with("/docker.sock"))
+        let mut sources = self.volumes.iter().filter_map(|volume| Some(Path::new(volume.split_once(':')?.0)));
+        sources.any(|source| {
+            source.ends_with("docker.sock")
+                || Self::DOCKER_FOLDERS.iter().any(|folder| source == Path::new(folder))
+        })
     }
 
     /// The number of instances that must be up for the service to work.

@@ -1,14 +1,14 @@
 # --- the tunnel to the other nodes -----------------------------------------------------------------------------------
 # Owns the one way to ask `ip`, `wg` and mesh.sh about it. In a reason, the output of other programs follows the first colon.
 
-# Sets ANSWER to the output, or fails and sets it to the reason. A wireguard-go that hangs would never answer.
+# Sets ANSWER to the output, or fails and sets it to the reason. It returns 2 if the program hangs, and 1 for its failure.
 try_network() { # ip|wg ARGUMENTS
     local seconds=10 code=0
     ANSWER=$(output_or_error timeout "$seconds" "$@") || code=$?
     if [ "$code" = 0 ]; then return 0; fi
     if [ "$code" = 124 ]; then ANSWER="no answer within $seconds s"; fi
     ANSWER="\`$*\` has failed, so the state of the mesh is unknown: ${ANSWER:-exit code $code}"
-    return 1
+    if [ "$code" = 124 ]; then return 2; else return 1; fi
 }
 
 ask_network() { try_network "$@" || cannot_tell "$ANSWER"; } # ip|wg ARGUMENTS

@@ -120,6 +120,16 @@ fn the_reason_reaches_the_user_and_nothing_is_repaired() {
 }
 
 #[test]
+fn a_tunnel_that_hangs_is_down_and_is_restarted() {
+    let machine = joined_node();
+    // This is the exit code of `timeout`.
+    script(&machine.path("bin"), "reliable-wg", "#!/bin/bash\nexit 124\n");
+    assert_says(&perform(&machine, &format!("bash {INSTALLER} --status --result"), 0).output, "is down");
+    assert_says(&perform(&machine, "bash $NEW --inspect --result", 0).output, "joins-mesh");
+    assert_says(&perform(&machine, "bash /etc/rancher-gen/guard.sh round", 0).changes, "systemctl restart");
+}
+
+#[test]
 fn a_missing_device_is_an_answer_and_is_repaired() {
     let machine = joined_node();
     machine.lab.node.ip("link delete rgen-mesh");

@@ -172,7 +172,10 @@ impl StandIns {
         for stand_ins in batch {
             let switches =
                 locked(&context.results).switches.get(&stand_ins.node).cloned().unwrap_or_default();
-            for proxy in stand_ins.proxies.iter().filter(|_| !switches.is_empty()) {
+            if switches.is_empty() {
+                continue;
+            }
+            for proxy in &stand_ins.proxies {
                 switches_by_proxy.entry(*proxy).or_default().extend_from_slice(&switches);
             }
         }

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use super::builds::Altered;
 use super::identity::address;
 use super::transcript::{run_request_with_scripts, run_with_scripts};
-use super::{deploy, options, text, version_of};
+use super::{deploy, options, run, text, version_of};
 use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::{Cluster, Options, Plan, Secrets, SimulatedNodes, Version, plan};
 use crate::remote::locked;
 use crate::remote::protocol::NodeRequest;
-use crate::remote::protocol::reports::VisitSites;
+use crate::remote::protocol::reports::{Inspect, VisitSites};
 
 const SITE: &str = "domain: a.test, https: false, listen: 80, health: /";
 const WORKER: &str = "health: {probe: {command: [alive]}}";
@@ -140,6 +140,21 @@ fn a_release_of_a_site_on_three_nodes_needs_21_requests() {
         21,
         "{scripts}"
     );
+}
+
+#[test]
+fn new_units_reach_the_first_node_before_the_others() {
+    for (path, expected) in [("rancher-gen-person.service", vec![1, 2]), ("rancher-gen-job@a.timer", vec![3])]
+    {
+        let nodes = Simulation::default();
+        deploy(&nodes, &version(3, 1, SITE), &options());
+        let nodes = Altered(&nodes, |_: &str, request: &dyn NodeRequest, reply: &mut Value| {
+            if request.is::<Inspect>() {
+                reply["put"] = json!([format!("/etc/systemd/system/{path}")]);
+            }
+        });
+        assert_eq!(sizes(&run(&nodes, &version(3, 2, SITE), &options()).1.plan, "install"), expected);
+    }
 }
 
 #[test]

@@ -91,6 +91,7 @@ const FROM_THE_FILE: &[(&str, &str, [&str; 2])] = &[
     ("SITE, container-name: web-site", "", ["start-twice aliases"; 2]),
     ("SITE, labels: {traefik.enable: 'true'}", "", ["start-twice labels"; 2]),
     ("SITE, labels: {team: shop}", "reader: {OTHER, volumes: '/var/run/docker.sock:/var/run/docker.sock:ro'}", ["start-twice labels"; 2]),
+    ("SITE, labels: {team: shop}", "reader: {OTHER, volumes: '/var/run/:/var/run/'}", ["start-twice labels"; 2]),
     ("SITE, logging: {driver: journald}", "", ["start-twice log-driver"; 2]),
 ];
 
@@ -237,6 +238,7 @@ fn a_site_waits_for_a_new_second_port_only_if_its_proxies_come_before_it() {
         ("", proxies.to_owned(), "", "alternate"),
         ("", proxies.to_owned(), "n-2", "stop-first proxy-not-ready"),
         (", after: migrate", job(""), "", "alternate"),
+        ("", job(""), "", "alternate"),
         ("", job(", traffic-to: web"), "", "stop-first proxy-not-ready"),
     ] {
         let version = |update: &str, tag: &str| {

@@ -59,6 +59,12 @@ impl InstalledPath {
         self.0.contains("/rancher-gen-network@") && self.0.ends_with(".service")
     }
 
+    /// True for the units and scripts that do not belong to a job.
+    pub(crate) fn is_program_of_node(&self) -> bool {
+        let is_program = [".sh", ".service", ".target", ".timer"].iter().any(|end| self.0.ends_with(end));
+        is_program && !self.0.contains("job@")
+    }
+
     /// True for the `files` of a container.
     pub(crate) fn is_configuration_of(&self, container: &str) -> bool {
         self.0.starts_with(&format!("/etc/rancher-gen/files/{container}/"))

@@ -29,9 +29,6 @@ services:
 
 const SOCKETS: [&str; 2] = ["/run/docker.sock", "/var/run/docker.sock"];
 
-/// `/var` is missing because `/var/run` is a symbolic link, which a container resolves in its own file system.
-const FOLDERS: [&str; 3] = ["/", "/run", "/var/run"];
-
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (name, service) in cx.document.services.iter().filter(|(_, service)| !service.privileged) {
         let mount = |paths: &[&str]| {
@@ -40,7 +37,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 paths.iter().any(|path| source == Some(Path::new(path)))
             })
         };
-        let (volume, remedy) = match (mount(&SOCKETS), mount(&FOLDERS)) {
+        let (volume, remedy) = match (mount(&SOCKETS), mount(&crate::topology::Service::DOCKER_FOLDERS)) {
             (Some(volume), _) => (volume, "use a socket proxy that permits only the required API calls"),
             (None, Some(volume)) => {
                 (volume, "this folder contains the socket: mount only the required subfolders")

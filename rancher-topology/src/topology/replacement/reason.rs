@@ -99,7 +99,7 @@ pub enum ReplacementReason {
     OldCompose,
     /// Its template of compose.yaml fixes its host port.
     FixedPort,
-    /// Docker cannot copy its definition.
+    /// Docker or Compose cannot copy its definition.
     NoCopy,
 }
 
@@ -119,8 +119,12 @@ pub enum Drawback {
     StartsTwice,
 }
 
-/// The id, the drawback, the cause and the remedy.
-type Row = (&'static str, Drawback, &'static str, Option<&'static str>);
+struct Row {
+    id: &'static str,
+    drawback: Drawback,
+    cause: &'static str,
+    remedy: Option<&'static str>,
+}
 
 impl ReplacementReason {
     /// All reasons, in the order of the manual. The numbers in them are 0.
@@ -175,31 +179,31 @@ impl ReplacementReason {
     /// Returns its name in JSON and in the manual.
     #[must_use]
     pub const fn id(self) -> &'static str {
-        self.row().0
+        self.row().id
     }
 
     #[doc(hidden)]
     #[must_use]
     pub const fn drawback(self) -> Drawback {
-        self.row().1
+        self.row().drawback
     }
 
     /// Returns the words that follow "because", without the numbers that `Display` adds.
     #[must_use]
     pub const fn cause(self) -> &'static str {
-        self.row().2
+        self.row().cause
     }
 
     /// Returns the change that removes this reason, as an instruction without a full stop.
     #[must_use]
     pub const fn remedy(self) -> Option<&'static str> {
-        self.row().3
+        self.row().remedy
     }
 
     #[rustfmt::skip]
     const fn row(self) -> Row {
         use Drawback::{NeedsFirstContainer, NoSecondPort, OnlyForReplicas, StartsTwice, StopsFirst};
-        match self {
+        let (id, drawback, cause, remedy) = match self {
             Self::NotASite => ("no-update", StopsFirst, "it has neither a `domain` nor `update`",
                 Some("write `update: start-first` if two containers may run side by side")),
             Self::Written => ("stop-first", StopsFirst, "it has `update: stop-first`", None),
@@ -258,7 +262,7 @@ impl ReplacementReason {
             Self::ServerChanges => ("server-changes", StopsFirst, "it has to restart together with a server that changes",
                 Some("release that server first")),
             Self::ProxyNotReady => ("proxy-not-ready", StopsFirst, "a proxy does not know its second port yet",
-                Some("deploy to all nodes before the release")),
+                Some("deploy the present image to all nodes first")),
             Self::NotHealthy => ("not-healthy", StopsFirst, "the old container is not healthy", None),
             Self::AnonymousVolume => ("anonymous-volume", StopsFirst, "its image has an anonymous volume",
                 Some("name it in `volumes`, and write `update: start-first`")),
@@ -269,8 +273,9 @@ impl ReplacementReason {
                 Some("install Compose 2.18 or later")),
             Self::FixedPort => ("fixed-port", StartsTwice, "its template of compose.yaml fixes its host port",
                 Some("repeat your edits in today's template")),
-            Self::NoCopy => ("no-copy", StartsTwice, "Docker cannot copy its definition", None),
-        }
+            Self::NoCopy => ("no-copy", StartsTwice, "Docker or Compose cannot copy its definition", None),
+        };
+        Row { id, drawback, cause, remedy }
     }
 }
 

@@ -76,7 +76,7 @@ fn set_replacement(service: &mut Service, replacement: Replacement) {
 }
 
 fn cannot_start_first(service: &Service, reason: Reason, span: Span) -> Diagnostic {
-    let help = reason.remedy().filter(|_| reason == Reason::NoHealthCheck);
+    let help = if reason == Reason::NoHealthCheck { reason.remedy() } else { None };
     Diagnostic::error("wrong-value", format!("`{}` cannot start first, because {reason}", service.name), span)
         .why("two containers would run side by side, until a health check lets the new one take over")
         .help(help.unwrap_or("remove `update`"))

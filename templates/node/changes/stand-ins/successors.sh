@@ -39,7 +39,7 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     # The two calls take equally long, so they run at the same time.
     exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
     change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" ||
-        reason=old-compose message=$(tail -n1 <<<"$told" | without_secrets)
+        reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]

@@ -11,6 +11,7 @@ use rancher_topology::topology::{LoadBalancer, NodeId, Replacement, ServiceId, S
 use crate::deploy::plan::PlanInput;
 use crate::deploy::step::stand_in::EarlyStarts;
 use crate::deploy::step::{Change, Effect, ServiceChange};
+use crate::remote::protocol::changes::InstalledPath;
 
 /// One in so many replicas may stop together.
 const SHARE: usize = 3;
@@ -43,7 +44,8 @@ pub(in crate::deploy::plan) fn choose<'c>(input: PlanInput<'_>, changes: &'c [Ch
 
 /// True if the first node only needs to switch before the `others`, and can share their installation.
 ///
-/// That holds if all of them replace only sites that already run beside their old containers, and start once.
+/// That holds if all of them replace only scheduled jobs, and alternating sites that already run beside their old containers.
+/// If a node starts such a site twice after all, its stand-in serves throughout the installation.
 pub(in crate::deploy::plan) fn can_install_together(
     input: PlanInput<'_>,
     first: &Change,
@@ -57,7 +59,10 @@ pub(in crate::deploy::plan) fn can_install_together(
         let is_ready = |service: &ServiceChange| {
             matches!(service.replacement, Some(Replacement::Alternate(_))) && running.contains(service)
         };
+        let changes_programs =
+            input.survey.of(change.node).pending.put.iter().any(InstalledPath::is_program_of_node);
         can_share(input, change, &tried)
+            && !changes_programs
             && change.services.iter().any(is_ready)
             && change.services.iter().all(|service| is_ready(service) || service.effect == Effect::Schedule)
     };

@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::topology::{InstanceId, NodeId, Service, ServiceId, ServiceNetwork};
+use rancher_topology::topology::{InstanceId, NodeId, Service, ServiceNetwork};
 
-use super::replacements;
 use crate::deploy::builds::Builds;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::step::{Change, Effect, ServiceChange};
@@ -15,15 +14,10 @@ use crate::remote::protocol::changes::InstalledPath;
 use crate::remote::protocol::state::ProblemKind;
 
 /// Returns the changes of the nodes that have any.
-pub(in crate::deploy::plan) fn all(
-    input: PlanInput<'_>,
-    builds: &Builds,
-    due_jobs: &[ServiceId],
-) -> BTreeMap<NodeId, Change> {
+pub(in crate::deploy::plan) fn all(input: PlanInput<'_>, builds: &Builds) -> BTreeMap<NodeId, Change> {
     let mut changes = BTreeMap::new();
     for (node, machine) in input.survey.members() {
-        let mut change = NodeComparison::new(input.topology, node, machine, builds).change();
-        replacements::choose(input, due_jobs, &mut change);
+        let change = NodeComparison::new(input.topology, node, machine, builds).change();
         if change.installs || !change.outdated.is_empty() {
             changes.insert(node, change);
         }

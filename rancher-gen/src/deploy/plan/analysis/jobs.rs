@@ -9,6 +9,7 @@ use rancher_topology::topology::{NodeId, ServiceId, Topology};
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::refusal::{Obstacle, Refusal};
+use crate::deploy::step::move_data::DataMove;
 use crate::deploy::step::{Change, Effect, StepEffect};
 use crate::deploy::survey::Survey;
 
@@ -166,4 +167,29 @@ fn awaits(topology: &Topology, node: NodeId, container: &str, job: ServiceId) ->
         topology.container_name(instance).as_str() == container
             && topology[topology[instance].service].awaits.contains(&job)
     })
+}
+
+/// Returns the due jobs that some installations may have to precede. The others run before all of them.
+pub(super) fn between_installations(
+    input: PlanInput<'_>,
+    due: &BTreeMap<ServiceId, Vec<NodeId>>,
+    changes: &BTreeMap<NodeId, Change>,
+    moves: &[DataMove],
+) -> Vec<ServiceId> {
+    let topology = input.topology;
+    let brings_data = !moves.is_empty() || !input.request.restored_backups(topology).is_empty();
+    let changed = changes.values().flat_map(|change| &change.services);
+    let changed: BTreeSet<&str> = changed.map(|service| service.name.as_str()).collect();
+    let mut jobs = Vec::new();
+    for (job, nodes) in due {
+        let servers = servers_of_job(topology, *job);
+        let mut instances = servers.iter().flat_map(|server| topology.instances_of(*server));
+        let needs_server =
+            instances.any(|instance| changed.contains(topology.container_name(instance).as_str()));
+        let has_new_node = nodes.iter().any(|node| changes.get(node).is_some_and(|change| change.is_new));
+        if brings_data || needs_server || has_new_node {
+            jobs.push(*job);
+        }
+    }
+    jobs
 }

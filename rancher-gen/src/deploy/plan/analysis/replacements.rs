@@ -17,9 +17,14 @@ use crate::remote::protocol::state::NodeState;
 /// A new version gets this share of the old one's memory, because it can need more at its start.
 const MEMORY_PERCENT: u64 = 125;
 
-/// Gives each container of a change its way. No phase changes it afterwards.
-pub(in crate::deploy::plan) fn choose(input: PlanInput<'_>, due_jobs: &[ServiceId], change: &mut Change) {
-    let limits = Limits { input, due_jobs, node: change.node, lacks_memory: lack_of_memory(input, change) };
+/// Gives each container of a change its way. No phase changes it afterwards. `dividing_jobs` can run between two installations.
+pub(in crate::deploy::plan) fn choose(
+    input: PlanInput<'_>,
+    dividing_jobs: &[ServiceId],
+    change: &mut Change,
+) {
+    let limits =
+        Limits { input, dividing_jobs, node: change.node, lacks_memory: lack_of_memory(input, change) };
     change.choose_replacements(input.topology, &|container, service, best| {
         let reasons = limits.reasons(container, service).into_iter().flatten();
         reasons.fold(best, |way, reason| way.limited_by(reason, service))
@@ -28,7 +33,7 @@ pub(in crate::deploy::plan) fn choose(input: PlanInput<'_>, due_jobs: &[ServiceI
 
 struct Limits<'a> {
     input: PlanInput<'a>,
-    due_jobs: &'a [ServiceId],
+    dividing_jobs: &'a [ServiceId],
     node: NodeId,
     lacks_memory: BTreeMap<&'a str, Reason>,
 }
@@ -74,7 +79,7 @@ impl Limits<'_> {
             return false;
         }
         // A job that the site does not wait for can come between its turn and that of a proxy.
-        let is_in_last_stage = self.due_jobs.iter().all(|job| service.awaits.contains(job));
+        let is_in_last_stage = self.dividing_jobs.iter().all(|job| service.awaits.contains(job));
         unprepared.iter().any(|node| survey.of(*node).is_skipped || (*node != self.node && !is_in_last_stage))
     }
 

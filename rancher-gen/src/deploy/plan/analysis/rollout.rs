@@ -10,7 +10,8 @@ use super::members::Members;
 use super::order::{self, Order};
 use super::restore::Restoration;
 use super::{
-    availability, backups, changes, indexes, jobs, notes, preflight, promises, single_jobs, versions,
+    availability, backups, changes, indexes, jobs, notes, preflight, promises, replacements, single_jobs,
+    versions,
 };
 use crate::deploy::builds::Builds;
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -31,8 +32,6 @@ pub(in crate::deploy::plan) struct Rollout<'a> {
     pub(in crate::deploy::plan) due_jobs: BTreeMap<ServiceId, Vec<NodeId>>,
     /// The stand-ins that the steps so far have started before the turns of their nodes.
     pub(in crate::deploy::plan) early_starts: EarlyStarts,
-    /// The node whose stand-ins have got their clients before the next installation.
-    pub(in crate::deploy::plan) switched_node: Option<NodeId>,
     /// The place of these two pieces of work depends on the installations, so several phases offer one.
     pub(in crate::deploy::plan) has_deleted_stale_nodes: bool,
     pub(in crate::deploy::plan) has_removed_former_members: bool,
@@ -70,7 +69,11 @@ impl<'a> Rollout<'a> {
         let restoration = Restoration::choose(input, &mut schedule.plan);
 
         // The order depends on the services that stop, so the changes are complete before it.
-        let mut changes = changes::all(input, &schedule.builds, &Vec::from_iter(due_jobs.keys().copied()));
+        let mut changes = changes::all(input, &schedule.builds);
+        let dividing_jobs = jobs::between_installations(input, &due_jobs, &changes, &data.moves);
+        for change in changes.values_mut() {
+            replacements::choose(input, &dividing_jobs, change);
+        }
         for change in changes.values() {
             let services = [&change.services[..], &change.outdated].concat();
             promises::check_unsaved_data(input, change.node, &services, &mut schedule.plan);
@@ -99,7 +102,6 @@ impl<'a> Rollout<'a> {
             installations,
             due_jobs,
             early_starts: EarlyStarts::new(),
-            switched_node: None,
             has_deleted_stale_nodes: false,
             has_removed_former_members: false,
         })

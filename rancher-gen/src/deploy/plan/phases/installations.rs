@@ -54,6 +54,7 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
                 start_stand_ins(rollout, remaining, schedule);
             }
             remaining = later;
+            let mut switched_node = None;
             if let ([first], [others, rest @ ..]) = (&round[..], later)
                 && chooses_batches
                 && batches::can_install_together(input, first, others, &rollout.early_starts)
@@ -62,12 +63,12 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
                     input.topology,
                     SwitchFirstNode::new(input.topology, first, &rollout.early_starts),
                 );
-                rollout.switched_node = Some(first.node);
+                switched_node = Some(first.node);
                 round.extend_from_slice(others);
                 remaining = rest;
             }
             let moves_now = take_moves(input.survey, &round, &mut moves);
-            install(rollout, round, moves_now, &pending_jobs, schedule);
+            install(rollout, round, moves_now, &pending_jobs, switched_node, schedule);
         }
         if let Some((job, node)) = *job_run {
             let succeeded_jobs = succeeded_jobs(input, &pending_jobs).unwrap_or_default();
@@ -97,11 +98,13 @@ fn start_stand_ins(rollout: &mut Rollout<'_>, steps: &[Vec<Change>], schedule: &
 }
 
 /// Appends the installation of some nodes, with the work on Kubernetes that is tied to it.
+/// The stand-ins of `switched_node` have their clients already.
 pub(super) fn install(
     rollout: &mut Rollout<'_>,
     changes: Vec<Change>,
     moves: Vec<DataMove>,
     pending_jobs: &BTreeSet<ServiceId>,
+    switched_node: Option<NodeId>,
     schedule: &mut Schedule,
 ) {
     let PlanInput { topology, survey, .. } = rollout.input;
@@ -117,7 +120,6 @@ pub(super) fn install(
     for step in nodes.iter().filter_map(|node| rollout.members.additions.remove(node)).flatten() {
         schedule.append(topology, step);
     }
-    let switched_node = rollout.switched_node.take();
     schedule.append(
         topology,
         InstallNodes::new(

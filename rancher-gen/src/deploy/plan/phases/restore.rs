@@ -82,7 +82,7 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
     for (position, backup) in in_order.iter().enumerate() {
         for (_, changes) in empty_starts.extract_if(.., |(service, _)| *service == backup.service) {
             let pending_jobs = rollout.due_jobs.keys().copied().collect();
-            installations::install(rollout, changes, Vec::new(), &pending_jobs, schedule);
+            installations::install(rollout, changes, Vec::new(), &pending_jobs, None, schedule);
         }
         let mut steps = replacement(&restoration, backup);
         let end = |backups| marks(&restoration, backups, |service| RestoreAction::End { service });

@@ -2178,14 +2178,14 @@ has_just_panicked() { # UNIT
 # --- the tunnel to the other nodes -----------------------------------------------------------------------------------
 # Owns the one way to ask `ip`, `wg` and mesh.sh about it. In a reason, the output of other programs follows the first colon.
 
-# Sets ANSWER to the output, or fails and sets it to the reason. A wireguard-go that hangs would never answer.
+# Sets ANSWER to the output, or fails and sets it to the reason. It returns 2 if the program hangs, and 1 for its failure.
 try_network() { # ip|wg ARGUMENTS
     local seconds=10 code=0
     ANSWER=$(output_or_error timeout "$seconds" "$@") || code=$?
     if [ "$code" = 0 ]; then return 0; fi
     if [ "$code" = 124 ]; then ANSWER="no answer within $seconds s"; fi
     ANSWER="\`$*\` has failed, so the state of the mesh is unknown: ${ANSWER:-exit code $code}"
-    return 1
+    if [ "$code" = 124 ]; then return 2; else return 1; fi
 }
 
 ask_network() { try_network "$@" || cannot_tell "$ANSWER"; } # ip|wg ARGUMENTS
@@ -11524,7 +11524,7 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     # The two calls take equally long, so they run at the same time.
     exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
     change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" ||
-        reason=old-compose message=$(tail -n1 <<<"$told" | without_secrets)
+        reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]

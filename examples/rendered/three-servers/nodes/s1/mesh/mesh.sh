@@ -194,14 +194,14 @@ unit_has_state() { read_unit_states "$1" && [[ $ANSWER =~ ^($2)$ ]]; } # UNIT ST
 # --- the tunnel to the other nodes -----------------------------------------------------------------------------------
 # Owns the one way to ask `ip`, `wg` and mesh.sh about it. In a reason, the output of other programs follows the first colon.
 
-# Sets ANSWER to the output, or fails and sets it to the reason. A wireguard-go that hangs would never answer.
+# Sets ANSWER to the output, or fails and sets it to the reason. It returns 2 if the program hangs, and 1 for its failure.
 try_network() { # ip|wg ARGUMENTS
     local seconds=10 code=0
     ANSWER=$(output_or_error timeout "$seconds" "$@") || code=$?
     if [ "$code" = 0 ]; then return 0; fi
     if [ "$code" = 124 ]; then ANSWER="no answer within $seconds s"; fi
     ANSWER="\`$*\` has failed, so the state of the mesh is unknown: ${ANSWER:-exit code $code}"
-    return 1
+    if [ "$code" = 124 ]; then return 2; else return 1; fi
 }
 
 ask_network() { try_network "$@" || cannot_tell "$ANSWER"; } # ip|wg ARGUMENTS
@@ -376,8 +376,13 @@ has_device() {
     device_exists || return 1
     ask_network ip -o address show dev "$DEVICE" up
     [[ $ANSWER == *" $ADDRESS/${RANGE#*/} "* ]] || return 1
-    ask_network wg show "$DEVICE" listen-port
-    [ "$ANSWER" = "${ENDPOINT##*:}" ]
+    try_network wg show "$DEVICE" listen-port
+    case $? in
+    0) [ "$ANSWER" = "${ENDPOINT##*:}" ] ;;
+    # A wireguard-go that hangs forwards nothing either, and only a restart repairs it.
+    2) return 1 ;;
+    *) cannot_tell "$ANSWER" ;;
+    esac
 }
 
 # `systemctl is-enabled` has the same exit code for "no" and for an error.
