@@ -46,6 +46,7 @@ mod diff;
 mod docs;
 mod editions;
 mod endpoints;
+mod enforcement;
 mod environments;
 mod every_key;
 mod exposure;

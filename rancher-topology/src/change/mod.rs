@@ -60,6 +60,8 @@ pub struct Changes {
     /// Changes to the IPv6 ranges of security group rules. `traffic` covers only IPv4, because nodes have no IPv6
     /// addresses in a topology.
     pub over_v6: Vec<ValueChange>,
+    /// Changes to outbound rules that nothing enforces. They change no `traffic`.
+    pub unenforced_rules: Vec<ValueChange>,
     /// Ports whose listener changes, on machines that are in both topologies.
     pub listening: Vec<ListeningChange>,
     /// Load balancers: listeners, targets.
@@ -313,7 +315,8 @@ impl Changes {
             let policy = SecurityPolicy::of(topology, &flows);
             (Reach::of(topology, &flows, &policy).matrix(), policy)
         });
-        let over_v6 = values::over_v6(&before.1, &after.1);
+        let [over_v6, unenforced_rules] = [values::RuleKind::OverV6, values::RuleKind::Unenforced]
+            .map(|kind| values::rules(kind, [(old, &before.1), (new, &after.1)]));
         let (before, after) = (before.0, after.0);
         let joint =
             before.zip(after).map(|(before, after)| traffic::Joint::of(old, new, &matched, before, after));
@@ -323,6 +326,7 @@ impl Changes {
             listening: joint.as_ref().map(traffic::Joint::listening).unwrap_or_default(),
             traffic: joint.map(|joint| joint.traffic()),
             over_v6,
+            unenforced_rules,
             load_balancers: values::load_balancers(old, new, &matched),
             placement,
             quorum: placement::quorum(old, new, &matched),
@@ -353,6 +357,7 @@ impl Changes {
     #[must_use]
     pub const fn is_only_traffic(&self) -> bool {
         self.over_v6.is_empty()
+            && self.unenforced_rules.is_empty()
             && self.listening.is_empty()
             && self.load_balancers.is_empty()
             && self.placement.is_empty()

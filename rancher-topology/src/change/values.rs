@@ -284,9 +284,16 @@ fn rule_details(listener: &Listener, rule: &ListenerRule) -> Vec<String> {
     details
 }
 
-/// Compares the IPv6 rules of security groups. Nodes have no IPv6 addresses in a topology.
-pub(super) fn over_v6(old: &SecurityPolicy, new: &SecurityPolicy) -> Vec<ValueChange> {
-    let (old, new) = (peers_over_v6(old), peers_over_v6(new));
+/// The two kinds of rules whose changes the comparison of traffic cannot show.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RuleKind {
+    /// Nodes have no IPv6 addresses in a topology.
+    OverV6,
+    Unenforced,
+}
+
+pub(super) fn rules(kind: RuleKind, versions: [(&Topology, &SecurityPolicy); 2]) -> Vec<ValueChange> {
+    let [old, new] = versions.map(|(topology, policy)| peers_of_rules(kind, topology, policy));
     let mut found = Vec::new();
     for what in old.keys().chain(new.keys().filter(|what| !old.contains_key(*what))) {
         found.extend(difference(|| what.clone(), old.get(what).cloned(), new.get(what).cloned()));
@@ -294,17 +301,28 @@ pub(super) fn over_v6(old: &SecurityPolicy, new: &SecurityPolicy) -> Vec<ValueCh
     found
 }
 
-/// Returns the IPv6 ranges by group, direction and traffic.
-fn peers_over_v6(policy: &SecurityPolicy) -> BTreeMap<String, String> {
+/// Returns the peers by group, direction and traffic.
+fn peers_of_rules(kind: RuleKind, topology: &Topology, policy: &SecurityPolicy) -> BTreeMap<String, String> {
     let mut all: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (place, rule) in policy.rules() {
-        let RulePeer::Network(net @ ipnet::IpNet::V6(_)) = rule.peer else { continue };
+        let is_enforced = place.direction == Direction::Inbound || topology.enforces_outbound_rules();
+        let peer = match (kind, &rule.peer) {
+            (RuleKind::OverV6, RulePeer::Network(net @ ipnet::IpNet::V6(_))) if is_enforced => {
+                net.to_string()
+            }
+            (RuleKind::Unenforced, RulePeer::Network(net)) if !is_enforced => net.to_string(),
+            // A derived rule for a group only mirrors an inbound rule.
+            (RuleKind::Unenforced, RulePeer::Group(group)) if !is_enforced && rule.place.is_some() => {
+                policy[*group].name.to_string()
+            }
+            _ => continue,
+        };
         let word = match place.direction {
             Direction::Inbound => "in",
             Direction::Outbound => "out",
         };
         let what = format!("{} lets {word} {}", policy[place.group].name, rule.traffic);
-        all.entry(what).or_default().push(net.to_string());
+        all.entry(what).or_default().push(peer);
     }
     let sorted = |(what, mut nets): (String, Vec<String>)| {
         nets.sort();

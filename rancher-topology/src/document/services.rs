@@ -132,10 +132,14 @@ pub struct Service {
     /// The service whose network namespace the containers join on each node, like Docker's `--network container:NAME`.
     #[serde(default)]
     pub network_of: Option<Spanned<Name>>,
-    /// Published ports, with the node's port first: `publish: ["8080:80"]`.
+    /// Published ports, with the node's port first: `publish: ["8080:80"]`. With `[]`, a `product` publishes none by default.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::publish")]
     pub publish: Vec<Spanned<Publish>>,
+    /// True for `publish: []`. [`read`](super::read) and [`Document::to_yaml`](super::Document::to_yaml) keep it, and
+    /// plain serde does not.
+    #[serde(skip)]
+    pub publishes_nothing: bool,
     /// Ports that the image exposes and that are not published.
     #[serde(default)]
     pub expose: Vec<Spanned<Ports>>,

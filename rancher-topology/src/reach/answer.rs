@@ -119,6 +119,8 @@ pub struct Hop {
     pub refused: Vec<Refusal>,
     /// The reasons why the verdict of this hop is unknown.
     pub doubts: Vec<String>,
+    /// The missing rules that block nothing, because nothing enforces the rules of that side.
+    pub unenforced: Vec<Refusal>,
 }
 
 /// The event that starts a hop.
@@ -255,6 +257,11 @@ impl Way {
     /// Returns every reason why the path is blocked, in hop order.
     pub fn refusals(&self) -> impl Iterator<Item = &Refusal> {
         self.hops.iter().flat_map(|hop| &hop.refused)
+    }
+
+    /// Returns the missing rules that would block the path if anything enforced them.
+    pub fn unenforced(&self) -> impl Iterator<Item = &Refusal> {
+        self.hops.iter().flat_map(|hop| &hop.unenforced)
     }
 
     /// Returns the distinct additions to the topology file that would allow this path.

@@ -30,7 +30,8 @@ impl Reach<'_> {
     /// enough.
     ///
     /// `cannot` requires that no client reaches any server on any of the ports. An explicit port of a node, load
-    /// balancer or database must be blocked even if it has no listener.
+    /// balancer or database must be blocked even if it has no listener. If the rules forbid the connection and nothing
+    /// enforces them, the counterexample's path has [`Way::unenforced`].
     #[must_use]
     pub fn contradicted(&self, assertion: &Assertion) -> Option<Counterexample> {
         let mut answer = self.ask(&assertion.subject, &assertion.object, assertion.ports);
@@ -50,8 +51,7 @@ impl Reach<'_> {
             let failed = answer.alike.iter().filter(|alike| worst(alike) != Some(Verdict::Yes));
             failed.max_by_key(|alike| alike.verdict)
         } else {
-            let passes =
-                |alike: &&Alike| passes(alike, assertion.ports.is_some()).map(|(verdict, _)| verdict);
+            let passes = |alike: &&Alike| passes(alike, assertion.ports.is_some()).map(|found| rank(&found));
             answer.alike.iter().filter(|alike| passes(alike).is_some()).min_by_key(passes)
         }?;
         let (verdict, way) = match passes(found, assertion.ports.is_some()) {
@@ -113,5 +113,10 @@ fn passes(alike: &Alike, are_written: bool) -> Option<(Verdict, &Way)> {
         }
     };
     let ways = alike.ways.iter().filter_map(|way| Some((verdict(way)?, way)));
-    ways.min_by_key(|(verdict, _)| *verdict)
+    ways.min_by_key(rank)
+}
+
+/// A path that the rules allow is a better counterexample than one that nothing blocks.
+fn rank((verdict, way): &(Verdict, &Way)) -> (bool, Verdict) {
+    (way.unenforced().next().is_some(), *verdict)
 }

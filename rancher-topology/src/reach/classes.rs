@@ -337,7 +337,8 @@ fn shape(ways: &[Way]) -> Shape {
     let hops = |way: &Way| {
         let hops = way.hops.iter().map(|hop| {
             let rules = hop.admitted.iter().map(|admitted| admitted.rule).collect();
-            (hop.kind, rules, hop.refused.iter().map(|refusal| refusal.cause).collect(), hop.doubts.len())
+            let causes = hop.refused.iter().chain(&hop.unenforced).map(|refusal| refusal.cause);
+            (hop.kind, rules, causes.collect(), hop.doubts.len())
         });
         hops.collect()
     };

@@ -3,6 +3,7 @@
 use std::sync::PoisonError;
 
 use super::answer::{Admitted, Cause, Change, HopKind, ReachEndpoint, Refusal};
+use super::enforcement::Enforcement;
 use super::path::{Path, Question};
 use super::{Reach, words};
 use crate::document::{Provider, Scheme};
@@ -46,7 +47,7 @@ impl Reach<'_> {
             return path;
         }
         path = path.from(kind, self.source(client), destination.clone(), ports.range);
-        path = self.leaving(path, client, here == there);
+        path = self.leaving(path, client, here == there || self.may_hold(client, server));
         if here.is_some() && here == there {
             return path;
         }
@@ -154,7 +155,9 @@ impl Reach<'_> {
         let (mut refused, mut admitted) = (self.no_route(client, server), Vec::new());
         let mut doubts: Vec<String> =
             self.doubtful_route(client, server).map(str::to_owned).into_iter().collect();
+        let mut unenforced = Vec::new();
         for (direction, member, peer) in self.gates_between(client, server) {
+            let enforcement = self.enforcement(direction, member);
             let peers = self.seen(direction, peer, self.is_public(server));
             let (verdict, rules) = self.decision(direction, member, peers, ports);
             if matches!(peer, ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_)) {
@@ -163,16 +166,22 @@ impl Reach<'_> {
             match verdict {
                 Verdict::No => {
                     let is_public = self.is_public(server);
-                    refused.extend(words::no_rule(
-                        self,
-                        direction,
-                        member,
-                        (peer, is_public),
-                        ports,
-                        path.question,
-                    ));
+                    let missing =
+                        words::no_rule(self, direction, member, (peer, is_public), ports, path.question);
+                    if enforcement == Enforcement::Unknown {
+                        doubts.push(format!(
+                            "no rendered file configures the firewall of {}",
+                            words::named(self, server)
+                        ));
+                    }
+                    if enforcement == Enforcement::Blocks {
+                        refused.extend(missing)
+                    } else {
+                        unenforced.extend(missing)
+                    }
                 }
                 Verdict::Yes => admitted.extend(rules),
+                Verdict::Possible if enforcement == Enforcement::Passes => admitted.extend(rules),
                 Verdict::Possible => {
                     admitted.extend(rules);
                     doubts.push(match peer {
@@ -219,6 +228,7 @@ impl Reach<'_> {
         last.refused.append(&mut refused);
         last.admitted.append(&mut admitted);
         last.doubts.append(&mut doubts);
+        last.unenforced.append(&mut unenforced);
     }
 
     /// Returns the server if it must stay private and the client is a large part of the internet.
@@ -246,7 +256,8 @@ impl Reach<'_> {
             return Passing::default();
         }
         let passing = self.gates_between(client, server).map(|(direction, member, peer)| {
-            self.gates.passing(direction, member, &self.seen(direction, peer, self.is_public(server)))
+            let peers = self.seen(direction, peer, self.is_public(server));
+            self.enforcement(direction, member).applied_to(self.gates.passing(direction, member, &peers))
         });
         let Some(mut passing) = passing.reduce(|one, other| one.and(&other)) else {
             return Passing::default();

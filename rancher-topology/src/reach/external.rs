@@ -3,6 +3,7 @@
 use ipnet::{IpNet, Ipv4Net};
 
 use super::answer::{ReachEndpoint, Refusal, Via, Way};
+use super::enforcement::Enforcement;
 use super::path::{Path, Question, covers};
 use super::{Reach, ports_of};
 use crate::collections::OrderByKey as _;
@@ -107,14 +108,14 @@ impl Reach<'_> {
     /// Returns the ports to check: the listed ones, or else all that the client's rules allow.
     pub(super) fn sockets_outside(&self, client: &ReachEndpoint, server: &ReachEndpoint) -> Vec<Ports> {
         let listed = self.listed_ports(server);
-        match self.member(client) {
-            Some(member) if listed.is_empty() => ports_of(&self.gates.services(
-                Direction::Outbound,
-                member,
-                &self.seen(Direction::Outbound, server, false),
-            )),
-            _ => listed,
+        let Some(member) = self.member(client).filter(|_| listed.is_empty()) else { return listed };
+        let peers = self.seen(Direction::Outbound, server, false);
+        let allowed = ports_of(&self.gates.services(Direction::Outbound, member, &peers));
+        // Without any port, the answer would be "blocked".
+        if allowed.is_empty() && self.enforcement(Direction::Outbound, member) == Enforcement::Passes {
+            return super::every_port().collect();
         }
+        allowed
     }
 
     /// Returns the path to a server outside the cluster. Only routes and rules can block it.

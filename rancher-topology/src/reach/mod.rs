@@ -9,10 +9,12 @@
 mod answer;
 mod assertion;
 mod balancers;
+mod by_service;
 mod classes;
 mod clients;
 mod crossing;
 mod domain;
+mod enforcement;
 mod external;
 mod isolation;
 mod matrix;
@@ -31,6 +33,7 @@ pub use answer::{
     Admitted, Alike, Cause, Change, Hop, HopKind, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
 };
 pub use assertion::Counterexample;
+pub use by_service::ServiceConnection;
 pub(crate) use classes::as_one;
 pub use matrix::{Class, Listening, Matrix, Opening, Owner};
 

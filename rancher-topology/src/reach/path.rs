@@ -96,6 +96,7 @@ pub(super) fn hop(kind: HopKind, source: String, destination: String, ports: Por
         admitted: Vec::new(),
         refused: Vec::new(),
         doubts: Vec::new(),
+        unenforced: Vec::new(),
     }
 }
 

@@ -62,7 +62,9 @@ impl Reach<'_> {
         };
         // For a private site, the useful answer is its `clients`, and not a rule that would open its host port.
         let lacks_client = |way: &Way| way.refusals().any(|refusal| refusal.cause == Cause::NotAmongClients);
-        ways.order_by_key(|way| (way.verdict, way.refusals().count(), !lacks_client(way)));
+        ways.order_by_key(|way| {
+            (way.verdict, way.refusals().count(), !lacks_client(way), way.unenforced().count())
+        });
         ways
     }
 

@@ -1,5 +1,6 @@
 //! The answer of `matrix FILE`. Its JSON Schema is generated from the same types.
 
+mod services;
 mod summary;
 
 use rancher_topology::Topology;
@@ -9,6 +10,7 @@ use rancher_topology::reach::{Class, Matrix, Opening, ReachEndpoint};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+pub use services::{ByService, by_service};
 pub use summary::{Summary, service, summary};
 
 use super::names::{self, addresses_of};
@@ -27,6 +29,9 @@ pub struct Printed {
     over_ipv6: Vec<String>,
     /// The rules of load balancers that have `clients`. Other clients can connect to the port, and get the status 403.
     restricted: Vec<Restricted>,
+    /// With `--services`: the open connections by service.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub services: Option<Vec<ByService>>,
 }
 
 /// Requests that a load balancer forwards only for some endpoints.
@@ -140,6 +145,7 @@ pub fn json(topology: &Topology, matrix: &Matrix, openings: &[Opening], over_ipv
         openings: openings.iter().map(|opening| open(topology, opening)).collect(),
         over_ipv6,
         restricted: restricted(topology),
+        services: None,
     }
 }
 

@@ -4,9 +4,10 @@ mod words;
 
 use rancher_topology::Topology;
 use rancher_topology::diagnostic::nearest;
-use rancher_topology::document::Provider;
 use rancher_topology::policy::{Direction, Verdict};
-use rancher_topology::reach::{Alike, Cause, Change, Hop, Pairs, ReachEndpoint, Via, Way};
+use rancher_topology::reach::{
+    Alike, Cause, Change, Hop, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
+};
 use rancher_topology::scalar::Ports;
 use rancher_topology::topology::DatabaseCluster;
 use rancher_topology::topology::{DomainRoute, Endpoint, EndpointError};
@@ -39,8 +40,8 @@ pub struct Reached {
     /// For a site: the way through a CDN or a tunnel, and the responses of the load balancer itself, such as a redirect. Absent without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
-    /// A caveat about the rendered firewalls. Unlike `remarks`, it is not part of the JSON.
-    #[serde(skip)]
+    /// Present if the nodes allow more outbound traffic than their rules do.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<&'static str>,
 }
 
@@ -149,6 +150,9 @@ pub struct Packet {
     pub refused: Vec<String>,
     /// The reasons why the verdict of this hop is unknown.
     pub doubts: Vec<String>,
+    /// The missing rules that block nothing, because nothing enforces the rules of that side.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unenforced: Vec<String>,
     /// The source, the destination and the port in one line.
     #[serde(skip)]
     pub line: String,
@@ -214,6 +218,7 @@ impl Packet {
         rules
             .chain(self.wireguard.iter().map(|packet| format!("WireGuard encrypts it: {packet}")))
             .chain(self.doubts.iter().map(|doubt| format!("unknown: {doubt}")))
+            .chain(self.unenforced.iter().map(|rule| format!("not enforced: {rule}")))
             .chain(self.refused.iter().map(|refusal| format!("blocked: {refusal}")))
             .chain(self.arrival.clone())
             .collect()
@@ -288,9 +293,6 @@ pub fn ask(
         let help = "an endpoint can always reach itself, because no rule applies";
         return Err(InvalidQuestion::new(format!("`{from}` and `{to}` are the same endpoint"), help));
     }
-    let mut refusals = answer.alike.iter().filter_map(|alike| alike.ways.first()).flat_map(Way::refusals);
-    let is_not_enforced = *topology.network.provider == Provider::Plain
-        && refusals.any(|refusal| matches!(refusal.cause, Cause::NoRule(Direction::Outbound, _)));
     Ok(Reached {
         from: from.to_owned(),
         to: to.to_owned(),
@@ -299,10 +301,21 @@ pub fn ask(
         answers: answer.alike.iter().map(|alike| group(analysis, alike, detail)).collect(),
         assumes: topology.assumptions_about_network(),
         remarks,
-        note: is_not_enforced.then_some(
-            "the rendered host firewalls filter inbound traffic only. On plain\n\
-             machines, a missing outbound rule does not block the connection.",
+        note: leaves_without_rule(topology, &answer).then_some(
+            "a node's firewall filters only inbound packets, so connections leave the node without an outbound rule",
         ),
+    })
+}
+
+/// True if an open path lacks an outbound rule, or if the answer lists only the ports of such rules.
+fn leaves_without_rule(topology: &Topology, answer: &Reachability) -> bool {
+    let is_outbound = |refusal: &Refusal| matches!(refusal.cause, Cause::NoRule(Direction::Outbound, _));
+    let mut open = answer.alike.iter().filter(|alike| alike.verdict != Verdict::No);
+    open.any(|alike| {
+        let lists_rules = answer.asked.is_none()
+            && matches!(alike.first_pair, [ReachEndpoint::End(_), ReachEndpoint::Internet(_)]);
+        (lists_rules && !topology.enforces_outbound_rules())
+            || alike.ways.iter().take(1).flat_map(Way::unenforced).any(is_outbound)
     })
 }
 
@@ -427,6 +440,7 @@ fn packet(analysis: &Analysis<'_>, hop: &Hop, next: Option<&Hop>, ports: Option<
         admitted_by: by.collect(),
         refused: hop.refused.iter().map(|refusal| refusal.words.clone()).collect(),
         doubts: hop.doubts.clone(),
+        unenforced: hop.unenforced.iter().map(|refusal| refusal.words.clone()).collect(),
         line: format!("{} -> {}{port}", hop.source, hop.destination),
         arrival: words::at_listener(hop, next),
         is_blocked_at_source: hop

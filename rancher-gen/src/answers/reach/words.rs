@@ -59,6 +59,9 @@ fn because(analysis: &Analysis<'_>, way: &Way) -> String {
     if let Some(doubt) = way.hops.iter().flat_map(|hop| &hop.doubts).next() {
         return doubt.clone();
     }
+    if let Some(missing) = way.unenforced().next() {
+        return format!("{}, but nothing enforces that", missing.words);
+    }
     let rules: Vec<String> = way
         .hops
         .iter()

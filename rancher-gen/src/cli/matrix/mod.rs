@@ -1,5 +1,6 @@
 //! `rancher-gen matrix`.
 
+mod services;
 mod topology;
 
 use std::path::PathBuf;
@@ -16,13 +17,14 @@ pub(super) use topology::schema;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   rancher-gen matrix cluster.yaml
+  rancher-gen matrix cluster.yaml --services
   rancher-gen matrix cluster.yaml --all
   rancher-gen matrix cluster.yaml --port 22/tcp --format csv
   rancher-gen matrix --rules rules.txt --chain FORWARD --port 22/tcp
   rancher-gen matrix --rules rules.txt --chain INPUT --port 53/udp \\
     --interfaces ip-addr.txt --format json
 
-For a topology, the table lists the connections that routes and security groups
+For a topology, the table lists the connections that routes and enforced rules
 allow between nodes, load balancers, databases and address ranges. `(?)` and
 `possibly` mark connections that depend on addresses or routes that are unknown
 before deployment. `reach` shows the rule that allows a connection, and the path
@@ -47,6 +49,9 @@ pub(super) struct Args {
     /// Show more rows and address ranges than the short table. Only JSON and CSV are complete
     #[arg(long, conflicts_with = "rules")]
     all: bool,
+    /// List the connections between services and endpoints, and whether the file declares each one
+    #[arg(long, conflicts_with_all = ["rules", "all"])]
+    services: bool,
     #[command(flatten)]
     host: Host,
     /// Output format
@@ -72,9 +77,7 @@ pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failur
         Args { rules: Some(rules), chain: Some(chain), port: Some(port), .. } => {
             rules::matrix::run(rules, &args.host, *chain, *port, args.format)
         }
-        Args { path: Some(path), .. } => {
-            topology::run(&Input::new(path, environment), args.port, args.format, args.all)
-        }
+        Args { path: Some(path), .. } => topology::run(&Input::new(path, environment), args),
         _ => Err(Failure::said(Exit::Usage, "expected FILE, or --rules, --chain and --port")),
     }
 }

@@ -13,7 +13,7 @@ use rancher_topology::reach::{Matrix, Opening, Reach, ReachEndpoint};
 use rancher_topology::scalar::Ports;
 use schemars::Schema;
 
-use super::Format;
+use super::{Args, Format, services};
 use crate::cli::Failure;
 use crate::cli::input::Input;
 use crate::cli::table::table;
@@ -29,19 +29,22 @@ pub(in crate::cli) fn schema() -> Schema {
     schemars::schema_for!(Printed)
 }
 
-/// Prints the allowed connections on `ports`, or on every port. `all` selects the complete text output.
-pub(super) fn run(input: &Input, ports: Option<Ports>, format: Format, all: bool) -> Result<Exit, Failure> {
+pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
+    let Args { port: ports, format, all, .. } = *args;
     let topology = input.topology()?;
     let flows = FlowGraph::of(&topology);
     let policy = SecurityPolicy::of(&topology, &flows);
     let reach = Reach::of(&topology, &flows, &policy);
-    let Some(matrix) = reach.matrix() else {
-        return Err(Failure::said(
-            Exit::Uncertain,
-            "the topology has too many distinct endpoints for a matrix",
-        )
-        .and("check single pairs with `rancher-gen reach FILE FROM TO`"));
+    let too_many = || {
+        Failure::said(Exit::Uncertain, "the topology has too many distinct endpoints for a matrix")
+            .and("check single pairs with `rancher-gen reach FILE FROM TO`")
     };
+    let mut by_service = None;
+    if args.services {
+        by_service =
+            Some(matrix::by_service(&topology, &reach.service_connections(ports).ok_or_else(too_many)?));
+    }
+    let matrix = reach.matrix().ok_or_else(too_many)?;
     let mut openings = matrix.openings();
     if let Some(ports) = ports {
         for opening in &mut openings {
@@ -51,13 +54,19 @@ pub(super) fn run(input: &Input, ports: Option<Ports>, format: Format, all: bool
     }
     let over_v6 = reach.over_v6().into_iter().map(|rule| rule.words).collect();
     let shown = Shown { topology: &topology, matrix: &matrix, ports, over_v6 };
-    crate::cli::print(&match format {
-        Format::Table if all || openings.is_empty() => shown.text(&openings),
-        Format::Table => {
+    crate::cli::print(&match (format, by_service) {
+        (Format::Table, Some(rows)) => services::table(&topology, &rows) + &shown.restricted(),
+        (Format::Csv, Some(rows)) => services::csv(&rows),
+        (Format::Table, None) if all || openings.is_empty() => shown.text(&openings),
+        (Format::Table, None) => {
             short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules() + &shown.restricted()
         }
-        Format::Csv => shown.csv(&openings),
-        Format::Json => crate::cli::json(&matrix::json(&topology, &matrix, &openings, shown.over_v6)),
+        (Format::Csv, None) => shown.csv(&openings),
+        (Format::Json, rows) => {
+            let mut printed = matrix::json(&topology, &matrix, &openings, shown.over_v6);
+            printed.services = rows;
+            crate::cli::json(&printed)
+        }
     })?;
     Ok(Exit::Done)
 }
@@ -70,7 +79,8 @@ fn short(summary: &Summary) -> String {
     if !summary.is_complete {
         out.push_str("Some rows for other IP addresses are hidden; --all shows them.\n");
     }
-    out + "IPv4 only. Use --all for more detail, or --format json for the complete list.\n"
+    out + "IPv4 only. Use --all for more detail, or --format json for the complete list.\n\
+           Containers appear as their nodes; --services lists them by name.\n"
 }
 
 /// Wraps each cell of a row and returns one table row per line.

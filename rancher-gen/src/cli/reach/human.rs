@@ -16,7 +16,7 @@ pub(super) fn human(file: &str, answer: &Reached) -> String {
         let parts: Vec<String> = answer.answers.iter().map(|group| one(file, group)).collect();
         parts.join("\n")
     };
-    out.extend(answer.note.map(|note| format!("\nnote: {note}\n")));
+    out.extend(answer.note.map(|note| format!("\n{}", paragraph("note: ", note))));
     out.extend(answer.remarks.iter().map(|remark| format!("\nnote: {remark}\n")));
     if !answer.assumes.is_empty() {
         out.push_str("\nthe network exists, so this answer assumes that:\n");

@@ -8,9 +8,12 @@ mod listen_address_absent;
 mod listen_on_loopback;
 mod management_port_taken;
 mod name_elsewhere;
+mod other_bridges;
 mod port_conflict;
+mod private_site_exposed;
 mod probe_unheard;
 mod probe_unstated;
+mod product_port_exposed;
 mod publish_address_absent;
 mod publish_closed;
 mod publish_many;
@@ -33,6 +36,8 @@ pub const FAMILY: Family = Family {
         &publish_closed::LINT,
         &publish_many::LINT,
         &derived_port_exposed::LINT,
+        &product_port_exposed::LINT,
+        &private_site_exposed::LINT,
         &publish_address_absent::LINT,
         &listen_address_absent::LINT,
         &listen_on_loopback::LINT,

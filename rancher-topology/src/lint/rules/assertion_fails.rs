@@ -50,7 +50,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let reach = Reach::of(cx.topology, &cx.flows, &cx.policy);
     for assertion in &cx.topology.assertions {
         if let Some(found) = reach.contradicted(assertion) {
-            findings.push(finding(cx, assertion, &found));
+            if !super::assertion_unenforced::applies(assertion, &found) {
+                findings.push(finding(cx, assertion, &found));
+            }
         } else if !assertion.can
             && let Some(front) =
                 cx.topology.front_between(&assertion.subject, &assertion.object, assertion.ports)

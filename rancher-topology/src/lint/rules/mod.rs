@@ -4,6 +4,7 @@
 
 mod administrators_blocked;
 mod assertion_fails;
+mod assertion_unenforced;
 mod assumed_flow_not_admitted;
 mod clear_text_traffic;
 mod crossed;
@@ -40,6 +41,7 @@ pub const FAMILY: Family = Family {
     name: "Rules and traffic",
     lints: &[
         &assertion_fails::LINT,
+        &assertion_unenforced::LINT,
         &flow_not_admitted::LINT,
         &flow_partly_admitted::LINT,
         &group_without_members::LINT,

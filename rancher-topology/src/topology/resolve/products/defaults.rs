@@ -33,6 +33,7 @@ impl Resolver<'_> {
             process.data.extend(product.data.iter().cloned());
         }
         product.publishes = spec.publish.is_empty()
+            && !spec.publishes_nothing
             && (service.in_service_network || !self.are_internal(&service.bridges))
             && matches!(&service.network, ServiceNetwork::Bridge { overlays } if overlays.is_empty());
         if product.publishes {

@@ -1,0 +1,45 @@
+//! The table and the CSV of `matrix --services`.
+
+use std::fmt::Write as _;
+
+use rancher_gen::answers::matrix::{ByService, Certainty};
+use rancher_topology::Topology;
+
+use crate::cli::table::narrow_table;
+
+pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
+    let mut rows = Vec::new();
+    let mut is_uncertain = false;
+    for connection in connections {
+        let mut ports = connection.ports.join(", ");
+        ports.extend(connection.through.as_ref().map(|listener| format!(" through {listener}")));
+        if matches!(connection.admitted, Certainty::Possibly) {
+            ports.push_str(" (?)");
+            is_uncertain = true;
+        }
+        let declared = if connection.declared { "yes" } else { "no" };
+        rows.push([connection.server.clone(), ports, declared.to_owned(), connection.clients.join(", ")]);
+    }
+    let mut text = narrow_table(["TO", "PORTS", "DECLARED", "FROM"], &rows);
+    if rows.is_empty() {
+        text.push_str("No service or endpoint reaches a service.\n");
+    }
+    if is_uncertain {
+        text.push_str("(?) depends on addresses or routes that are unknown before deployment.\n");
+    }
+    if !topology.enforces_outbound_rules() {
+        text.push_str("No node filters outbound traffic, so its services also reach the internet.\n");
+    }
+    text
+}
+
+pub(super) fn csv(connections: &[ByService]) -> String {
+    let mut text = "from,to,ports,through,declared,admitted\n".to_owned();
+    for ByService { clients, server, ports, through, declared, admitted, .. } in connections {
+        let (ports, through) = (ports.join(" "), through.as_deref().unwrap_or_default());
+        for client in clients {
+            let _ = writeln!(text, "{client},{server},{ports},{through},{declared},{}", admitted.as_str());
+        }
+    }
+    text
+}
