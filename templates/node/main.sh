@@ -16,11 +16,11 @@ main() { # ARGUMENTS
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
-    if [ -n "${EARLIER_ACTION[*]-}" ]; then run_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
-    run_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
+    if [ -n "${EARLIER_ACTION[*]-}" ]; then dispatch_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
+    dispatch_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
 
-run_action() { # ACTION OPERANDS
+dispatch_action() { # ACTION OPERANDS
     local ACTION=$1 function
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" "${@:2}"

@@ -31,22 +31,23 @@ traffic that is now allowed
   2379/tcp from box-4 and box-5 (new) to box-1, box-2 and box-3, where etcd
       listens
     for example tcp 10.0.1.13 → 10.0.1.10:2379
-  22/tcp from 10.0.0.0/24, 10.0.2.0-10.0.255.255 to box-1, box-2 and box-3
-    for example tcp 10.0.0.1 → 10.0.1.10:22
+  22/tcp from box-4 and box-5 (new); 10.0.0.0/24, 10.0.2.0-10.0.255.255 to
+      box-1, box-2 and box-3
+    for example tcp 10.0.1.13 → 10.0.1.10:22
   2379/tcp from box-1, box-2 and box-3; box-4 and box-5 (new) to box-4 and
       box-5 (new), where etcd listens
     for example tcp 10.0.1.10 → 10.0.1.13:2379
-  22/tcp from 10.0.0.0-10.0.1.9, 10.0.1.15-10.0.255.255 to box-4 and box-5
-      (new)
-    for example tcp 10.0.0.1 → 10.0.1.13:22
-  80/tcp, 443/tcp, 123/udp from box-4 and box-5 (new) to internet;
-      10.0.0.0-10.0.1.9, 10.0.1.15-10.0.255.255
-    for example tcp 10.0.1.13 → 1.0.0.1:80
+  22/tcp from box-1, box-2 and box-3; box-4 and box-5 (new);
+      10.0.0.0-10.0.1.9, 10.0.1.15-10.0.255.255 to box-4 and box-5 (new)
+    for example tcp 10.0.1.10 → 10.0.1.13:22
+  any from box-4 and box-5 (new) to internet; 10.0.0.0-10.0.1.9,
+      10.0.1.15-10.0.255.255
+    for example tcp 10.0.1.13 → 1.0.0.1:1
 
 traffic that may now be allowed
-  80/tcp, 443/tcp, 123/udp from box-4 and box-5 (new) to
-      10.1.0.0-10.255.255.255, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16
-    for example tcp 10.0.1.13 → 10.1.0.1:80
+  any from box-4 and box-5 (new) to 10.1.0.0-10.255.255.255, 100.64.0.0/10,
+      172.16.0.0/12, 192.168.0.0/16
+    for example tcp 10.0.1.13 → 10.1.0.1:1
 
 placement
   node added: box-4, box-5

@@ -35,6 +35,8 @@ fn findings(text: &str) -> String {
 fn reach_answers_alike_for_derived_and_written_rules() {
     for text in [DERIVED.to_owned(), written(INBOUND, OUTBOUND), on_aws()] {
         assert_eq!(findings(&text), "");
+        // Only AWS blocks what no outbound rule allows.
+        let undeclared = if text == on_aws() { 1 } else { 5 };
         for (question, code, part) in [
             ("office edge --port 22", 0, "office"),
             ("192.168.7.5 web --port 80", 0, "office (192.168.7.5)"),
@@ -46,11 +48,11 @@ fn reach_answers_alike_for_derived_and_written_rules() {
             ("gateway web --port esp", 1, "cannot publish esp"),
             ("edge-1 edge-2 --port vrrp", 0, "on vrrp"),
             ("web relay", 0, "587/tcp"),
-            ("web endpoint:relay --port 25", 1, "outbound 25/tcp"),
+            ("web endpoint:relay --port 25", undeclared, "outbound 25/tcp"),
             ("web gateway", 0, "esp"),
             ("web 192.168.50.5 --port 587", 5, "outside the topology"),
             ("web 192.168.50.5", 5, "587/tcp"),
-            ("web 192.168.50.5 --port 25", 1, "no rule"),
+            ("web 192.168.50.5 --port 25", undeclared, "no rule"),
             ("office relay --port 587", 5, "does not pass"),
         ] {
             let ran = ask(&text, &format!("reach - {question}"));

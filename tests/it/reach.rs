@@ -196,30 +196,38 @@ fn matrix_of(text: &str, arguments: &[&str]) -> String {
 fn matrix_prints_a_table_of_open_connections() {
     let text = OPEN_AND_SHUT.replace("outbound: []", "outbound: [{port: any, to: 10.0.0.0/16}]");
     let expected = "\
-FROM                  TO                    PORTS          SERVICE
-box (2 nodes)         box (2 nodes)         22/tcp         (host process)
-box (2 nodes)         box (2 nodes)         8080/tcp       web
-box (2 nodes)         box (2 nodes)         8081-8090/tcp  (no listener)
-box (2 nodes)         box (2 nodes)         icmp           -
-parts of 10.0.1.0/25  box (2 nodes)         22/tcp         (host process)
-box (2 nodes)         parts of 10.0.0.0/16  any            -
-box (2 nodes)         parts of 10.0.1.0/25  any            -
+FROM                  TO             PORTS          SERVICE
+box (2 nodes)         box (2 nodes)  22/tcp         (host process)
+box (2 nodes)         box (2 nodes)  8080/tcp       web
+box (2 nodes)         box (2 nodes)  8081-8090/tcp  (no listener)
+box (2 nodes)         box (2 nodes)  icmp           -
+parts of 10.0.1.0/25  box (2 nodes)  22/tcp         (host process)
+box (2 nodes)         internet       any            -
 
+Some rows for other IP addresses are hidden; --all shows them.
 IPv4 only. Use --all for more detail, or --format json for the complete list.
+Containers appear as their nodes; --services lists them by name.
 ";
     assert_eq!(matrix_of(&text, &[]), expected);
     let fifty = matrix_of(&text.replace("count: 2", "count: 50"), &[]);
-    assert_eq!(fifty, expected.replace("(2 nodes) ", "(50 nodes)"));
+    let words = |table: &str| table.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(words(&fifty), words(&expected.replace("(2 nodes)", "(50 nodes)")));
     for format in ["json", "csv"] {
         assert_eq!(matrix_of(&text, &["--format", format]), matrix_of(&text, &["--format", format, "--all"]));
     }
-    assert_eq!(matrix_of(OPEN_AND_SHUT, &["--port", "9"]), "No connection is allowed on 9/tcp over IPv4.\n");
+    // Outside AWS nothing blocks an outbound connection.
+    let unused = matrix_of(OPEN_AND_SHUT, &["--port", "9"]);
+    assert!(unused.contains("SERVICE\nbox (2 nodes)  internet  9/tcp  -\n\n"), "{unused}");
+    let aws = OPEN_AND_SHUT
+        .replace("name: lab,", "name: lab, provider: aws,")
+        .replace("10.0.1.0/24}", "10.0.1.0/24, zone: eu-west-1a}");
+    assert_eq!(matrix_of(&aws, &["--port", "9"]), "No connection is allowed on 9/tcp over IPv4.\n");
 }
 
 #[test]
 fn matrix_marks_a_range_with_an_unknown_route() {
     let out = matrix_of(&OPEN_AND_SHUT.replace("10.0.1.0/25", "192.168.7.0/24"), &[]);
-    assert!(out.contains("192.168.7.0/24  box (2 nodes)  22/tcp (?)  (host process)\n"), "{out}");
+    assert!(out.contains("192.168.7.0/24  box (2 nodes)  22/tcp (?)     (host process)\n"), "{out}");
     assert!(out.contains("\n(?) depends on"), "{out}");
 }
 
@@ -263,7 +271,7 @@ fn published_port_of_a_service_points_to_the_container_port() {
 #[test]
 fn outbound_rules_of_plain_machines_are_reported_as_not_enforced() {
     let out = reach(OPEN_AND_SHUT, &["web", "198.51.100.7", "--port", "587"]).out;
-    assert!(out.contains("filter inbound traffic only"), "{out}");
+    assert!(out.starts_with("yes: ") && out.contains("not enforced: no rule of `open`"), "{out}");
 }
 
 #[test]

@@ -276,13 +276,12 @@ impl Document {
                 |key| Some(tree.nodes[tree.value_of(*written.get(&Some(name.as_str()))?, key)?].span);
             service.value.command_span = span_of("command");
             service.value.naming_span = span_of("naming");
-            let is_empty_list = |key| {
-                let value =
-                    written.get(&Some(name.as_str())).and_then(|service| tree.value_of(*service, key));
-                value.is_some_and(|value| tree.scalar(value).is_none() && tree.values(value).is_empty())
-            };
-            // A serialiser writes each list that is not set, so its `publish: []` comes with `expose: []`, and means nothing.
-            service.value.publishes_nothing = is_empty_list("publish") && !is_empty_list("expose");
+            let value_of = |key| tree.value_of(*written.get(&Some(name.as_str()))?, key);
+            let is_empty_list = |value| tree.scalar(value).is_none() && tree.values(value).is_empty();
+            // `Serialize` writes every key, and `[]` for an unset list. Nobody else writes both of these keys.
+            let is_serialised = value_of("network-of").is_some();
+            service.value.publishes_nothing |=
+                value_of("publish").is_some_and(is_empty_list) && !is_serialised;
         }
         self.written_keys = written::keys(&tree);
         Self { tags: tree.tags, ..self }

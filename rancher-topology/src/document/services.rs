@@ -136,9 +136,9 @@ pub struct Service {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::publish")]
     pub publish: Vec<Spanned<Publish>>,
-    /// True for `publish: []`. [`read`](super::read) and [`Document::to_yaml`](super::Document::to_yaml) keep it, and
-    /// plain serde does not.
-    #[serde(skip)]
+    /// True for `publish: []` in a file. `Serialize` writes an unset list as `[]` too, so its output has this key.
+    #[serde(default, skip_serializing_if = "super::write::is_default")]
+    #[schemars(skip)]
     pub publishes_nothing: bool,
     /// Ports that the image exposes and that are not published.
     #[serde(default)]

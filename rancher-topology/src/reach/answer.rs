@@ -268,7 +268,10 @@ impl Way {
     #[must_use]
     pub fn changes(&self) -> Vec<&Change> {
         let mut all: Vec<&Change> = Vec::new();
-        for change in self.refusals().filter_map(|refusal| refusal.change.as_ref()) {
+        // A blocked path needs an edit anyway, and afterwards the written rules should allow it too.
+        let is_blocked = self.refusals().next().is_some();
+        let missing = self.hops.iter().flat_map(|hop| hop.unenforced.iter().chain(&hop.refused));
+        for change in missing.filter(|_| is_blocked).filter_map(|refusal| refusal.change.as_ref()) {
             if !all.contains(&change) {
                 all.push(change);
             }

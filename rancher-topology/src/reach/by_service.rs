@@ -57,6 +57,13 @@ impl Reach<'_> {
                 let answer = self.ask(std::slice::from_ref(from), std::slice::from_ref(to), ports);
                 to_server.extend(self.open_connections(*client, *server, &answer.alike));
             }
+            // A public site is open to every client, which needs no line for each.
+            let public = to_server.iter().filter(|connection| connection.client == FlowEndpoint::Internet);
+            let public: Vec<_> = public.filter_map(|connection| connection.through).collect();
+            to_server.retain(|connection| {
+                let is_public = connection.through.is_some_and(|listener| public.contains(&listener));
+                connection.is_declared || connection.client == FlowEndpoint::Internet || !is_public
+            });
             all.extend(to_server.extract_if(.., |connection| connection.is_declared));
             all.extend(to_server);
         }

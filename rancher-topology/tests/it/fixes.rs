@@ -214,6 +214,8 @@ const BY_HAND: &[(&str, &[&str])] = &[
         "programs have to be changed as well",
         &[
             "docker-socket",
+            "private-site-exposed",
+            "assertion-unenforced",
             "aws-role-exposed",
             "container-option",
             "aws-proxy-inside-tls",

@@ -204,6 +204,11 @@ fn port_without_a_listener_is_blocked() {
     assert_eq!(causes("internet", "rancher-ext-lb", "22/tcp").last(), Some(&Cause::NothingListens));
 }
 
+/// Only AWS enforces outbound rules.
+fn on_aws(text: &str) -> String {
+    text.replace("\nnetwork:\n", "\nnetwork:\n  provider: aws\n").replace("zone: ", "zone: eu-west-1")
+}
+
 const SHUT: &str = "\
 nodes:
   front: {first-address: {a: 10.0.1.10}, os: debian-12, engine: docker-27.3.1, groups: fronts}
@@ -231,9 +236,11 @@ fn suggested_changes_are_necessary_and_sufficient() {
         .replace("backs: {inbound: []}", "backs: {inbound: [{port: 7000/tcp, from: fronts}]}")
         .replace("network: bridge, listen", "network: bridge, publish: ['7000:7000'], listen");
     assert_eq!(ask(&mended, "web", "store", Some("7000")).verdict(), Verdict::Yes);
-    // Each change is necessary.
+    // Each change is necessary, apart from the outbound rule: nothing enforces that outside AWS.
+    let unwritten = mended.replace("outbound: [{port: 7000/tcp, to: backs}]", "outbound: []");
+    let answer = ask(&unwritten, "web", "store", Some("7000"));
+    assert_eq!((answer.verdict(), answer.alike[0].ways[0].unenforced().count()), (Verdict::Yes, 1));
     for (one, without) in [
-        ("outbound: [{port: 7000/tcp, to: backs}]", "outbound: []"),
         ("backs: {inbound: [{port: 7000/tcp, from: fronts}]}", "backs: {inbound: []}"),
         ("publish: ['7000:7000'], ", ""),
     ] {
@@ -280,7 +287,7 @@ security-groups:
     // The default `traffic-to` of nodes.
     let defaults: &[(&str, &[&str])] =
         &[("- \"internet:53/udp\"", &["- \"internet:443\"", "- \"internet:80\"", "- \"internet:123/udp\""])];
-    assert_eq!(changes(&before, "node-1", "internet", "53/udp"), lines(defaults));
+    assert_eq!(changes(&on_aws(&before), "node-1", "internet", "53/udp"), lines(defaults));
 }
 
 #[test]
@@ -294,6 +301,7 @@ security-groups:
   nodes: {inbound: [{port: 7000/tcp, from: self}]}
 ",
     );
+    let text = on_aws(&text);
     assert_eq!(
         missing(&text, "web@node-1", "store@node-2", "7000"),
         [("`traffic-to` of service `web`".to_owned(), "- \"store:7000\"".to_owned())]

@@ -5,7 +5,10 @@ use std::fmt::Write as _;
 use rancher_gen::answers::matrix::{ByService, Certainty};
 use rancher_topology::Topology;
 
-use crate::cli::table::narrow_table;
+use super::topology::wrap;
+
+/// The width at which each column wraps.
+const WIDTHS: [usize; 4] = [26, 16, 24, 8];
 
 pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
     let mut rows = Vec::new();
@@ -18,9 +21,10 @@ pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
             is_uncertain = true;
         }
         let declared = if connection.declared { "yes" } else { "no" };
-        rows.push([connection.server.clone(), ports, declared.to_owned(), connection.clients.join(", ")]);
+        let row = [connection.clients.join(", "), connection.server.clone(), ports, declared.to_owned()];
+        rows.extend(wrap(&row, WIDTHS));
     }
-    let mut text = narrow_table(["TO", "PORTS", "DECLARED", "FROM"], &rows);
+    let mut text = crate::cli::table::table(["FROM", "TO", "PORTS", "DECLARED"], &rows);
     if rows.is_empty() {
         text.push_str("No service or endpoint reaches a service.\n");
     }

@@ -73,7 +73,7 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
 
 /// Formats the open connections, followed by a note on any that the table omits.
 fn short(summary: &Summary) -> String {
-    let rows: Vec<[String; 4]> = summary.rows.iter().flat_map(wrap).collect();
+    let rows: Vec<[String; 4]> = summary.rows.iter().flat_map(|row| wrap(row, WIDTHS)).collect();
     let mut out = table(["FROM", "TO", "PORTS", "SERVICE"], &rows);
     out.extend(summary.note.map(|note| format!("{note}\n")));
     if !summary.is_complete {
@@ -84,8 +84,8 @@ fn short(summary: &Summary) -> String {
 }
 
 /// Wraps each cell of a row and returns one table row per line.
-fn wrap(row: &[String; 4]) -> Vec<[String; 4]> {
-    let cells: [String; 4] = std::array::from_fn(|column| wrapped(&row[column], WIDTHS[column]));
+pub(super) fn wrap(row: &[String; 4], widths: [usize; 4]) -> Vec<[String; 4]> {
+    let cells: [String; 4] = std::array::from_fn(|column| wrapped(&row[column], widths[column]));
     let height = cells.iter().map(|cell| cell.lines().count()).max().unwrap_or(0);
     (0..height)
         .map(|line| cells.each_ref().map(|cell| cell.lines().nth(line).unwrap_or("").to_owned()))

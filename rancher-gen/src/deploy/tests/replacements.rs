@@ -258,8 +258,8 @@ fn the_installer_reports_only_known_reasons() {
     let script = crate::template::Templates::embedded().render("install/install.sh.j2", &()).unwrap();
     let (_, part) = script.split_once("\nstart_successor() {").unwrap();
     let (part, _) = part.split_once("\nadopt_successor() {").unwrap();
-    let ids = part.split(" reason=").skip(1).filter_map(|rest| rest.split_whitespace().next());
-    let ids: BTreeSet<&str> = ids.filter(|id| *id != "''").collect();
+    let ids = part.split(" reason='").skip(1).filter_map(|rest| rest.split('\'').next());
+    let ids: BTreeSet<&str> = ids.filter(|id| !id.is_empty()).collect();
     assert_eq!(
         Vec::from_iter(&ids),
         [&"files-change", &"fixed-port", &"log-driver", &"no-copy", &"old-compose"]

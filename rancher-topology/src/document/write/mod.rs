@@ -106,8 +106,8 @@ impl Document {
             self.network.subnets.keys().chain(self.network.is_derived().then_some(&self.network.name));
         shorten(&mut file, subnets.next().filter(|_| subnets.next().is_none()).map(|name| name.as_str()));
         for (name, service) in &self.services {
-            if service.publishes_nothing && service.publish.is_empty() {
-                add_empty_publish(&mut file, name);
+            if service.publishes_nothing {
+                write_empty_publish(&mut file, name);
             }
         }
         if self.network.is_derived() {
@@ -117,13 +117,14 @@ impl Document {
     }
 }
 
-/// `Serialize` cannot tell this list from one that is not set.
-fn add_empty_publish(file: &mut Value, service: &str) {
+/// Replaces the key that only `Serialize` needs with what people write.
+fn write_empty_publish(file: &mut Value, service: &str) {
     let Value::Map(sections) = file else { return };
     if let Some(Value::Map(services)) = sections.get_mut("services")
         && let Some(Value::Map(keys)) = services.get_mut(service)
     {
-        keys.insert("publish".to_owned(), Value::List(Vec::new()));
+        keys.shift_remove("publishes-nothing");
+        keys.entry("publish".to_owned()).or_insert(Value::List(Vec::new()));
     }
 }
 
@@ -139,7 +140,7 @@ impl Eq for Document {}
 /// Compares the keys. Locations do not count, nor does the order within a mapping.
 impl PartialEq for Service {
     fn eq(&self, other: &Self) -> bool {
-        value::of(self) == value::of(other) && self.publishes_nothing == other.publishes_nothing
+        value::of(self) == value::of(other)
     }
 }
 

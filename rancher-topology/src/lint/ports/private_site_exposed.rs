@@ -40,9 +40,13 @@ pub(super) const LINT: Lint = Lint {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
+    let fronts = topology.load_balancers.iter().flat_map(|balancer| balancer.fronts());
+    let fronts: Vec<&str> = fronts.map(|name| name.as_str()).collect();
     for id in topology.service_ids().filter(|id| topology[*id].has_domain) {
         let service = &topology[id];
-        let strangers = strangers(cx, id);
+        let mut strangers = strangers(cx, id);
+        // The proxy believes a tunnel about each client's address, so the tunnel is trusted anyway.
+        strangers.retain(|name| !fronts.contains(name));
         let Some(first) = strangers.first() else { continue };
         if !topology.rules_to(service).iter().any(|(_, rule)| rule.settings.is_private()) {
             continue;

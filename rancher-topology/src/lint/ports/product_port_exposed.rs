@@ -1,7 +1,7 @@
 //! Reports a port that `product` publishes without need, and so opens to the containers of other bridges.
 
 use super::other_bridges::{reach_words, strangers};
-use crate::diagnostic::Severity;
+use crate::diagnostic::{Edit, Severity};
 use crate::flow::{FlowEndpoint, Route};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::topology::ServiceId;
@@ -10,13 +10,18 @@ macro_rules! with_keys {
     ($keys:literal) => {
         concat!(
             "\
+security-groups: {}
+nodes:
+  app: {hosts: {app-1: 10.0.1.10}, os: debian-13, engine: docker-29}
+endpoints:
+  office: {addresses: 198.51.100.0/24, traffic-to: app:22}
 bridges: {shop: {}, wiki: {}}
 services:
-  shop: {image: shop:1.4.2, placement: node, network: shop, traffic-to: sessions}
-  sessions: {image: redis:8.2.1, product: redis, placement: node, network: shop, volumes: sessions:/data",
+  shop: {image: shop:1.4.2, placement: app, network: shop, traffic-to: sessions}
+  sessions: {image: redis:8.2.1, product: redis, placement: app, network: shop, volumes: sessions:/data",
             $keys,
             "}
-  wiki: {image: wiki:1.4.2, placement: node, network: wiki}
+  wiki: {image: wiki:1.4.2, placement: app, network: wiki}
 "
         )
     };
@@ -50,7 +55,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             LINT.finding(message, product.span)
                 .here(format!("this publishes {} on all addresses of the node", service.publish[0].host))
                 .why("no declared client needs that port, and every container reaches the ports of its node")
-                .help("write `publish: []`"),
+                .help("write `publish: []`")
+                .suggest(vec![Edit::set(None, ["services", service.name.as_str(), "publish"], "[]")]),
         );
     }
 }

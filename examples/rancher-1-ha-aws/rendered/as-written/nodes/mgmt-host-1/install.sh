@@ -5631,11 +5631,11 @@ main() { # ARGUMENTS
     if live && [ -z "$DRY" ]; then lock_installer; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
-    if [ -n "${EARLIER_ACTION[*]-}" ]; then run_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
-    run_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
+    if [ -n "${EARLIER_ACTION[*]-}" ]; then dispatch_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
+    dispatch_action "$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}
 }
 
-run_action() { # ACTION OPERANDS
+dispatch_action() { # ACTION OPERANDS
     local ACTION=$1 function
     read -r _ function _ <<<"${ACTIONS[$ACTION]}"
     "$function" "${@:2}"
@@ -11498,7 +11498,7 @@ start_successor() { # CONTAINER
     local told reason='' message='' image hashes start=(docker start "$STAND_IN$1")
     find_stand_in_ports "$1" || return 1
     find_stand_in_folder "$1"
-    has_same_files "$1" || reason=files-change
+    has_same_files "$1" || reason='files-change'
     if [ -n "$reason" ] || ! create_draft "$1" || ! copy_draft "$1"; then
         remove_draft "$1"
         report_row downgrades "$1" "$reason" "$message"
@@ -11524,7 +11524,7 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     # The two calls take equally long, so they run at the same time.
     exec {pipe}< <(change compose_with_draft "$1" config --hash '*' 2>/dev/null)
     change_quietly compose_with_draft "$1" up --no-start --no-deps "$DRAFT" ||
-        reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
+        reason='no-copy' message=$(tail -n1 <<<"$told" | without_secrets)
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]
@@ -11556,11 +11556,11 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     done <<<"$hashes"
     read_blueprint "$DRAFT.$1"
     if [[ -z $regular_hash || ${BLUEPRINT[hash]} != "$draft_hash" ]]; then
-        reason=old-compose
+        reason='old-compose'
     elif [[ ${BLUEPRINT[body]} != *"\"HostPort\":\"$NEW_PORT\""* ]]; then
-        reason=fixed-port
+        reason='fixed-port'
     elif [[ ! ${BLUEPRINT[log_driver]} =~ ^(json-file|local|none)$ ]]; then
-        reason=log-driver message="Docker's default is ${BLUEPRINT[log_driver]}"
+        reason='log-driver' message="Docker's default is ${BLUEPRINT[log_driver]}"
     fi
     [ -z "$reason" ] || return 1
 
@@ -11578,7 +11578,7 @@ copy_draft() { # CONTAINER: sets `reason` if it fails
     change_quietly create_from_blueprint "$STAND_IN$1" "$image" || code=1
     return_tag
     if [ "$code" = 0 ]; then return; fi
-    reason=no-copy message=$(tail -n1 <<<"$told" | without_secrets)
+    reason='no-copy' message=$(tail -n1 <<<"$told" | without_secrets)
     change_quietly docker rm -fv "$STAND_IN$1" || stop_if_unreached "$told"
     unmark_stand_in "$1" stays
     return 1
