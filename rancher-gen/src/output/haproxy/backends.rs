@@ -160,11 +160,16 @@ pub(super) fn has_fallback(topology: &Topology, listener: &Listener, group: &Tar
 
 fn has_standby(topology: &Topology, group: &TargetGroup) -> bool {
     let port = group.forward.port;
-    let instances = group.targets.iter().flat_map(|node| topology.instances_on(*node));
-    instances.map(|id| &topology[topology[*id].service]).any(|service| {
+    for service in &topology.services {
+        if !*service.active_passive || !service.placement.iter().any(|node| group.targets.contains(node)) {
+            continue;
+        }
         let is_published = service.publish.iter().any(|own| own.host.contains(port));
-        *service.active_passive && (is_published || service.listen.iter().any(|own| own.range.contains(port)))
-    })
+        if is_published || service.listen.iter().any(|own| own.range.contains(port)) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Returns the `timeout` that the file has for the probe of the checked service.

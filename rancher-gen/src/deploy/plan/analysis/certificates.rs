@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
+use rancher_topology::topology::NodeId;
 
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
@@ -35,11 +36,12 @@ pub(in crate::deploy::plan) fn orders(PlanInput { topology, survey, .. }: PlanIn
         if !topology.acme.as_ref().is_some_and(|acme| acme.proxies.contains(&node)) {
             continue;
         }
+        let earlier: Vec<_> = survey.earlier.iter().map(|old| ordered_earlier(old, topology, node)).collect();
         let mut missing = Vec::new();
         for certificate in Certificate::all_on(topology, node, &machine.state.domains) {
             // A plan without the nodes assumes that the old version has got its certificates.
             let is_assumed =
-                survey.is_assumed && survey.earlier.iter().all(|old| orders_too(old, topology, &certificate));
+                survey.is_assumed && earlier.iter().all(|domains| domains.contains(&certificate.domain));
             if !certificate.is_valid() && !is_assumed {
                 missing.push(certificate.domain);
             }
@@ -49,9 +51,12 @@ pub(in crate::deploy::plan) fn orders(PlanInput { topology, survey, .. }: PlanIn
     orders
 }
 
-/// True if the old version has ordered a certificate on the same node, and from the same authority.
-fn orders_too(old: &Topology, new: &Topology, certificate: &Certificate) -> bool {
-    let (Some(old_acme), Some(new_acme)) = (&old.acme, &new.acme) else { return false };
-    let Some(node) = old.node_named(&certificate.node) else { return false };
-    *old_acme.directory == *new_acme.directory && old.ordered_on(node).contains_key(&certificate.domain)
+/// Returns the domains that the old version has ordered on the same node, and from the same authority.
+fn ordered_earlier(old: &Topology, new: &Topology, node: NodeId) -> BTreeSet<String> {
+    match (&old.acme, &new.acme, old.node_named(&new[node].name)) {
+        (Some(old_acme), Some(new_acme), Some(node)) if *old_acme.directory == *new_acme.directory => {
+            old.ordered_on(node).into_keys().collect()
+        }
+        _ => BTreeSet::new(),
+    }
 }
