@@ -36,6 +36,8 @@ services:
   converter: {image: 'converter:1.0.0', network: jail}
 ";
 
+const THREE_SERVERS: &str = include_str!("../../examples/three-servers/topology.yaml");
+
 fn answer(file: &str, command: &str) -> Value {
     serde_json::from_str(&Project::new(file).run(&format!("{command} --format json"))).unwrap()
 }
@@ -77,6 +79,9 @@ fn an_assertion_that_only_a_written_rule_keeps_is_a_warning() {
         (SHOP, "web cannot reach internet on 25/tcp", "assertion-unenforced"),
         // The rules allow a part of it, so it fails whatever enforces them.
         (SHOP, "web cannot reach internet on 25-443/tcp", "assertion-fails"),
+        (SHOP, "sites cannot reach internet on 25/tcp", "assertion-unenforced"),
+        // A connection to the client's own node needs no rule.
+        (THREE_SERVERS, "web cannot reach db-proxy", "assertion-fails"),
         (SHOP, "web can reach db", ""),
         (&narrow, "web cannot reach db", ""),
         (&narrow, "web can reach db", "assertion-fails"),
@@ -126,10 +131,14 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
     ] {
         assert!(rows.iter().any(|found| found == row), "{row}: {rows:#?}");
     }
-    let rows = by_service(include_str!("../../examples/three-servers/topology.yaml"));
+    let rows = by_service(THREE_SERVERS);
     let is_of_web =
         |row: &&String| row.contains("web") && row.ends_with(",db,[15432/tcp],db-proxy:5432,true]");
     assert!(rows.iter().any(|row| is_of_web(&row)), "{rows:#?}");
+    let avoids_proxy = |row: &String| {
+        row.contains("web") && row.contains("],db,[") && row.contains("15432") && row.ends_with("null,false]")
+    };
+    assert!(rows.iter().any(avoids_proxy), "{rows:#?}");
     assert_says(
         &Project::new(SHOP).run("matrix t.yaml --services --format csv"),
         "web,db,5432/tcp,,false,certainly",
@@ -139,15 +148,17 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
 #[test]
 fn a_port_that_only_other_bridges_gain_is_a_finding() {
     let starts = ["product-port", "private-site"];
+    let file = BRIDGES.replace("network: jail", "network: none");
     for (from, to, expected) in [
         ("", "", "product-port-exposed"),
         ("product: redis", "product: redis, publish: []", ""),
         ("network: wiki", "network: shop", ""),
         ("network: wiki", "network: wiki, traffic-to: sessions", ""),
+        ("network: wiki", "network: jail", "product-port-exposed"),
         ("'app:22'", "['app:22', sessions]", ""),
         ("traffic-to: sessions", "clients: admins", "product-port-exposed private-site-exposed"),
     ] {
-        let mut ids = finding_ids(&BRIDGES.replacen(from, to, 1), &starts);
+        let mut ids = finding_ids(&file.replacen(from, to, 1), &starts);
         ids.sort_by(|one, other| other.cmp(one));
         assert_eq!(ids.join(" "), expected, "{to}");
     }
@@ -167,5 +178,6 @@ fn an_empty_publish_replaces_the_ports_of_a_product() {
     // The writer keeps the meaning of both files, and a serialiser's empty lists have none.
     let document = |file: &str| rancher_topology::document::read(file).document.unwrap();
     assert_eq!([published(&document(BRIDGES).to_yaml()), published(&document(&closed).to_yaml())], [1, 0]);
-    assert_eq!(published(&serde_json::to_string(&document(BRIDGES)).unwrap()), 1);
+    let json = |file: &str| serde_json::to_string(&document(file)).unwrap();
+    assert_eq!([published(&json(BRIDGES)), published(&json(&closed))], [1, 0]);
 }

@@ -48,7 +48,7 @@ security-groups: {web: {}, data: {}}
     let folder = folder(text);
     let summary = run(&folder, &[]).err;
     let expected = "
-blocked before, now allowed:
+without a rule before, now allowed:
   `front` to `store` on 7000/tcp
 
 also allowed, because a rule applies to all members of its group and peer:

@@ -278,8 +278,9 @@ impl Document {
             service.value.naming_span = span_of("naming");
             let value_of = |key| tree.value_of(*written.get(&Some(name.as_str()))?, key);
             let is_empty_list = |value| tree.scalar(value).is_none() && tree.values(value).is_empty();
-            // `Serialize` writes every key, and `[]` for an unset list. Nobody else writes both of these keys.
-            let is_serialised = value_of("network-of").is_some();
+            // `Serialize` writes every key, and `[]` for an unset list. Nobody else writes all of these keys.
+            let is_serialised =
+                ["network-of", "expose", "listen"].into_iter().all(|key| value_of(key).is_some());
             service.value.publishes_nothing |=
                 value_of("publish").is_some_and(is_empty_list) && !is_serialised;
         }

@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::collections::CollectBTree as _;
-use crate::document::Provider;
 use crate::flow::{
     ConnectionEndpoint, Flow, FlowEndpoint, FlowGraph, FlowId, HopKind, PortOwner, Route, connection, ends,
     services_at,
@@ -127,7 +126,7 @@ impl Probes {
             classes.extend(nodes.map(|node| (node, position)));
         }
         // On AWS, the security groups of the client count too.
-        let is_enforced = *topology.network.provider == Provider::Aws;
+        let is_enforced = topology.enforces_outbound_rules();
         let inbound = topology.pool_ids().map(|pool| {
             let groups = policy.groups_of(Member::Pool(pool)).iter().filter(|_| !is_enforced);
             let rules = groups.flat_map(|group| &policy[*group].inbound);

@@ -1,6 +1,6 @@
 //! The open connections between the things that the file names, each with whether the file declares it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::{Alike, Reach, Via};
 use crate::flow::{Flow, FlowEndpoint, Route};
@@ -85,22 +85,25 @@ impl Reach<'_> {
         let mut connections: Vec<ServiceConnection> = Vec::new();
         for (ports, answers) in by_ports {
             let ways = answers.iter().flat_map(|alike| &alike.ways).filter(|way| way.verdict != Verdict::No);
-            let paths: BTreeSet<_> = ways
-                .map(|way| if let Via::Balanced(id, port) = way.via { Some((id, port)) } else { None })
-                .collect();
-            let declared = paths.iter().rfind(|through| self.declares(client, server, ports, **through));
-            let found = ServiceConnection {
-                client,
-                server,
-                ports: ports.into(),
-                verdict: answers.iter().map(|alike| alike.verdict).min().unwrap_or(Verdict::Possible),
-                is_declared: declared.is_some(),
-                through: declared.or(paths.first()).copied().flatten(),
-            };
-            let key = |one: &ServiceConnection| (one.verdict, one.is_declared, one.through);
-            match connections.iter_mut().find(|known| key(known) == key(&found)) {
-                Some(known) => known.ports = known.ports.union(&found.ports),
-                None => connections.push(found),
+            let mut paths: BTreeMap<Option<(LoadBalancerId, u16)>, Verdict> = BTreeMap::new();
+            for way in ways {
+                let through = if let Via::Balanced(id, port) = way.via { Some((id, port)) } else { None };
+                let best = paths.entry(through).or_insert(way.verdict);
+                *best = way.verdict.min(*best);
+            }
+            let is_declared = |through| self.declares(client, server, ports, through);
+            let main = paths.keys().rfind(|through| is_declared(**through)).or(paths.keys().next()).copied();
+            // A direct path avoids what the load balancer checks, so it is listed too.
+            paths.retain(|through, _| Some(*through) == main || through.is_none());
+            for (through, verdict) in paths {
+                let is_declared = is_declared(through);
+                let found =
+                    ServiceConnection { client, server, ports: ports.into(), verdict, is_declared, through };
+                let key = |one: &ServiceConnection| (one.verdict, one.is_declared, one.through);
+                match connections.iter_mut().find(|known| key(known) == key(&found)) {
+                    Some(known) => known.ports = known.ports.union(&found.ports),
+                    None => connections.push(found),
+                }
             }
         }
         connections

@@ -198,6 +198,9 @@ impl Reach<'_> {
             }
         }
         // The holder of a virtual address connects to it over loopback, so the rules block only a standby.
+        if self.may_hold(client, server) {
+            unenforced.clear();
+        }
         if self.may_hold(client, server) && !refused.is_empty() {
             let reasons: Vec<String> =
                 std::mem::take(&mut refused).into_iter().map(|one| one.words).collect();

@@ -49,8 +49,8 @@ impl Reach<'_> {
         };
         match direction {
             Direction::Inbound if runs_on_nodes => Enforcement::Blocks,
-            Direction::Outbound if matches!(member, Member::Pool(_)) => Enforcement::Passes,
-            // A load balancer or database opens only the connections that its rules describe.
+            Direction::Outbound if runs_on_nodes => Enforcement::Passes,
+            // Any other load balancer or database opens only the connections that its rules describe.
             Direction::Outbound => Enforcement::Blocks,
             Direction::Inbound => Enforcement::Unknown,
         }

@@ -32,7 +32,7 @@ pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
         text.push_str("(?) depends on addresses or routes that are unknown before deployment.\n");
     }
     if !topology.enforces_outbound_rules() {
-        text.push_str("No node filters outbound traffic, so its services also reach the internet.\n");
+        text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n");
     }
     text
 }

@@ -129,12 +129,12 @@ fn summary(source: &Source, tightened: &Tightened) -> String {
     let people =
         people.map(|one| format!("{}: {}: {}", place(&one.rule), words(&one.rule), one.for_people()));
     section("check before applying: this blocks SSH or ICMP, which flows do not declare", people.collect());
-    section("blocked before, now allowed", flows(&tightened.admitted));
+    section("without a rule before, now allowed", flows(&tightened.admitted));
     section(
         "also allowed, because a rule applies to all members of its group and peer",
         tightened.opened.iter().map(example).collect(),
     );
-    section("still blocked, because the rule cannot be added automatically", flows(&tightened.missing));
+    section("still without a rule, because it cannot be added automatically", flows(&tightened.missing));
     let kept = tightened
         .kept
         .iter()

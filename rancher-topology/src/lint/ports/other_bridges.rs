@@ -2,34 +2,37 @@
 
 use crate::flow::FlowEndpoint;
 use crate::lint::Context;
-use crate::topology::{ServiceId, ServiceKind};
+use crate::topology::{ServiceId, ServiceKind, Topology};
 
 /// Returns the services on the nodes of `server` that share no bridge with it, and declare no connection to it.
-pub(super) fn strangers<'t>(cx: &Context<'t>, server: ServiceId) -> Vec<&'t str> {
+pub(super) fn strangers(cx: &Context<'_>, server: ServiceId) -> Vec<ServiceId> {
     let topology = cx.topology;
+    if topology.bridges.is_empty() {
+        return Vec::new();
+    }
     let declared: Vec<FlowEndpoint> =
         cx.flows.to(FlowEndpoint::Service(server)).map(|flow| flow.client).collect();
     let is_stranger = |id: &ServiceId| {
         topology[*id].kind == ServiceKind::Declared
             && topology[*id].is_container()
             && topology.is_on_bridge(*id)
-            && !topology.is_isolated(*id)
+            && !topology[topology.namespace_service(*id)].network.is_none()
             && !topology.share_a_bridge(*id, server)
             && !declared.contains(&FlowEndpoint::Service(*id))
             && topology[*id].placement.iter().any(|node| topology.instance_on(server, *node).is_some())
     };
-    // Without `bridges`, the file separates nothing on purpose.
-    if topology.bridges.is_empty() {
-        return Vec::new();
-    }
-    topology.service_ids().filter(is_stranger).map(|id| topology[id].name.as_str()).collect()
+    topology.service_ids().filter(is_stranger).collect()
 }
 
-/// Returns "`a` reaches", or "`a` and 2 more services reach".
-pub(super) fn reach_words(first: &str, count: usize) -> String {
-    match count {
-        1 => format!("`{first}` reaches"),
-        2 => format!("`{first}` and 1 more service reach"),
-        _ => format!("`{first}` and {} more services reach", count - 1),
-    }
+/// Returns "`a` reaches" or "`a` and 2 more services reach", or `None` for no services.
+pub(super) fn reach_words(topology: &Topology, strangers: &[ServiceId]) -> Option<String> {
+    let name = &topology[*strangers.first()?].name;
+    // Whether an internal bridge reaches its node depends on Docker's version.
+    let is_certain = strangers.iter().all(|id| !topology.is_isolated(*id));
+    let (singular, plural) = if is_certain { ("reaches", "reach") } else { ("may reach", "may reach") };
+    Some(match strangers.len() {
+        1 => format!("`{name}` {singular}"),
+        2 => format!("`{name}` and 1 more service {plural}"),
+        count => format!("`{name}` and {} more services {plural}", count - 1),
+    })
 }

@@ -41,21 +41,19 @@ pub(super) const LINT: Lint = Lint {
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     let fronts = topology.load_balancers.iter().flat_map(|balancer| balancer.fronts());
-    let fronts: Vec<&str> = fronts.map(|name| name.as_str()).collect();
+    let fronts: Vec<_> = fronts.collect();
     for id in topology.service_ids().filter(|id| topology[*id].has_domain) {
         let service = &topology[id];
-        let mut strangers = strangers(cx, id);
-        // The proxy believes a tunnel about each client's address, so the tunnel is trusted anyway.
-        strangers.retain(|name| !fronts.contains(name));
-        let Some(first) = strangers.first() else { continue };
         if !topology.rules_to(service).iter().any(|(_, rule)| rule.settings.is_private()) {
             continue;
         }
-        let message = format!(
-            "{} the private site `{}` past its proxy",
-            reach_words(first, strangers.len()),
-            service.name
-        );
+        let mut strangers = strangers(cx, id);
+        // The proxy believes a tunnel about each client's address, so the tunnel is trusted anyway.
+        strangers.retain(|stranger| {
+            fronts.iter().all(|front| front.as_str() != topology[*stranger].name.as_str())
+        });
+        let Some(clients_reach) = reach_words(topology, &strangers) else { continue };
+        let message = format!("{clients_reach} the private site `{}` past its proxy", service.name);
         findings.push(
             LINT.finding(message, service.span)
                 .why("every container reaches the ports of its node, also from another bridge")

@@ -47,10 +47,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if !product.publishes || service.publish.is_empty() || needs_host_port(cx, id) {
             continue;
         }
-        let strangers = strangers(cx, id);
-        let Some(first) = strangers.first() else { continue };
-        let message =
-            format!("{} `{}` from another bridge", reach_words(first, strangers.len()), service.name);
+        let Some(clients_reach) = reach_words(cx.topology, &strangers(cx, id)) else { continue };
+        let message = format!("{clients_reach} `{}` from another bridge", service.name);
         findings.push(
             LINT.finding(message, product.span)
                 .here(format!("this publishes {} on all addresses of the node", service.publish[0].host))

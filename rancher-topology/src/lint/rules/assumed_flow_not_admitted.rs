@@ -12,9 +12,9 @@ use crate::policy::{Blocked, Direction, GroupRef, Services};
 pub(super) const LINT: Lint = Lint {
     id: "assumed-flow-not-admitted",
     severity: Severity::Warning,
-    summary: "A pool has no `traffic-to`, and the security rules block its default outbound traffic.",
+    summary: "A pool has no `traffic-to`, and no security rule allows its default outbound traffic.",
     reason: "By default, a pool without `traffic-to` needs the internet for packages and images (80/tcp, 443/tcp) and \
-        for time synchronisation (123/udp). The outbound rules of its group allow less. If a rule is missing, \
+        for time synchronisation (123/udp). The outbound rules of its group allow less. If a rule is missing on AWS, \
         updates, image pulls or time synchronisation will fail. If the nodes use your own mirror and time server, \
         declare them in `traffic-to`.",
     source: "Debian Handbook, section 6.1, \"Filling in the sources.list File\"; RFC 5905, section 7.2: NTP is 123/udp.",

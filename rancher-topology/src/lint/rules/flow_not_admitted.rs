@@ -89,7 +89,12 @@ pub(super) fn report(cx: &Context<'_>, findings: &mut Findings, lint: &'static L
         let group = group_place(cx, first);
         let flow = Some(cx.flows[first.flow].span).filter(is_stated);
         let place = mistyped.as_ref().map(|mistyped| mistyped.place).or(flow).or(group).unwrap_or_default();
-        let finding = lint.finding(message, place).why("the packets are dropped, and the client times out");
+        let why = if first.direction == Direction::Inbound || cx.topology.enforces_outbound_rules() {
+            "the packets are dropped, and the client times out"
+        } else {
+            "the rules contradict the declared traffic, although only AWS enforces outbound rules"
+        };
+        let finding = lint.finding(message, place).why(why);
         let public = remedy::at_public_load_balancer(cx, &blocked, &services);
         findings.push(match (mistyped, public) {
             (mistyped, Some(remedy)) => {
