@@ -32,7 +32,7 @@ fn a_release_of_a_site_on_three_nodes_starts_no_more_processes_than_it_did() {
     let site = Site::new(System::Debian12, 3, "1 2");
     site.cluster.deploy(&site.file("1"), "");
     let cost = Cost::of(&site.cluster, || {
-        assert_says(&site.cluster.deploy(&site.file("2"), ""), "switches to the new web")
+        assert_says(&site.cluster.deploy(&site.file("2"), ""), "switches to the new web");
     });
     assert!((600..1350).contains(&cost.processes), "{cost:?}");
     assert!((40..70).contains(&cost.docker_calls), "{cost:?}");

@@ -42,8 +42,8 @@ impl Reach<'_> {
         clients.extend(with_addresses.map(|id| (FlowEndpoint::External(id), Endpoint::External(id))));
         clients.extend(services.iter().map(|id| (FlowEndpoint::Service(*id), Endpoint::Service(*id))));
         let listening = services.iter().filter(|id| !self.sockets_of(**id).is_empty());
-        let mut servers =
-            Vec::from_iter(listening.map(|id| (FlowEndpoint::Service(*id), Endpoint::Service(*id))));
+        let mut servers: Vec<_> =
+            listening.map(|id| (FlowEndpoint::Service(*id), Endpoint::Service(*id))).collect();
         servers
             .extend(topology.database_ids().map(|id| (FlowEndpoint::Database(id), Endpoint::Database(id))));
         if clients.len().saturating_mul(servers.len()) > MOST_PAIRS {

@@ -175,9 +175,9 @@ impl Reach<'_> {
                         ));
                     }
                     if enforcement == Enforcement::Blocks {
-                        refused.extend(missing)
+                        refused.extend(missing);
                     } else {
-                        unenforced.extend(missing)
+                        unenforced.extend(missing);
                     }
                 }
                 Verdict::Yes => admitted.extend(rules),

@@ -44,25 +44,7 @@ pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replaceme
             StartedBy::Starter(starter) => text(&topology[starter].name),
         },
     );
-    match &service.network {
-        ServiceNetwork::Of(owner) => own.add("network-of", text(&topology[*owner].name)),
-        ServiceNetwork::Host => own.add("network", Shown::List(vec![text("host")])),
-        ServiceNetwork::Bridge { .. } if service.in_service_network || !service.bridges.is_empty() => {
-            let bridges = service.bridges.iter().map(|id| text(&topology[*id].name));
-            own.list(
-                "network",
-                service.in_service_network.then(|| text("service network")).into_iter().chain(bridges),
-            );
-        }
-        network if network.is_none() => own.add("network", Shown::List(vec![text("none")])),
-        ServiceNetwork::Bridge { overlays } => {
-            let overlays = overlays.iter().map(|id| text(&topology[*id].name));
-            own.add("network", Shown::List(std::iter::once(text("bridge")).chain(overlays).collect()));
-        }
-        ServiceNetwork::Overlays(overlays) => {
-            own.list("network", overlays.iter().map(|id| text(&topology[*id].name)));
-        }
-    }
+    network(topology, service, &mut own);
     published_ports(service, &mut own);
     own.list("expose", service.expose.iter().map(text));
     if !service.listen.is_empty() {
@@ -83,8 +65,8 @@ pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replaceme
     }
     own.add("quorum", known(&service.quorum, word));
     own.add("active-passive", known(&service.active_passive, |truth| Shown::Truth(*truth)));
-    if let Some(update) = &service.update {
-        own.add("update", known(update, word));
+    own.maybe("update", service.update.as_ref().map(|update| known(update, word)));
+    if service.is_container() && !service.is_job() {
         own.add("replacement", way(replacement));
     }
     own.maybe("update-delay", service.update_delay.as_ref().map(text));
@@ -113,6 +95,28 @@ pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replaceme
     own.truth("stdin", service.stdin);
     own.add("restart", known(&service.restart, word));
     own.done()
+}
+
+fn network(topology: &Topology, service: &Service, own: &mut Fields) {
+    match &service.network {
+        ServiceNetwork::Of(owner) => own.add("network-of", text(&topology[*owner].name)),
+        ServiceNetwork::Host => own.add("network", Shown::List(vec![text("host")])),
+        ServiceNetwork::Bridge { .. } if service.in_service_network || !service.bridges.is_empty() => {
+            let bridges = service.bridges.iter().map(|id| text(&topology[*id].name));
+            own.list(
+                "network",
+                service.in_service_network.then(|| text("service network")).into_iter().chain(bridges),
+            );
+        }
+        network if network.is_none() => own.add("network", Shown::List(vec![text("none")])),
+        ServiceNetwork::Bridge { overlays } => {
+            let overlays = overlays.iter().map(|id| text(&topology[*id].name));
+            own.add("network", Shown::List(std::iter::once(text("bridge")).chain(overlays).collect()));
+        }
+        ServiceNetwork::Overlays(overlays) => {
+            own.list("network", overlays.iter().map(|id| text(&topology[*id].name)));
+        }
+    }
 }
 
 fn published_ports(service: &Service, own: &mut Fields) {

@@ -25,6 +25,11 @@ pub(super) fn play(first: u64, accidents: usize, disk: Disk) {
         if played == accidents {
             break;
         }
+        let missed = usize::try_from(seed - first).unwrap() - played;
+        assert!(
+            missed < 8 + 2 * played,
+            "{missed} points were not reached. Does scripts/ssh know each option?"
+        );
         let kept = shared.take().filter(|_| seed % SEEDS_PER_LAB != 0);
         let (mut lab, lab_seed, before) = kept
             .unwrap_or_else(|| (Lab::with_disks(disk, chosen_program(), &first_site(seed)), seed, played));

@@ -3,6 +3,7 @@
 use super::other_bridges::{reach_words, strangers};
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
+use crate::topology::LoadBalancer;
 
 macro_rules! with_admin_on {
     ($node:literal) => {
@@ -40,7 +41,7 @@ pub(super) const LINT: Lint = Lint {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let fronts = topology.load_balancers.iter().flat_map(|balancer| balancer.fronts());
+    let fronts = topology.load_balancers.iter().flat_map(LoadBalancer::fronts);
     let fronts: Vec<_> = fronts.collect();
     for id in topology.service_ids().filter(|id| topology[*id].has_domain) {
         let service = &topology[id];

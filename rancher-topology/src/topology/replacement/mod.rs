@@ -76,11 +76,10 @@ impl Replacement {
             return self;
         }
         let second_port = match (reason.drawback(), service.may_also_stop_first()) {
-            (Drawback::StopsFirst, _) => return Self::StopFirst(reason),
             (Drawback::StartsTwice, _) | (Drawback::NeedsFirstContainer, false) => self.second_port(),
             (Drawback::NoSecondPort | Drawback::OnlyForReplicas, false) => None,
-            // The other replicas serve meanwhile, so a temporary container would only add a start.
-            (_, true) => return Self::StopFirst(reason),
+            // If other replicas serve meanwhile, a temporary container would only add a start.
+            (Drawback::StopsFirst, _) | (_, true) => return Self::StopFirst(reason),
         };
         if matches!(self, Self::StartTwice { .. }) && second_port == self.second_port() {
             return self;

@@ -241,7 +241,7 @@ impl ReplacementReason {
             Self::OtherHealthCheck => ("other-health-check", OnlyForReplicas, "the `health-check` of the proxy differs from its probe",
                 Some("give both the same path and host")),
             Self::WrittenPort => ("written-port", NeedsFirstContainer, "it has a written `publish`",
-                Some("remove `publish`")),
+                Some("remove `publish`, which can interrupt it once")),
             Self::DirectClients => ("direct-clients", NeedsFirstContainer, "a declared client connects to its host port",
                 Some("let that client connect through the proxy")),
             Self::ClientsByName => ("clients-by-name", NeedsFirstContainer, "a container on its node connects to its name",

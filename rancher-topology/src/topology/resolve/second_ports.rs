@@ -87,7 +87,7 @@ impl SecondPorts {
 }
 
 fn preferred_port(service: &Service) -> u16 {
-    FIRST_PORT + (digest(&service.name) % u64::from(PORT_COUNT)) as u16
+    FIRST_PORT + u16::try_from(digest(&service.name) % u64::from(PORT_COUNT)).unwrap_or_default()
 }
 
 /// Returns why the regular container has to stay at the first port.

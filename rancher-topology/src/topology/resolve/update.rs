@@ -42,19 +42,15 @@ impl Resolver<'_> {
             // The ways depend on whether the file leaves the choice to us.
             topology.services[id.position()].update = written.map(Known::stated);
             let service = &topology[id];
-            let replacement = match conflict.or_else(|| reason_to_stop_first(topology, service, written)) {
-                Some(reason) => Replacement::StopFirst(reason),
-                None => {
-                    let by_ports = match &ports {
-                        Some(ports) => ports.replacement(topology, id),
-                        None => Replacement::StartTwice { reason: Reason::NoSiteProxy, second_port: None },
-                    };
-                    match reason_to_start_twice(topology, id, &nodes_with_readers) {
-                        Some(reason) => by_ports.limited_by(reason, service),
-                        None => by_ports,
-                    }
-                }
+            let reason = conflict.or_else(|| reason_to_stop_first(topology, service, written));
+            let mut replacement = match (reason, &ports) {
+                (Some(reason), _) => Replacement::StopFirst(reason),
+                (None, Some(ports)) => ports.replacement(topology, id),
+                (None, None) => Replacement::StartTwice { reason: Reason::NoSiteProxy, second_port: None },
             };
+            if let Some(reason) = reason_to_start_twice(topology, id, &nodes_with_readers) {
+                replacement = replacement.limited_by(reason, service);
+            }
             set_replacement(&mut topology.services[id.position()], replacement);
         }
     }

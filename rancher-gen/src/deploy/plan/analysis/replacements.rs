@@ -90,8 +90,9 @@ impl Limits<'_> {
         let has_new_secret =
             |secret: &Name| pending.changed_secrets.iter().any(|name| name == secret.as_str());
         let has_other_mounts = |old: &Service| {
-            let paths =
-                |service: &Service| Vec::from_iter(service.files.iter().map(|file| file.path.clone()));
+            let paths = |service: &Service| -> Vec<_> {
+                service.files.iter().map(|file| file.path.clone()).collect()
+            };
             let old_secrets: Vec<&Name> = mounted_secrets(old).collect();
             paths(old) != paths(service)
                 || mounted_secrets(service).any(|secret| !old_secrets.contains(&secret))
@@ -112,9 +113,14 @@ fn earlier_versions<'s>(survey: &'s Survey, service: &Service) -> impl Iterator<
 
 /// True if the running container can have a port that the proxies will no longer use for it.
 fn changes_ports(survey: &Survey, service: &Service) -> bool {
-    earlier_versions(survey, service).filter_map(|old| old.second_port).any(|old| match service.second_port {
-        Some(new) => new.first.host != old.first.host || loses_second_port(old, service),
-        None => true,
+    earlier_versions(survey, service).any(|old| match (old.second_port, service.second_port) {
+        (Some(old), Some(new)) => new.first.host != old.first.host || loses_second_port(old, service),
+        (Some(_), None) => true,
+        // No order of deployments lets the proxies learn a second port before the first one has changed.
+        (None, Some(new)) => {
+            service.may_also_stop_first() && old.publish.iter().all(|publish| publish.host != new.first.host)
+        }
+        (None, None) => false,
     })
 }
 
@@ -202,8 +208,8 @@ pub(super) fn forgotten_ports(PlanInput { topology, survey, .. }: PlanInput<'_>)
         });
         if moves || survey.is_assumed {
             reasons.push(format!(
-                "{name} loses its second port {}. A container at that port restarts, and the proxies can miss it until then. \
-                 To avoid that, deploy this while `docker port {name}` shows {}",
+                "{name} loses its second port {}. If its containers have that port, requests can fail until they have restarted. \
+                 To avoid that, deploy this while `docker port {name}` shows {}. Each release changes to the other port",
                 lost.port,
                 lost.first.host,
                 name = service.name
