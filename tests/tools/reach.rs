@@ -21,14 +21,6 @@ fn complete_matrix_groups_by_destination_and_shows_ports_without_a_listener() {
     };
     let expected = "\
 to box (2 nodes)
-  from other addresses: 10.0.1.0-10.0.1.9, 10.0.1.12-10.0.1.127
-    22/tcp  (host process)
-
-Everything else is blocked over IPv4.
-";
-    assert_eq!(matrix(&["shut.yaml", "--all"]), expected);
-    let expected = "\
-to box (2 nodes)
   from each other
     22/tcp         (host process)
     8080/tcp       web
@@ -37,21 +29,30 @@ to box (2 nodes)
   from other addresses: 10.0.1.0-10.0.1.9, 10.0.1.12-10.0.1.127
     22/tcp         (host process)
 
+to internet
 to other addresses: 10.0.0.0/24, 10.0.1.128-10.0.255.255
 to other addresses: 10.0.1.0-10.0.1.9, 10.0.1.12-10.0.1.127
   from box (2 nodes)
     any
 
+to other addresses: 10.1.0.0-10.255.255.255, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16
+  from box (2 nodes)
+    possibly any
+
 Everything else is blocked over IPv4.
 ";
     assert_eq!(matrix(&["open.yaml", "--all"]), expected);
+    // Outside AWS, outbound rules change nothing.
+    assert_eq!(matrix(&["shut.yaml", "--all"]), expected);
     assert_eq!(
         matrix(&["open.yaml", "--port", "8080-8081", "--format", "csv"]),
         "from,to,ports,admitted,listening\n\
          box (2 nodes),box (2 nodes),8080/tcp,certainly,web\n\
          box (2 nodes),box (2 nodes),8081/tcp,certainly,nobody\n\
+         box (2 nodes),internet,8080-8081/tcp,certainly,\n\
          box (2 nodes),10.0.0.0/24; 10.0.1.128-10.0.255.255,8080-8081/tcp,certainly,\n\
-         box (2 nodes),10.0.1.0-10.0.1.9; 10.0.1.12-10.0.1.127,8080-8081/tcp,certainly,\n"
+         box (2 nodes),10.0.1.0-10.0.1.9; 10.0.1.12-10.0.1.127,8080-8081/tcp,certainly,\n\
+         box (2 nodes),10.1.0.0-10.255.255.255; 100.64.0.0/10; 172.16.0.0/12; 192.168.0.0/16,8080-8081/tcp,possibly,\n"
     );
     let json: Value = serde_json::from_str(&matrix(&["open.yaml", "--format", "json"])).unwrap();
     let openings = json["openings"].as_array().unwrap();

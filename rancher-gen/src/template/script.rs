@@ -50,7 +50,8 @@ fn sourced(line: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
 /// Returns whether a template is a plain script, or was one of the installer in a release.
 pub(super) fn is_script(template: &str) -> bool {
     let path = template.trim_end_matches(".j2");
-    is_plain(path) && (path.starts_with("install/") || files::templates().any(|(known, _)| known == path))
+    let is_of_installer = path.starts_with("install/") || path.starts_with("node/");
+    is_plain(path) && (is_of_installer || files::templates().any(|(known, _)| known == path))
 }
 
 /// Returns the shell text of a file, without the other scripts that it includes. Up to 0.1.2, all scripts were templates.

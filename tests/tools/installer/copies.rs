@@ -61,6 +61,7 @@ fn each_script_of_the_last_releases_adds_only_its_edit() {
             "--name-only",
             &tree,
             "install",
+            "node/actions/visit.sh",
             "backup",
             "guard",
         ]));
