@@ -1,6 +1,6 @@
 //! Says in the user's terms what a node is doing.
 //!
-//! A node names its work with an id, and announces its waits. The rest of its output is for those who run the installer by hand.
+//! A node names its work with an id, and announces its waits. The rest of its output is for a manual run of the installer.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use crate::remote::WAITING;
 /// The start of the lines of `progress` in `templates/node/base/result.sh`.
 const PROGRESS: &str = "progress ";
 
-/// The words for each id. `{}` stands for the name that follows it.
+/// The words for each id. The name after the id replaces `{}`.
 const ACTIVITIES: &[(&str, &str)] = &[
     ("assets", "preparing the assets of {}"),
     ("confirm-firewall", "confirming the firewall"),

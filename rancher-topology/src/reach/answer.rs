@@ -268,10 +268,12 @@ impl Way {
     #[must_use]
     pub fn changes(&self) -> Vec<&Change> {
         let mut all: Vec<&Change> = Vec::new();
+        if self.refusals().next().is_none() {
+            return all;
+        }
         // A blocked path needs an edit anyway, and afterwards the written rules should allow it too.
-        let is_blocked = self.refusals().next().is_some();
         let missing = self.hops.iter().flat_map(|hop| hop.unenforced.iter().chain(&hop.refused));
-        for change in missing.filter(|_| is_blocked).filter_map(|refusal| refusal.change.as_ref()) {
+        for change in missing.filter_map(|refusal| refusal.change.as_ref()) {
             if !all.contains(&change) {
                 all.push(change);
             }

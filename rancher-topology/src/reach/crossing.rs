@@ -198,10 +198,11 @@ impl Reach<'_> {
             }
         }
         // The holder of a virtual address connects to it over loopback, so the rules block only a standby.
-        if self.may_hold(client, server) {
+        let may_hold = self.may_hold(client, server);
+        if may_hold {
             unenforced.clear();
         }
-        if self.may_hold(client, server) && !refused.is_empty() {
+        if may_hold && !refused.is_empty() {
             let reasons: Vec<String> =
                 std::mem::take(&mut refused).into_iter().map(|one| one.words).collect();
             let moves = matches!(self.member(server), Some(Member::LoadBalancer(id)) if self.topology[id].virtual_address().is_some());

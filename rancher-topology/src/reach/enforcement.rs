@@ -35,6 +35,15 @@ impl Topology {
     pub fn enforces_outbound_rules(&self) -> bool {
         *self.network.provider == Provider::Aws
     }
+
+    /// True if a member runs on the nodes, so that their firewalls filter its inbound packets.
+    pub(crate) fn is_behind_host_firewall(&self, member: Member) -> bool {
+        match member {
+            Member::Pool(_) => true,
+            Member::LoadBalancer(id) => self[id].haproxy.is_some(),
+            Member::Database(_) => false,
+        }
+    }
 }
 
 impl Reach<'_> {
@@ -42,11 +51,7 @@ impl Reach<'_> {
         if self.topology.enforces_outbound_rules() {
             return Enforcement::Blocks;
         }
-        let runs_on_nodes = match member {
-            Member::Pool(_) => true,
-            Member::LoadBalancer(id) => self.topology[id].haproxy.is_some(),
-            Member::Database(_) => false,
-        };
+        let runs_on_nodes = self.topology.is_behind_host_firewall(member);
         match direction {
             Direction::Inbound if runs_on_nodes => Enforcement::Blocks,
             Direction::Outbound if runs_on_nodes => Enforcement::Passes,

@@ -76,7 +76,7 @@ impl<'a> Execution<'a> {
         let builds = match self.record_start_and_change(records, builds) {
             Ok(builds) => builds,
             Err(errors) => {
-                // These are older than the next record, and must not follow it.
+                // The unsent records are older than the next record, and must not follow it.
                 locked(&self.context.results).unsent_records.clear();
                 // The failed node may not answer. Without this record, the deployment counts as unfinished.
                 let _ = self.write(&records.failed());

@@ -26,6 +26,10 @@ const DISCOVERY_TIME: Duration = Duration::from_secs(3);
 /// The containers of each node whose new version runs beside them, without clients.
 pub(in crate::deploy) type EarlyStarts = BTreeMap<NodeId, Vec<ServiceChange>>;
 
+pub(in crate::deploy) fn has_started(early: &EarlyStarts, node: NodeId, container: &ServiceChange) -> bool {
+    early.get(&node).is_some_and(|started| started.contains(container))
+}
+
 /// Starts the stand-ins of several nodes before their turns, so that they boot and are observed together.
 pub(in crate::deploy) struct StartStandIns(pub(in crate::deploy) EarlyStarts);
 
@@ -114,9 +118,8 @@ impl StandIns {
     pub(super) fn for_installation(topology: &Topology, change: &Change, early: &EarlyStarts) -> Self {
         let mut stand_ins = Self::for_restarts(topology, change.node, &change.services);
         let beside = stand_ins.temporary.extract_if(.., |container| container.alternating_port().is_some());
-        let has_started =
-            |container: &ServiceChange| early.get(&change.node).is_some_and(|all| all.contains(container));
-        (stand_ins.started, stand_ins.starting) = beside.partition(has_started);
+        (stand_ins.started, stand_ins.starting) =
+            beside.partition(|container| has_started(early, change.node, container));
         stand_ins
     }
 

@@ -52,14 +52,9 @@ impl<'c> Gaps<'c> {
         let (clients, servers) = (self.nodes(client), self.servers.nodes(&connection.host));
         // Outside AWS, only the host firewalls filter, and only inbound packets.
         let is_on_aws = *self.cx.topology.network.provider == Provider::Aws;
-        let is_on_nodes = |member: &Member| match member {
-            Member::Pool(_) => true,
-            Member::LoadBalancer(id) => self.cx.topology[*id].haproxy.is_some(),
-            Member::Database(_) => false,
-        };
         self.blocking(Direction::Inbound, clients, &servers, connection)
             .iter()
-            .any(|own| is_on_aws || is_on_nodes(own))
+            .any(|member| is_on_aws || self.cx.topology.is_behind_host_firewall(*member))
             || is_on_aws && !self.blocking(Direction::Outbound, clients, &servers, connection).is_empty()
     }
 

@@ -9,7 +9,7 @@ use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{LoadBalancer, NodeId, Replacement, ServiceId, ServiceKind, Topology};
 
 use crate::deploy::plan::PlanInput;
-use crate::deploy::step::stand_in::EarlyStarts;
+use crate::deploy::step::stand_in::{EarlyStarts, has_started};
 use crate::deploy::step::{Change, Effect, ServiceChange};
 use crate::remote::protocol::changes::InstalledPath;
 
@@ -55,9 +55,9 @@ pub(in crate::deploy::plan) fn can_install_together(
     let tried =
         first.services.iter().filter_map(|service| id_of(input.topology, first.node, service)).collect();
     let only_switches = |change: &Change| {
-        let Some(running) = started.get(&change.node) else { return false };
         let is_ready = |service: &ServiceChange| {
-            matches!(service.replacement, Some(Replacement::Alternate(_))) && running.contains(service)
+            matches!(service.replacement, Some(Replacement::Alternate(_)))
+                && has_started(started, change.node, service)
         };
         let changes_programs =
             input.survey.of(change.node).pending.put.iter().any(InstalledPath::is_program_of_node);
@@ -124,7 +124,7 @@ impl Batch {
             return false;
         }
         let services = change.with_clients(topology).services;
-        // With a port of its own, the new container serves before the old one stops, without a drain of its node.
+        // At its second port, the new container serves before the old one stops, without a drain of its node.
         if services.iter().all(|service| !service.effect.stops() || service.alternating_port().is_some()) {
             return true;
         }

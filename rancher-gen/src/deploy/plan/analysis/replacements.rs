@@ -78,12 +78,12 @@ impl Limits<'_> {
         if container.effect == Effect::Restart {
             return false;
         }
-        // A job that the site does not wait for can come between its turn and that of a proxy.
+        // A job that the site does not wait for can come between its turn and a proxy's turn.
         let is_in_last_stage = self.dividing_jobs.iter().all(|job| service.awaits.contains(job));
         unprepared.iter().any(|node| survey.of(*node).is_skipped || (*node != self.node && !is_in_last_stage))
     }
 
-    /// A container that stays mounts the installed files and secrets, so these have to be those of its version.
+    /// A container that stays mounts the installed files and secrets, so they have to belong to its version.
     fn changes_files(&self, container: &str, service: &Service) -> bool {
         let survey = self.input.survey;
         let pending = &survey.of(self.node).pending;

@@ -6,7 +6,7 @@ use rancher_topology::rollout::planning::{hold_back, installed_on};
 use rancher_topology::topology::{NodeId, Replacement, Topology};
 
 use crate::deploy::plan::{PlanInput, Schedule};
-use crate::deploy::step::stand_in::EarlyStarts;
+use crate::deploy::step::stand_in::{EarlyStarts, has_started};
 use crate::deploy::step::{Change, ServiceChange};
 
 /// Postpones each site whose second port is new, until its node and its proxies are installed.
@@ -57,9 +57,7 @@ fn with_followers(topology: &Topology, node: NodeId, mut containers: BTreeSet<St
 /// Returns the stand-ins that start before the first of these steps: its own, and those of the same sites on later nodes.
 pub(in crate::deploy::plan) fn early_starts(steps: &[Vec<Change>], started: &EarlyStarts) -> EarlyStarts {
     let candidates = |change: &Change| -> Vec<(u16, ServiceChange)> {
-        let has_started =
-            |service: &ServiceChange| started.get(&change.node).is_some_and(|all| all.contains(service));
-        let waiting = change.services.iter().filter(|service| !has_started(service));
+        let waiting = change.services.iter().filter(|service| !has_started(started, change.node, service));
         waiting.filter_map(|service| Some((service.alternating_port()?.port, service.clone()))).collect()
     };
     let Some(next_step) = steps.first() else { return EarlyStarts::new() };
