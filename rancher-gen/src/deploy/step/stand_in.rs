@@ -230,8 +230,13 @@ fn report_downgrade(context: &StepContext<'_>, node: NodeId, downgrade: &Downgra
     let service = &topology[topology[instance].service];
     context.progress.correct_replacement(name, container, |planned| planned.limited_by(reason, service));
     let details = if message.is_empty() { String::new() } else { format!(" ({message})") };
-    let remedy = reason.remedy().map(|remedy| format!(". To avoid that, {remedy}")).unwrap_or_default();
-    context.progress.note(format!("{name}: {container} starts twice, because {reason}{details}{remedy}"));
+    let advice = advice_against(reason);
+    context.progress.note(format!("{name}: {container} starts twice, because {reason}{details}{advice}"));
+}
+
+/// Returns the sentence that follows a reason, if it has a remedy.
+pub(in crate::deploy) fn advice_against(reason: ReplacementReason) -> String {
+    reason.remedy().map(|remedy| format!(". To avoid that, {remedy}")).unwrap_or_default()
 }
 
 fn follow(

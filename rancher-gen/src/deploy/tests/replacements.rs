@@ -72,6 +72,8 @@ const FROM_THE_FILE: &[(&str, &str, [&str; 2])] = &[
     ("SITE, network: inner, address: 172.30.0.9", "\nbridges: {inner: {cidr: 172.30.0.0/24}}", ["stop-first fixed-address"; 2]),
     ("SITE, certificate: {folder: /tls}", "", ["stop-first own-certificate"; 2]),
     ("domain: a.test, https: false, listen: 80", "", ["stop-first no-health-check"; 2]),
+    ("command: work", "", ["stop-first no-update"; 2]),
+    ("volumes: 'data:/data'", "", ["stop-first writable-volume"; 2]),
     ("SITE, volumes: 'data:/data'", "", ["stop-first writable-volume"; 2]),
     ("health: /up, publish: '8080:80', update: start-first", "\nload-balancers: {edge: {kind: haproxy, placement: n, targets: n, listeners: [{listen: 80/http, forward: 8080/http}]}}",
         ["start-twice! no-site-proxy"; 2]),

@@ -42,7 +42,13 @@ impl Resolver<'_> {
             // The ways depend on whether the file leaves the choice to us.
             topology.services[id.position()].update = written.map(Known::stated);
             let service = &topology[id];
-            let reason = conflict.or_else(|| reason_to_stop_first(topology, service, written));
+            let reason = match conflict {
+                // A health check alone would not change the way of such a service.
+                Some(Reason::NoHealthCheck) if written.is_none() && !service.has_domain => {
+                    reason_to_stop_first(topology, service, written)
+                }
+                _ => conflict.or_else(|| reason_to_stop_first(topology, service, written)),
+            };
             let mut replacement = match (reason, &ports) {
                 (Some(reason), _) => Replacement::StopFirst(reason),
                 (None, Some(ports)) => ports.replacement(topology, id),
@@ -107,10 +113,11 @@ fn reason_to_stop_first(topology: &Topology, service: &Service, written: Option<
     match written {
         Some(Update::StartFirst) => None,
         Some(Update::StopFirst) => Some(Reason::Written),
+        // The volume comes before the missing `domain`, because the service can be a database that we do not know.
         None => first(&[
-            (!service.has_domain, Reason::NotASite),
-            (*topology.network.provider == Provider::Aws, Reason::AwsBalancer),
+            (service.has_domain && *topology.network.provider == Provider::Aws, Reason::AwsBalancer),
             (written_volumes(service).next().is_some(), Reason::WritableVolume),
+            (!service.has_domain, Reason::NotASite),
         ]),
     }
 }

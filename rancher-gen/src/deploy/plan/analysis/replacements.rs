@@ -9,6 +9,7 @@ use rancher_topology::topology::{
 
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::{PlanInput, Schedule};
+use crate::deploy::step::stand_in::advice_against;
 use crate::deploy::step::{Change, Effect, ServiceChange, StepEffect};
 use crate::deploy::survey::Survey;
 use crate::remote::protocol::changes::InstalledPath;
@@ -149,7 +150,7 @@ fn lack_of_memory<'a>(input: PlanInput<'a>, change: &Change) -> BTreeMap<&'a str
     lacking
 }
 
-/// Explains each way of a site that is not the best one, unless the file asks for it.
+/// Explains each way of a service that is not the best one, unless the file asks for it.
 pub(in crate::deploy::plan) fn notes(input: PlanInput<'_>, schedule: &Schedule) -> Vec<String> {
     let topology = input.topology;
     let mut ways: BTreeMap<(ServiceId, String), BTreeSet<NodeId>> = BTreeMap::new();
@@ -165,7 +166,7 @@ pub(in crate::deploy::plan) fn notes(input: PlanInput<'_>, schedule: &Schedule) 
             // The stand-in of an earlier deployment has its own note.
             let is_served =
                 input.survey.of(node).state.stand_ins.iter().any(|served| served == name.as_str());
-            if topology[id].update.is_none() || is_served {
+            if is_served || !could_do_better(&topology[id]) {
                 continue;
             }
             let change = effect.services().iter().find(|change| change.name == name.as_str());
@@ -187,12 +188,14 @@ pub(in crate::deploy::plan) fn notes(input: PlanInput<'_>, schedule: &Schedule) 
     notes
 }
 
+/// Without `domain` and `update`, nobody expects a second container. So only an outage needs a reason, and replicas have none.
+fn could_do_better(service: &Service) -> bool {
+    service.update.is_some() || (!service.is_job() && service.placement.len() == 1)
+}
+
 fn explain(replacement: Replacement) -> Option<String> {
     let reason = replacement.reason().filter(|reason| *reason != Reason::Written)?;
-    Some(match reason.remedy() {
-        Some(remedy) => format!("{replacement}. To avoid that, {remedy}"),
-        None => replacement.to_string(),
-    })
+    Some(format!("{replacement}{}", advice_against(reason)))
 }
 
 /// Names the sites that have to return to their first port. Only the nodes know which port a container has.
