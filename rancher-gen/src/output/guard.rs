@@ -157,7 +157,7 @@ fn render_data(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<()
     Ok(())
 }
 
-/// Lists the networks whose MTU the topology leaves open. Further options of a bridge can name another driver.
+/// Lists the networks whose MTU the topology leaves open. Further options of an existing bridge can name another driver.
 fn render_networks(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let topology = cx.topology;
     let mut creations = Vec::new();
@@ -165,7 +165,7 @@ fn render_networks(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Resul
         creations.push(compose::network_words(topology));
     }
     for bridge in compose::bridges(topology, topology.instances_on(node)) {
-        if bridge.is_created && bridge.mtu.is_none() && bridge.create_options.is_empty() {
+        if bridge.is_created && bridge.mtu.is_none() && (bridge.create_options.is_empty() || !bridge.existing) {
             creations.push(compose::bridge_creation(bridge));
         }
     }

@@ -49,6 +49,21 @@ const PROTECTIONS: &[Protection] = &[
     },
     Protection { templates: BALANCER, text: "source_ip", loss: "a site with `clients` is open to all" },
     Protection { templates: BALANCER, text: "response = {", loss: "a closed site stays open" },
+    Protection {
+        templates: &["iptables/rules.v4.j2", "iptables/containers.v4.j2"],
+        text: "-j RANCHER-GEN-OUT",
+        loss: "containers ignore `container-firewall`",
+    },
+    Protection {
+        templates: &["iptables/rules.v6.j2"],
+        text: "-i br-rg+",
+        loss: "containers get past `container-firewall` with IPv6",
+    },
+    Protection {
+        templates: &["iptables/firewall.conf.j2"],
+        text: "SERVICE_NETWORK=",
+        loss: "containers cannot reach each other",
+    },
     Protection { templates: COMPOSE, text: " user:", loss: "a container runs as another user" },
     Protection { templates: COMPOSE, text: " read_only:", loss: "a container can write to its image" },
     Protection { templates: COMPOSE, text: " cap_drop:", loss: "a container keeps its capabilities" },

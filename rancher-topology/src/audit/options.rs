@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ContainerDifference, LiveContainer};
 use crate::collections::CollectBTree as _;
-use crate::topology::{NodeId, Segment, Service, ServiceNetwork, StartedBy, Topology, is_read_only};
+use crate::topology::{Bridge, NodeId, Segment, Service, ServiceNetwork, StartedBy, Topology, is_read_only};
 
 pub(super) fn differences(
     topology: &Topology,
@@ -21,12 +21,16 @@ pub(super) fn differences(
     stated.extend(service.user.iter().map(|user| ("user", vec![user.clone()])));
     stated.extend(service.privileged.then(|| ("privileged", vec!["true".to_owned()])));
     stated.insert("volumes", service.volumes.iter().filter_map(|volume| named_volume(volume)).collect());
-    let networks = service.bridges.iter().map(|id| topology[*id].docker_name());
+    let Some(id) = topology.service_named(&service.name) else { return Vec::new() };
+    let networks = topology.docker_bridges(id).into_iter().map(Bridge::docker_name);
     stated.insert(
         "network",
-        networks.chain(service.in_service_network.then(|| topology.service_network_name())).collect(),
+        networks.chain(topology.joins_shared_network(id).then(|| topology.service_network_name())).collect(),
     );
-    stated.insert("address", service.options.addresses.iter().map(ToString::to_string).collect());
+    let written = service.options.addresses.iter().map(ToString::to_string);
+    let instance = topology.containers_on(node).find(|instance| topology.container_name(*instance) == live.name.as_str());
+    let derived = instance.and_then(|instance| topology.own_address(instance));
+    stated.insert("address", written.chain(derived.map(|address| address.to_string())).collect());
     stated.extend(service.options.restart_limit.map(|limit| ("restart-limit", vec![limit.to_string()])));
     // The aliases of a container with `network-of` belong to the owner of the network.
     if !matches!(service.network, ServiceNetwork::Of(_)) {
@@ -57,7 +61,7 @@ pub(super) fn differences(
                 found.iter().all(|limit| limit == "-1")
             }
             // A node that 0.1.0 installed can still use Docker's default bridge.
-            "network" if service.bridges.is_empty() => {
+            "network" if topology.docker_bridges(id).is_empty() => {
                 !found.iter().any(|name| name.starts_with("rancher-gen_"))
             }
             // Compose adds aliases of its own, and the project is no option.

@@ -3,6 +3,7 @@
 //! Items are matched by name or by `renamed-from`. Nodes are also matched by address. Handles belong to the new
 //! topology unless documented otherwise.
 
+mod container_firewall;
 mod data;
 mod ends;
 pub mod kubernetes;
@@ -62,6 +63,8 @@ pub struct Changes {
     pub over_v6: Vec<ValueChange>,
     /// Changes to outbound rules that nothing enforces. They change no `traffic`.
     pub unenforced_rules: Vec<ValueChange>,
+    /// The mode of `container-firewall`, and the declared connections of the services that it covers.
+    pub container_firewall: Vec<ValueChange>,
     /// Ports whose listener changes, on machines that are in both topologies.
     pub listening: Vec<ListeningChange>,
     /// Load balancers: listeners, targets.
@@ -327,6 +330,7 @@ impl Changes {
             traffic: joint.map(|joint| joint.traffic()),
             over_v6,
             unenforced_rules,
+            container_firewall: container_firewall::changes(old, new, &matched),
             load_balancers: values::load_balancers(old, new, &matched),
             placement,
             quorum: placement::quorum(old, new, &matched),
@@ -358,6 +362,7 @@ impl Changes {
     pub const fn is_only_traffic(&self) -> bool {
         self.over_v6.is_empty()
             && self.unenforced_rules.is_empty()
+            && self.container_firewall.is_empty()
             && self.listening.is_empty()
             && self.load_balancers.is_empty()
             && self.placement.is_empty()

@@ -19,6 +19,7 @@ mod backups;
 mod certificate;
 pub mod compose;
 mod constructors;
+mod container_firewall;
 mod containers;
 pub(crate) mod conversion;
 mod database;
@@ -73,6 +74,7 @@ pub use alerts::Alerts;
 pub use allow::{Allow, Allowance};
 pub use backups::{Backup, Backups, FolderCopy, ProductBackup};
 pub use certificate::Certificate;
+pub use container_firewall::ContainerFirewall;
 pub use containers::{Build, BuildSecret, Registry, SecretFile};
 pub use database::{DatabasePassword, DatabaseReplication, DatabaseUser};
 pub use deploy::Deploy;
@@ -167,6 +169,10 @@ pub struct Document {
     /// Networks that separate the containers of a node: `{front: {}, back: {internal: true}}`.
     #[serde(default)]
     pub bridges: Named<Bridge>,
+    /// Holds each container to its `traffic-to`. `report` only records the other connections, and `enforce` blocks them.
+    /// Default: containers can open any connection. Adding or removing the key replaces all containers once.
+    #[serde(default)]
+    pub container_firewall: Option<Spanned<ContainerFirewall>>,
     /// Pools of identical nodes: `web: {hosts: {web-1: 10.0.0.2, web-2: 10.0.0.7}, os: debian-13, engine: docker-29}`.
     #[serde(default)]
     pub nodes: Named<Pool>,

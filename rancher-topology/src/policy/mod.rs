@@ -6,6 +6,8 @@
 
 mod admission;
 pub(crate) mod aws;
+#[doc(hidden)]
+pub mod containers;
 mod direct;
 mod existing;
 mod groups;

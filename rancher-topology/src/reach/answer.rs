@@ -207,6 +207,8 @@ pub enum Cause {
     NothingListens,
     /// A load balancer forwards these requests only for other `clients`.
     NotAmongClients,
+    /// The file has `container-firewall`, and `traffic-to` of the client lacks the connection.
+    Undeclared,
 }
 
 /// A suggested addition to the topology file.

@@ -9,7 +9,7 @@ use crate::collections::CollectBTree as _;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::{DirectRouting, GroupRef, Member, RuleRef, Verdict};
 use crate::scalar::Ports;
-use crate::topology::{NodeId, ServiceId};
+use crate::topology::{NodeId, PoolId, ServiceId};
 use ipnet::Ipv4Net;
 
 /// The properties of a node that affect rules and paths.
@@ -34,6 +34,8 @@ pub(super) struct Likeness {
     services: Vec<ServiceId>,
     /// The ports of host processes.
     own: Vec<Ports>,
+    /// Set with `container-firewall`, whose rules can name a pool.
+    pool: Option<PoolId>,
 }
 
 /// Equivalent endpoints. Never empty.
@@ -131,7 +133,7 @@ impl Reach<'_> {
         asked: Asked<'_>,
     ) -> Vec<(Option<Ports>, Vec<Way>)> {
         let sockets = self.sockets(client, server);
-        let pieces = self.pieces(server, &sockets, asked.ports);
+        let pieces = self.pieces(client, server, &sockets, asked.ports);
         if pieces.is_empty() {
             return vec![(None, vec![self.nothing_to_ask_for(client, server)])];
         }
@@ -141,6 +143,10 @@ impl Reach<'_> {
     /// Returns the services whose placement affects the paths. `None` means all services.
     fn relevant<'w>(&self, ends: impl Iterator<Item = &'w ReachEndpoint>) -> Option<BTreeSet<ServiceId>> {
         let topology = self.topology;
+        // A rule for any server on a node also opens that port of the node.
+        if topology.container_firewall.is_some() {
+            return None;
+        }
         let mut services = BTreeSet::new();
         for end in ends {
             match end {
@@ -187,6 +193,7 @@ impl Reach<'_> {
             balancers: self.targets.iter().map(|targets| targets.contains(&node)).collect(),
             haproxies: topology.haproxies().map(|(_, own)| own.nodes.contains(&node)).collect(),
             services,
+            pool: topology.container_firewall.map(|_| topology[node].pool),
             own: self.own_answers(topology[node].pool).iter().map(|answer| answer.ports).collect(),
         }
     }

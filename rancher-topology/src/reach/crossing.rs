@@ -48,6 +48,9 @@ impl Reach<'_> {
         }
         path = path.from(kind, self.source(client), destination.clone(), ports.range);
         path = self.leaving(path, client, here == there || self.may_hold(client, server));
+        if kind == HopKind::Opens {
+            path = self.leaving_container(path, client, server, ports);
+        }
         if here.is_some() && here == there {
             return path;
         }

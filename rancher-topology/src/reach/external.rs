@@ -109,6 +109,9 @@ impl Reach<'_> {
     pub(super) fn sockets_outside(&self, client: &ReachEndpoint, server: &ReachEndpoint) -> Vec<Ports> {
         let listed = self.listed_ports(server);
         let Some(member) = self.member(client).filter(|_| listed.is_empty()) else { return listed };
+        if let Some(ports) = self.ports_of_confined(client, server) {
+            return ports;
+        }
         let peers = self.seen(Direction::Outbound, server, false);
         let allowed = ports_of(&self.gates.services(Direction::Outbound, member, &peers));
         // Without any port, the answer would be "blocked".

@@ -12,6 +12,7 @@ mod balancers;
 mod by_service;
 mod classes;
 mod clients;
+mod containers;
 mod crossing;
 mod domain;
 mod enforcement;
@@ -41,6 +42,7 @@ use path::Asked;
 
 use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
+use crate::policy::containers::AddressClasses;
 use crate::policy::{
     Direction, EffectiveRule, Endpoints, Gates, Member, RulePeer, SecurityPolicy, ServiceRange, Services,
     Unfixed,
@@ -94,6 +96,8 @@ pub struct Reach<'t> {
     /// The port ranges of all rules.
     about: Vec<Ports>,
     has_public_nodes: bool,
+    /// For `container-firewall`, computed on first use.
+    address_classes: OnceLock<AddressClasses>,
 }
 
 impl<'t> Reach<'t> {
@@ -116,6 +120,7 @@ impl<'t> Reach<'t> {
             gates,
             targets: targets.collect(),
             answers: OnceLock::new(),
+            address_classes: OnceLock::new(),
         }
     }
 
@@ -279,6 +284,10 @@ impl<'t> Reach<'t> {
         self.all_answers().of_pools.get(&pool).map_or(&[], Vec::as_slice)
     }
 
+    fn address_classes(&self) -> &AddressClasses {
+        self.address_classes.get_or_init(|| AddressClasses::of(self.topology))
+    }
+
     fn all_answers(&self) -> &Answers {
         self.answers.get_or_init(|| Answers::of(self.topology))
     }
@@ -306,7 +315,7 @@ impl<'t> Reach<'t> {
     }
 
     /// Splits the ports to check at every boundary of a rule, published port or listener.
-    fn pieces(&self, server: &ReachEndpoint, sockets: &[Ports], asked: Option<Ports>) -> Vec<Ports> {
+    fn pieces(&self, client: &ReachEndpoint, server: &ReachEndpoint, sockets: &[Ports], asked: Option<Ports>) -> Vec<Ports> {
         let listened = sockets.iter().fold(Services::default(), |all, own| all.union(&(*own).into()));
         let wanted = asked.map_or_else(|| listened.clone(), Services::from);
         let inside = ports_of(&wanted.intersection(&listened));
@@ -319,7 +328,7 @@ impl<'t> Reach<'t> {
             let after = ports.range.last().checked_add(1).map(|next| (ports.protocol, next));
             after.into_iter().chain([(ports.protocol, ports.range.first())])
         };
-        let about = &self.about;
+        let about = [self.about.clone(), self.ports_in_container_rules(client)].concat();
         bounds.extend(about.iter().chain(sockets).flat_map(|ports| ends(*ports)));
         for group in self.topology.load_balancers.iter().flat_map(LoadBalancer::target_groups) {
             bounds.extend(group.forward.sockets().flat_map(ends));

@@ -352,7 +352,7 @@ impl Reach<'_> {
         connects.then(|| {
             let path =
                 Path::new(question).from(HopKind::Opens, self.source(client), name.clone(), ports.range);
-            path.taken_by(name).done(Via::Bridge)
+            self.between_containers(path, server_service).taken_by(name).done(Via::Bridge)
         })
     }
 
@@ -381,6 +381,7 @@ impl Reach<'_> {
         let mut path =
             Path::new(question).from(HopKind::Opens, self.source(client), name.clone(), ports.range);
         path = self.leaving(path, client, false);
+        path = self.to_routed_container(path);
         path.cuts.push(routed.clone());
         if !own.is_subset(&routed)
             && let Some(last) = path.last()

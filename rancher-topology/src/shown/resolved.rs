@@ -24,6 +24,7 @@ pub fn resolved(topology: &Topology) -> Shown {
     all.list("renamed-from", topology.renamed_from.iter().map(text));
     all.add("deploy", known(&topology.deploy, word));
     all.add("network", network(topology));
+    all.maybe("container-firewall", topology.container_firewall.as_ref().map(text));
     all.maybe("mesh", topology.wireguard.as_ref().map(wireguard));
     all.named(
         "overlays",

@@ -98,6 +98,7 @@ pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replaceme
 }
 
 fn network(topology: &Topology, service: &Service, own: &mut Fields) {
+    own.maybe("own-network", service.own_network.as_ref().map(|network| text(&network.subnet)));
     match &service.network {
         ServiceNetwork::Of(owner) => own.add("network-of", text(&topology[*owner].name)),
         ServiceNetwork::Host => own.add("network", Shown::List(vec![text("host")])),

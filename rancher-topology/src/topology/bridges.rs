@@ -102,7 +102,9 @@ impl Topology {
     }
 
     /// Returns whether the containers of two services on one node find each other by name.
-    pub(crate) fn share_names(&self, one: ServiceId, other: ServiceId) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn share_names(&self, one: ServiceId, other: ServiceId) -> bool {
         self.is_in_service_network(one) && self.is_in_service_network(other)
             || self.shared_bridge(one, other).is_some()
     }
@@ -124,7 +126,7 @@ impl Topology {
             return Vec::new();
         }
         let used: BTreeSet<_> =
-            self.services_on(pool).into_iter().flat_map(|id| &self[id].bridges).collect_btree();
+            self.services_on(pool).into_iter().filter(|id| self[*id].own_network.is_none()).flat_map(|id| &self[id].bridges).collect_btree();
         let ranges = used.into_iter().filter_map(|id| Some((*id, self[*id].cidr.as_ref()?.value)));
         ranges.filter(|(_, range)| self.network.overlap(*range).is_none()).collect()
     }

@@ -153,7 +153,14 @@ impl PatroniSettings {
 
 impl Topology {
     pub(crate) fn is_proxy_of_database(&self, balancer: LoadBalancerId) -> bool {
-        self.database_clusters.iter().any(|cluster| cluster.proxies.contains(&balancer))
+        self.database_behind(balancer).is_some()
+    }
+
+    /// Returns the database on the nodes whose clients connect to this load balancer.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn database_behind(&self, balancer: LoadBalancerId) -> Option<&DatabaseCluster> {
+        self.database_clusters.iter().find(|cluster| cluster.proxies.contains(&balancer))
     }
 
     pub(crate) fn database_with_server(&self, server: ServiceId) -> Option<&DatabaseCluster> {

@@ -103,19 +103,19 @@ impl Topology {
     /// Returns whether a service of the topology is in the service network.
     #[must_use]
     pub fn uses_service_network(&self) -> bool {
-        self.services.iter().any(|service| service.in_service_network)
+        self.services.iter().any(|service| service.in_service_network || service.own_network.is_some())
     }
 
     /// Returns whether a node has a service network: a container there is in it.
     #[must_use]
     pub fn has_service_network(&self, node: NodeId) -> bool {
-        self.instances_on(node).iter().any(|instance| self[self[*instance].service].in_service_network)
+        self.instances_on(node).iter().any(|instance| self.joins_shared_network(self[*instance].service))
     }
 
     /// Returns the addresses of the service network on the nodes of a pool, if one of them has it.
     #[must_use]
     pub fn service_network_of(&self, pool: PoolId) -> Option<Ipv4Net> {
-        let has_it = self[pool].nodes.iter().any(|node| self.has_service_network(*node));
+        let has_it = self[pool].nodes.iter().any(|node| self.has_service_network(*node) || self.has_own_networks(*node));
         has_it.then_some(*self.network.service_network)
     }
 

@@ -40,6 +40,7 @@ mod mounted;
 mod network;
 pub(crate) mod nodes;
 mod options;
+mod own_network;
 mod probe_headers;
 mod process;
 mod programs;
@@ -94,6 +95,9 @@ pub(crate) use mounted::{as_config_file, is_configuration, is_read_only, is_secr
 pub use network::{Database, Listener, LoadBalancer, Network, Overlay, SecurityGroup, SecurityRule, Subnet};
 pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
+pub(crate) use own_network::Loophole;
+#[doc(hidden)]
+pub use own_network::OwnNetwork;
 pub use probe_headers::ProbeHeaders;
 pub use process::Process;
 pub use rancher::Rancher1;
@@ -211,6 +215,8 @@ pub struct Topology {
     pub environment: Option<Name>,
     /// The cluster's network.
     pub network: Network,
+    /// The treatment of the connections that containers open without a `traffic-to`. With `None`, they work and are not recorded.
+    pub container_firewall: Option<crate::document::ContainerFirewall>,
     /// The encrypted network between the nodes, from the key `mesh`.
     pub wireguard: Option<Wireguard>,
     /// The tool that deploys the rendered files to the nodes.

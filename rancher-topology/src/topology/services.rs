@@ -57,6 +57,8 @@ pub struct Service {
     pub in_service_network: bool,
     /// The entries of `bridges` that the containers join.
     pub bridges: Vec<super::BridgeId>,
+    /// The network that takes the place of those two, with `container-firewall`.
+    pub(crate) own_network: Option<super::OwnNetwork>,
     /// The published ports.
     pub publish: Vec<Publish>,
     /// Ports that the image exposes and that are not published.

@@ -128,6 +128,8 @@ run_due_jobs() {
 servers_are_well() { # JOB
     local name
     is_installed || return 1
+    # The servers have to move to the networks of the job first.
+    if [ -e "$HERE/iptables/traffic.list" ]; then [ -e "$ETC/iptables/traffic.list" ]; else [ ! -e "$ETC/iptables/traffic.list" ]; fi || return 1
     # The installation can be the repair of Docker.
     if [ -n "$COMPOSE" ] && ! engine_answers; then return 1; fi
     # Before a take-over, an old container can have the name of a server.

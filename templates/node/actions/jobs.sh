@@ -20,6 +20,7 @@ job_all() { # JOB
     if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
     if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
     say "$NODE: job $1"
+    open_for_new_containers
     await_servers "$1"
     # Otherwise guard.sh would refuse the folders that --leave has given up.
     forget_former_identities

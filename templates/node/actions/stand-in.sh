@@ -8,6 +8,7 @@ check_starts_first() { # CONTAINER
 start_stand_in() { # CONTAINER
     check_starts_first "$1"
     prepare
+    open_for_new_containers
     launch_stand_in "$1" temporary || return 0
     await_stand_in "$1" "$STEADY"
     open_stand_in "$1"

@@ -124,6 +124,7 @@ settle_healthy_version() {
     local after
     forget_addresses
     end_stand_ins
+    follow_sites
     remove_old_assets
     finish_kubernetes
     record_identities
@@ -228,6 +229,7 @@ prepare() {
     plan
     report_differences
     units_are_whole
+    check_container_firewall
     if check_neighbours; then
         check_ports
         needed

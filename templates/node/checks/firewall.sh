@@ -11,6 +11,10 @@ check_firewall() {
         IPv?': not loaded') fault='the firewall is not loaded' ;;
         IPv?:*) : "${fault:=another program has changed the firewall}" ;;
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        'the networks of the services are not connected'*)
+            broken_promise firewall routes "the rules that connect the services' networks are gone. Their containers cannot reach each other" \
+                'To add them, run there' "$FIREWALL repair" repairs
+            ;;
         *' is allowed until the next deployment')
             report_row problems gap "${line%% *}" \
                 "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(command_to_install_again)"

@@ -23,3 +23,15 @@ time_of_firewall_event() { # FILE
     local time
     read -r time 2>/dev/null <"$1" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
 }
+
+# Prints `report` or `enforce`, or nothing if the containers of that folder have no firewall.
+container_firewall_of() { # FOLDER
+    local line
+    [ -e "$1/iptables/traffic.list" ] || return 0
+    while IFS= read -r line; do
+        if [[ $line == CONTAINER_FIREWALL=* ]]; then line=${line#*=} && echo "${line//\'/}"; fi
+    done <"$1/iptables/firewall.conf"
+}
+
+# Prints LAST SEEN, SERVICE, ENTRY and DESTINATION of the recorded connections that a folder does not declare.
+undeclared_connections() { bash "$1/iptables/traffic.sh" undeclared; } # FOLDER

@@ -71,3 +71,6 @@ has_docker_rules() {
     { nat=$(iptables -w -t nat -S PREROUTING) && filter=$(iptables -w -S FORWARD); } 2>/dev/null || return 2
     [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]]
 }
+
+# No rule of another program can lift the drops of that backend.
+docker_uses_nftables() { grep -Eqs '"firewall-backend"[[:space:]]*:[[:space:]]*"nftables"' "$DAEMON"; }

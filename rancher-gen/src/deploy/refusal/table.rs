@@ -227,6 +227,11 @@ refusals! {
         cause: "A new server of Kubernetes with a virtual address has its own address from DHCP.",
         acceptance: Acceptance::Node("flannel can take the virtual address of Kubernetes")
     },
+    UndeclaredTraffic {
+        id: "undeclared-traffic",
+        cause: "[`container-firewall: enforce`](container-firewall.md) would block a connection that a node has recorded.",
+        acceptance: Acceptance::Node("recorded connections of containers are blocked")
+    },
     BackupDiffers {
         id: "backup-differs",
         cause: "Restored data differs from the facts of its dump.",

@@ -186,6 +186,7 @@ impl Status {
                 | ProblemKind::Memory
                 | ProblemKind::Vanished
                 | ProblemKind::DatabaseCopy
+                | ProblemKind::Undeclared
                 | ProblemKind::Record => self.warnings.push(text),
                 ProblemKind::Docker
                 | ProblemKind::Data

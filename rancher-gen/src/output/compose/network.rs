@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::collections::CollectBTree as _;
-use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, Service, ServiceKind, Topology};
+use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, ServiceId, ServiceKind, Topology};
 use serde::Serialize;
 
 use super::Stack;
@@ -42,14 +42,17 @@ pub(in crate::output) fn words(topology: &Topology) -> Vec<String> {
 
 /// Returns whether a container of a stack is in the service network.
 pub(super) fn is_used(topology: &Topology, stack: &Stack) -> bool {
-    stack.instances.iter().any(|instance| topology[topology[*instance].service].in_service_network)
+    stack.instances.iter().any(|instance| topology.joins_shared_network(topology[*instance].service))
 }
 
-/// Returns the entries of `bridges` that some containers are in, in file order.
+/// Returns the entries of `bridges` that some containers are in, in file order, and then their own networks.
 pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[InstanceId]) -> Vec<&'t Bridge> {
-    let ids: BTreeSet<_> =
-        instances.iter().flat_map(|one| &topology[topology[*one].service].bridges).collect_btree();
-    ids.into_iter().map(|id| &topology[*id]).collect()
+    let services: BTreeSet<ServiceId> = instances.iter().map(|instance| topology[*instance].service).collect_btree();
+    let (alone, sharing): (Vec<ServiceId>, Vec<ServiceId>) =
+        services.into_iter().partition(|id| topology.own_network(*id).is_some());
+    let ids: BTreeSet<_> = sharing.iter().flat_map(|id| &topology[*id].bridges).collect_btree();
+    let own_networks = alone.into_iter().flat_map(|id| topology.docker_bridges(id));
+    ids.into_iter().map(|id| &topology[*id]).chain(own_networks).collect()
 }
 
 /// Returns the name of a bridge, and then the words of the command that creates it.
@@ -66,8 +69,22 @@ pub(super) struct Attachment {
     ipv6: Option<String>,
 }
 
-/// Returns the networks of a service that has `bridges`.
-pub(super) fn attachments(topology: &Topology, service: &Service) -> Vec<Attachment> {
+impl Attachment {
+    /// Leaves the choice to Docker, because the regular container has the fixed address.
+    pub(super) fn free_address(&mut self) {
+        self.ipv4 = None;
+    }
+}
+
+/// Returns the networks of a container that has `bridges` or its own network.
+pub(super) fn attachments(topology: &Topology, instance: InstanceId) -> Vec<Attachment> {
+    let id = topology[instance].service;
+    if topology.own_network(id).is_some() {
+        let ipv4 = topology.own_address(instance).map(|address| address.to_string());
+        let attachment = |bridge: &Bridge| Attachment { name: bridge.docker_name(), ipv4: ipv4.clone(), ipv6: None };
+        return topology.docker_bridges(id).into_iter().map(attachment).collect();
+    }
+    let service = &topology[id];
     let bridges = service.bridges.iter().map(|id| {
         let own = || service.options.addresses.iter().filter(|address| topology[*id].contains(**address));
         let address = |is_ipv4| own().find(|address| address.is_ipv4() == is_ipv4).map(ToString::to_string);
@@ -82,7 +99,7 @@ pub(super) fn attachments(topology: &Topology, service: &Service) -> Vec<Attachm
 }
 
 /// Returns a container's DNS aliases: its service name, its `aliases`, and the names of the containers in its network namespace.
-pub(super) fn aliases(topology: &Topology, instance: InstanceId) -> Vec<String> {
+pub(in crate::output) fn aliases(topology: &Topology, instance: InstanceId) -> Vec<String> {
     let own = topology.container_name(instance);
     let node = topology.instances_on(topology[instance].node).iter().copied();
     let inside = node.filter(|other| topology.namespace_of(*other) == Namespace::Instance(instance));

@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::twin::Twin;
 use super::{Dialect, Stack, assets, files, health, network, options, prepare, start, words};
+use crate::output::iptables::hosts;
 use crate::output::second_ports;
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
@@ -195,6 +196,7 @@ pub(super) fn stand_in(
         service.ports = ports.iter().map(|entry| plain(entry)).collect::<Result<_, _>>()?;
         service.restart = restart(Restart::No, None);
         (service.aliases, service.labels) = Default::default();
+        service.networks.iter_mut().for_each(network::Attachment::free_address);
     }
     Ok(file)
 }
@@ -218,6 +220,7 @@ pub(super) fn scratch(
     for service in &mut file.services {
         service.network_mode = Some("none".to_owned());
         service.volumes.splice(..volumes.len(), volumes.iter().cloned());
+        service.volumes.retain(|volume| !volume.starts_with(hosts::FOLDER));
         service.options.retain(|line| !REPLACED.iter().any(|start| line.as_str().starts_with(start)));
         service.options.push(Raw::quoted(Format::Compose, &[Piece::Checked("oom_score_adj: 1000")])?);
         service.restart = restart(Restart::No, None);
@@ -236,6 +239,8 @@ fn service(
     let rancher_topology::topology::Instance { service: id, node, .. } = topology[instance];
     let service = &topology[id];
     let shares = super::shares_a_namespace(service);
+    // Docker publishes no port in an internal network, but the service's own network is an ordinary one.
+    let is_kept_inside = topology.own_network(id).is_some() && topology.is_isolated(id);
     let mut labels: Vec<(String, String)> =
         topology.labels_of(instance).map(|(key, value)| (key.to_string(), value)).collect();
     if let (Some(health), false) = (&service.health, dialect.has_health_checks()) {
@@ -256,8 +261,8 @@ fn service(
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
-        networks: network::attachments(topology, service),
-        ports: if shares { Vec::new() } else { ports(service)? },
+        networks: network::attachments(topology, instance),
+        ports: if shares || is_kept_inside { Vec::new() } else { ports(service)? },
         expose: if shares { Vec::new() } else { service.expose.iter().map(ToString::to_string).collect() },
         depends_on: depends_on(topology, stack, id),
         environment: service
@@ -278,6 +283,7 @@ fn service(
             .chain(secrets)
             .chain(prepare::folders(topology, stack, instance).iter().map(prepare::Folder::volume))
             .chain(assets::volumes(topology, stack, instance))
+            .chain(hosts::volume(topology, instance))
             .collect(),
         tmpfs: service.tmpfs.clone(),
         labels: labels

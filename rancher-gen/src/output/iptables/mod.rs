@@ -19,6 +19,8 @@
 //! on AWS. The containers' IPv4 networks come from
 //! the topology. Only Docker knows their IPv6 networks, so the node forwards no new IPv6 connection from the network.
 //!
+//! With `container-firewall`, the packets from the services' own networks go to further chains (`containers.rs`).
+//!
 //! Only the loader knows which interfaces are bridges. For a bridge to the network it adds rules (`rules_for` in
 //! `firewall.sh.j2`), because PREROUTING also sees the frames between the ports of a bridge.
 //!
@@ -27,11 +29,15 @@
 //! packets for all multicast groups of the host), the kernel's `br_nf_pre_routing` (`br_netfilter_hooks.c`).
 
 mod complete;
+mod containers;
+pub(super) mod hosts;
 mod rules;
 mod sets;
+mod traffic_table;
 
 use std::sync::Arc;
 
+use rancher_topology::document::ContainerFirewall;
 use rancher_topology::policy::{HostPolicy, HostRule};
 use rancher_topology::scalar::{PortRange, Protocol};
 use rancher_topology::topology::{Bridge, NodeId, Pool};
@@ -53,6 +59,9 @@ struct Conf {
     addresses: String,
     sets: String,
     forwards_ipv6: bool,
+    /// The range of the services' own networks, if the node has one.
+    service_network: Option<String>,
+    container_firewall: Option<ContainerFirewall>,
 }
 
 fn ssh_rules<'h>(pool: &Pool, host: &'h HostPolicy) -> impl Iterator<Item = &'h HostRule> {
@@ -91,15 +100,19 @@ impl Output for Iptables {
         let name = &topology[node].name;
         let folder = format!("nodes/{name}/iptables");
         let has_engine = topology.pool_of(node).has_engine();
-        let has_complete_files = complete::are_rendered(cx)?;
-        if !has_complete_files {
+        let container_chains = containers::Chains::of(cx, node)?;
+        let has_complete_files = container_chains.is_none() && complete::are_rendered(cx)?;
+        if container_chains.is_some() {
+            traffic_table::render(cx, node, &folder, out)?;
+        } else if !has_complete_files {
             out.note(format!(
                 "iptables: the complete files are left out, because they would have over {} rules in place of ipsets. `--node` renders those of one node",
                 many::count(complete::MOST_LISTED_RULES)
             ));
         }
         for (file, is_v4) in [("rules.v4", true), ("rules.v6", false)] {
-            let view = rules::view(&topology[node], host, has_engine, is_v4, LargeGroups::InSets)?;
+            let mut view = rules::view(&topology[node], host, has_engine, is_v4, LargeGroups::InSets)?;
+            view.containers = container_chains.as_ref();
             let partial = cx.templates.render(&format!("iptables/{file}.j2"), &view)?;
             if has_complete_files {
                 complete::render(cx, node, is_v4, &partial, out)?;
@@ -113,6 +126,8 @@ impl Output for Iptables {
             addresses: topology[node].machine_address.to_string(),
             sets: names(sets::named(host).into_keys().collect()),
             forwards_ipv6: compose::bridges(topology, topology.instances_on(node)).into_iter().any(has_ipv6),
+            service_network: container_chains.as_ref().map(|_| topology.network.service_network.to_string()),
+            container_firewall: topology.container_firewall,
         };
         out.template(cx, &format!("{folder}/firewall.conf"), "iptables/firewall.conf.j2", &conf)?;
         out.file(&format!("{folder}/firewall.sh"), loader(cx)?, Mode::Executable)?;

@@ -2,16 +2,17 @@
 
 use rancher_topology::netfilter::InterfacePattern;
 use rancher_topology::policy::{HostPolicy, HostRule};
-use rancher_topology::scalar::Traffic;
+use rancher_topology::scalar::{PortRange, Traffic};
 use rancher_topology::topology::Node;
 use serde::Serialize;
 
+use super::containers::Chains;
 use super::sets;
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
 #[derive(Serialize)]
-pub(super) struct Rules {
+pub(super) struct Rules<'c> {
     node: String,
     has_engine: bool,
     /// The external interfaces, or `+` for all except `guests`.
@@ -21,6 +22,7 @@ pub(super) struct Rules {
     container_networks: Vec<Raw>,
     routed: Vec<Raw>,
     admitted: Vec<Raw>,
+    pub(super) containers: Option<&'c Chains>,
 }
 
 /// The form of the sources in a rule with many IPv4 peers.
@@ -32,13 +34,13 @@ pub(super) enum LargeGroups {
     Listed,
 }
 
-pub(super) fn view(
+pub(super) fn view<'c>(
     node: &Node,
     host: &HostPolicy,
     has_engine: bool,
     v4: bool,
     large_groups: LargeGroups,
-) -> Result<Rules, Unquotable> {
+) -> Result<Rules<'c>, Unquotable> {
     let networks = |list: &[ipnet::Ipv4Net]| list.iter().copied().map(Raw::number).collect();
     let pattern = |one: &InterfacePattern| Raw::quoted(Format::Iptables, &[Piece::Checked(&one.to_string())]);
     let mut interfaces: Vec<Raw> = host.interface_patterns.iter().map(pattern).collect::<Result<_, _>>()?;
@@ -74,6 +76,7 @@ pub(super) fn view(
         container_networks: networks(&host.container_networks),
         routed: networks(&host.routed),
         admitted,
+        containers: None,
     })
 }
 
@@ -101,17 +104,23 @@ fn sources(rule: &HostRule, v4: bool, large_groups: LargeGroups) -> Vec<String> 
         .collect()
 }
 
-fn allow_rule(rule: &HostRule, source: &str, v4: bool) -> Result<Raw, Unquotable> {
-    let packets = match rule.traffic {
+/// Returns the matches for a protocol and its destination ports.
+pub(super) fn packets(traffic: Traffic, v4: bool) -> String {
+    match traffic {
         Traffic::Any => String::new(),
         Traffic::Protocol(number) => format!(" -p {number}"),
         Traffic::Icmp => if v4 { " -p icmp" } else { " -p ipv6-icmp" }.to_owned(),
-        Traffic::Ports(ports) => {
-            let (first, last) = (ports.range.first(), ports.range.last());
-            let range = if first == last { first.to_string() } else { format!("{first}:{last}") };
-            format!(" -p {} --dport {range}", ports.protocol)
-        }
-    };
+        Traffic::Ports(ports) => format!(" -p {} --dport {}", ports.protocol, port_range(ports.range)),
+    }
+}
+
+pub(super) fn port_range(range: PortRange) -> String {
+    let (first, last) = (range.first(), range.last());
+    if first == last { first.to_string() } else { format!("{first}:{last}") }
+}
+
+fn allow_rule(rule: &HostRule, source: &str, v4: bool) -> Result<Raw, Unquotable> {
+    let packets = packets(rule.traffic, v4);
     let purpose = rule.purpose.as_ref().map_or("no purpose is stated", |purpose| purpose.as_str());
     let comment = if source.contains("--match-set") {
         format!("{purpose} from {}", rule.peers.name)

@@ -285,6 +285,8 @@ pub(crate) enum ProblemKind {
     /// The machine can be a copy of the installed one.
     Machine,
     Memory,
+    /// A container has opened a connection that the file lacks. If it is being blocked, the kind is another one.
+    Undeclared,
     /// An earlier release has installed the node.
     Record,
     #[serde(other)]

@@ -26,6 +26,8 @@ pub struct NamedChanges {
     over_ipv6: Vec<Value>,
     /// Changes to outbound rules that nothing enforces. They change no `traffic`.
     unenforced_rules: Vec<Value>,
+    /// The mode of `container-firewall`, and the declared connections of the services that it covers.
+    container_firewall: Vec<Value>,
     /// Ports whose listener changes, on machines that are in both topologies.
     listening: Vec<Listening>,
     /// Listeners and targets of load balancers.
@@ -175,6 +177,7 @@ impl Comparison<'_> {
             traffic: changes.traffic.as_ref().map(|all| all.iter().map(traffic).collect()),
             over_ipv6: changes.over_v6.iter().map(value).collect(),
             unenforced_rules: changes.unenforced_rules.iter().map(value).collect(),
+            container_firewall: changes.container_firewall.iter().map(value).collect(),
             listening: changes.listening.iter().map(listening).collect(),
             load_balancers: changes.load_balancers.iter().map(value).collect(),
             placement: changes.placement.iter().map(|change| self.placement(change)).collect(),

@@ -55,6 +55,7 @@ impl Comparison<'_> {
         vec![
             ("IPv6 rules", changes.over_v6.iter().map(value).collect()),
             ("outbound rules, which no node enforces", changes.unenforced_rules.iter().map(value).collect()),
+            ("container firewall", changes.container_firewall.iter().map(value).collect()),
             ("listening", changes.listening.iter().map(|change| self.listening(change)).collect()),
             ("load balancers", changes.load_balancers.iter().map(value).collect()),
             ("placement", self.placed()),

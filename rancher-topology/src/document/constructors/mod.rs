@@ -51,7 +51,7 @@ constructor! {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     Document(name: Name, network: Network) {name: name.into(), network: network.into()}
-    edition title mesh overlays bridges nodes endpoints security_groups databases load_balancers starters products services registries
+    edition title mesh overlays bridges container_firewall nodes endpoints security_groups databases load_balancers starters products services registries
     acme alerts backups logging deploy tunnels kubernetes rancher_1 assert allow environments chosen tags written_keys renamed_from
 }
 

@@ -18,6 +18,7 @@ pub(super) fn strangers(cx: &Context<'_>, server: ServiceId) -> Vec<ServiceId> {
             && topology.is_on_bridge(*id)
             && !topology[topology.namespace_service(*id)].network.is_none()
             && !topology.share_a_bridge(*id, server)
+            && !topology.confines(*id)
             && !declared.contains(&FlowEndpoint::Service(*id))
             && topology[*id].placement.iter().any(|node| topology.instance_on(server, *node).is_some())
     };

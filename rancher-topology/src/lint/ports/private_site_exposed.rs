@@ -58,7 +58,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         findings.push(
             LINT.finding(message, service.span)
                 .why("every container reaches the ports of its node, also from another bridge")
-                .help("if the application checks logins itself, allow this finding. Otherwise keep the site and these containers in separate pools"),
+                .help("if the application checks logins itself, allow this finding. Otherwise block these containers with `container-firewall`"),
         );
     }
 }

@@ -53,7 +53,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             LINT.finding(message, product.span)
                 .here(format!("this publishes {} on all addresses of the node", service.publish[0].host))
                 .why("no declared client needs that port, and every container reaches the ports of its node")
-                .help("write `publish: []`")
+                .help("write `publish: []`, or block all undeclared connections with `container-firewall`")
                 .suggest(vec![Edit::set(None, ["services", service.name.as_str(), "publish"], "[]")]),
         );
     }

@@ -1,9 +1,10 @@
 //! Reports an entry of `assert` that holds only by a rule which nothing enforces.
 
 use crate::diagnostic::{Diagnostic, Severity};
+use crate::flow::ConnectionEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::Direction;
-use crate::reach::{Cause, Counterexample, Reach};
+use crate::reach::{Cause, Counterexample, Reach, ReachEndpoint};
 use crate::topology::Assertion;
 
 macro_rules! with_company {
@@ -33,6 +34,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Warning,
     summary: "An assertion holds only by a rule that nothing enforces.",
     reason: "Outside AWS, a node's firewall filters only inbound packets, so a connection works without an outbound rule. \
+             `container-firewall: enforce` blocks the undeclared connections of containers. \
              No rendered file configures the firewall of a database or load balancer that runs outside the nodes. \
              If a firewall of your provider has the same rules, allow this finding.",
     source: "The rendered firewall, which has rules only for arriving packets.",
@@ -47,7 +49,8 @@ pub(super) fn applies(assertion: &Assertion, found: &Counterexample) -> bool {
 }
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    if cx.topology.enforces_outbound_rules() || cx.topology.assertions.iter().all(|assertion| assertion.can) {
+    let is_all_enforced = cx.topology.enforces_outbound_rules() && cx.topology.container_firewall.is_none();
+    if is_all_enforced || cx.topology.assertions.iter().all(|assertion| assertion.can) {
         return;
     }
     let reach = Reach::of(cx.topology, &cx.flows, &cx.policy);
@@ -73,15 +76,23 @@ fn finding(cx: &Context<'_>, assertion: &Assertion, found: &Counterexample) -> D
             .why(format!("no rendered file configures the firewall of `{server}`"))
             .help("give that firewall the same rules, and allow this finding");
     }
+    if let ReachEndpoint::End(ConnectionEndpoint::Instance(instance)) = found.client
+        && found.way.unenforced().any(|refusal| refusal.cause == Cause::Undeclared)
+    {
+        return finding.help(match cx.topology.loophole(cx.topology[instance].service) {
+            Some(loophole) => format!("{}, or remove the assertion", loophole.remedy(cx.topology)),
+            None => "write `container-firewall: enforce` when `status` lists no undeclared connection".to_owned(),
+        });
+    }
     let finding = finding.why("a node's firewall filters only inbound packets");
     let mut rules = found.way.hops.iter().flat_map(|hop| &hop.admitted);
     let Some(rule) = rules.rfind(|admitted| admitted.rule.direction == Direction::Inbound) else {
         return finding.help(
-            "give the client only an `internal` bridge. Or block the connection in a firewall of your provider, and allow this finding",
+            "hold the containers to their `traffic-to` with `container-firewall`. Or block the connection in a firewall of your provider, and allow this finding",
         );
     };
     let finding = finding.help(format!(
-        "{}. Narrow these addresses, so that they leave out the node of `{client}`",
+        "{}. Narrow these addresses, so that they leave out the node of `{client}`. For a container, `container-firewall` blocks it too",
         rule.words
     ));
     match rule.place {

@@ -18,6 +18,7 @@ mod redundant_rule;
 mod remedy;
 mod rule_wider_than_flows;
 mod ssh_endpoint;
+mod traffic_unenforced;
 mod unused_rule;
 mod world_open;
 
@@ -42,6 +43,7 @@ pub const FAMILY: Family = Family {
     lints: &[
         &assertion_fails::LINT,
         &assertion_unenforced::LINT,
+        &traffic_unenforced::LINT,
         &flow_not_admitted::LINT,
         &flow_partly_admitted::LINT,
         &group_without_members::LINT,

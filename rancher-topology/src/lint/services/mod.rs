@@ -2,7 +2,9 @@
 
 mod ambiguous_alias;
 mod bridge_address;
+mod container_firewall;
 mod container_option;
+mod docker_dns;
 mod engine_too_old;
 mod file_contents;
 mod file_mount;
@@ -65,6 +67,8 @@ pub const FAMILY: Family = Family {
         &observed_without_scale::LINT,
         &two_networks::LINT,
         &bridge_address::LINT,
+        &container_firewall::LINT,
+        &docker_dns::LINT,
         &isolated_service::LINT,
         &ambiguous_alias::LINT,
         &publish_in_host_network::LINT,

@@ -135,6 +135,9 @@ fn ranges_of_tunnel(
             ));
         }
     }
+    if let Some(network) = &tunnel.own_network {
+        return Ok(vec![network.subnet.into()]);
+    }
     if let [bridge] = tunnel.bridges[..]
         && !tunnel.in_service_network
         && !topology[bridge].existing

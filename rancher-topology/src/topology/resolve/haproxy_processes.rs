@@ -189,6 +189,7 @@ fn process(
         started_by: StartedBy::Person,
         network: ServiceNetwork::Host,
         in_service_network: false,
+        own_network: None,
         bridges: Vec::new(),
         publish: Vec::new(),
         expose: Vec::new(),

@@ -42,6 +42,7 @@ mod logging;
 mod network;
 mod nodes;
 mod options;
+mod own_networks;
 mod process;
 mod products;
 mod rancher;
@@ -197,6 +198,7 @@ impl<'d> Resolver<'d> {
             environment: document.chosen.as_ref().map(|chosen| chosen.name.clone()),
             deploy: self.deploy(*network.provider),
             network,
+            container_firewall: document.container_firewall.as_ref().map(|mode| mode.value),
             subnets,
             overlays,
             bridges,
@@ -226,6 +228,9 @@ impl<'d> Resolver<'d> {
             services_by_name: std::collections::BTreeMap::new(),
             services_by_alias: std::collections::BTreeMap::new(),
         };
+
+        // A proxy can trust the addresses of a tunnel's network.
+        self.own_networks(&mut topology);
 
         // References between entries need both ends. `traffic` sets `after`, which `jobs` follows, and
         // assigns `traffic_to`, which `member_traffic` extends. `backups` gives an archive only to a database cluster.

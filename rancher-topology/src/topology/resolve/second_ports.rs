@@ -97,7 +97,17 @@ fn reason_to_keep_port(topology: &Topology, id: ServiceId, first: PortRange) -> 
         let is_written = service.publish.len() > service.derived_ports.len();
         return Some(if is_written { Reason::WrittenPort } else { Reason::DirectClients });
     }
-    has_direct_clients(topology, id, first).then_some(Reason::DirectClients)
+    if has_direct_clients(topology, id, first) {
+        return Some(Reason::DirectClients);
+    }
+    // With `container-firewall`, a name stands for a fixed address, which only the regular container has.
+    let names_service = |traffic: &Traffic| {
+        traffic.through.is_none() && matches!(&traffic.to, TrafficTarget::Services(servers) if servers.contains(&id))
+    };
+    if service.own_network.is_some() && topology.services.iter().flat_map(|client| &client.traffic_to).any(names_service) {
+        return Some(Reason::ClientsByName);
+    }
+    None
 }
 
 /// Returns the published port to which load balancers forward, if there is one and all of them can follow it.

@@ -10,6 +10,9 @@ use crate::topology::Known;
 /// Room for every container that a bridge can have: 1023 ports (Linux, `BR_MAX_PORTS` in `net/bridge/br_private.h`).
 const PREFIX: u8 = 22;
 
+/// With `container-firewall`, room for the networks of 1,024 services.
+const DIVIDED_PREFIX: u8 = 16;
+
 /// Private address blocks in search order. Each block is searched from its end.
 ///
 /// Docker's default address pools do not include the first block, and use the second block from its start. Source:
@@ -40,9 +43,12 @@ impl Document {
     pub(crate) fn free_range(&self) -> Ipv4Net {
         let taken = self.ranges();
         let is_free = |range: &Ipv4Net| !taken.iter().any(|net| net.contains(range) || range.contains(net));
+        // The first block has the networks from before that key, which exist until their containers are replaced.
+        let (prefix, blocks) =
+            if self.container_firewall.is_some() { (DIVIDED_PREFIX, &PRIVATE[1..]) } else { (PREFIX, &PRIVATE[..]) };
         let ranges =
-            |block: Ipv4Net| -> Vec<Ipv4Net> { block.subnets(PREFIX).into_iter().flatten().collect() };
-        let blocks = PRIVATE.iter().flat_map(|block| block.parse());
+            |block: Ipv4Net| -> Vec<Ipv4Net> { block.subnets(prefix).into_iter().flatten().collect() };
+        let blocks = blocks.iter().flat_map(|block| block.parse());
         let mut all = blocks.flat_map(|block| ranges(block).into_iter().rev());
         // If nothing is free, the collision is a finding.
         let first = all.next().unwrap_or_default();

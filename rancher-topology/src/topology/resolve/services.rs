@@ -139,6 +139,7 @@ impl Resolver<'_> {
                 network: self.network_of_service(name, spec),
                 in_service_network: self.joins_service_network(spec),
                 bridges: self.bridges_named(spec),
+                own_network: None,
                 publish: spec.publish.iter().map(|publish| publish.value).collect(),
                 expose: spec.expose.iter().map(|ports| ports.value).collect(),
                 listen: listens(spec),

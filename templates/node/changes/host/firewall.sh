@@ -36,3 +36,26 @@ remind() { # [SECONDS]: until the old rules come back
     report changed true
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
 }
+
+# Under the installed rules, a job or a stand-in would lack its new connections and names. A deployment has opened them already.
+open_for_new_containers() {
+    if [ -z "$HOLDER$DRY" ] && [ -n "$NEW_RULES" ] && [ -e "$HERE/iptables/traffic.list" ]; then run bash "$HERE/iptables/firewall.sh" open; fi
+}
+
+# The name of a site leads to its present container.
+follow_sites() { if [ -e "$ETC/iptables/traffic.list" ]; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
+
+check_container_firewall() {
+    local service entry destination lines=''
+    if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
+    if docker_uses_nftables; then
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON, and reboot"
+    fi
+    if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
+    while IFS=$TAB read -r _ service entry destination; do
+        lines+=$'\n'"  $(describe_undeclared 'has connected to' "$service" "$entry" "$destination")"
+    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+    if [ -n "$lines" ] && refuses undeclared-traffic; then
+        die "nothing was changed, because \`container-firewall: enforce\` would block connections that were in use:$lines"$'\n'"To block them: --accept undeclared-traffic"
+    fi
+}

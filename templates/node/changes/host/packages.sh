@@ -30,6 +30,7 @@ lacks_packages() {
         command -v iptables >/dev/null 2>&1 || missing+=(iptables)
         [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
+    if [ -e "$HERE/iptables/traffic.list" ] && [[ " ${missing[*]-} " != *' ipset '* ]]; then command -v ipset >/dev/null 2>&1 || missing+=(ipset); fi
     MISSING_PACKAGES=${missing[*]-}
     if [ -z "$MISSING_PACKAGES" ]; then HAS_ALL_PACKAGES=yes && return 1; fi
 }

@@ -121,6 +121,7 @@ adopt_successor() { # CONTAINER
     # After an interruption, either can be gone already.
     change_quietly docker rm "$1" "$DRAFT.$1" || only_lacks "$told" || die "the old $1 cannot be removed: $told"
     change_quietly docker rename "$STAND_IN$1" "$1" || die "the new $1 cannot get its name: $told"
+    follow_sites
     FACTS[$1]=${FACTS[$STAND_IN$1]} FACTS[$STAND_IN$1]=''
     release_ports "$1"
     forget_stand_in "$1"

@@ -8,6 +8,7 @@ pub(super) mod batches;
 pub(super) mod certificates;
 pub(super) mod changes;
 pub(super) mod chosen_backup;
+mod container_firewall;
 pub(super) mod data;
 mod indexes;
 pub(super) mod jobs;

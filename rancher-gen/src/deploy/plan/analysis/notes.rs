@@ -43,6 +43,7 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     if plan.changes_nodes() {
         plan.notes.extend(large_folders(input.topology));
     }
+    super::container_firewall::add_notes(input, plan);
     plan.notes.extend(dump_notes);
     plan.notes.extend(ways);
     plan.notes.extend(stand_in_notes);

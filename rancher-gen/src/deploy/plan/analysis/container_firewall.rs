@@ -1,0 +1,51 @@
+//! The notes for a deployment that adds or removes `container-firewall`.
+
+use rancher_topology::Topology;
+use rancher_topology::document::ContainerFirewall;
+
+use crate::answers::failure::words::listed;
+use crate::deploy::Plan;
+use crate::deploy::plan::PlanInput;
+
+pub(super) fn add_notes(PlanInput { topology, survey, .. }: PlanInput<'_>, plan: &mut Plan) {
+    let has_key = topology.container_firewall.is_some();
+    if survey.earlier.iter().all(|old| old.container_firewall.is_some() == has_key) {
+        return;
+    }
+    if !has_key {
+        plan.notes.push("without `container-firewall`, the services share their networks again. So each container is replaced once, and stops first".to_owned());
+        return;
+    }
+
+    plan.notes.push(format!(
+        "`container-firewall` gives each service its own network in {}. So each container is replaced once, and stops first. \
+         Afterwards, a server sees its own gateway as the address of each client on its node",
+        *topology.network.service_network
+    ));
+    let scaled = with_several_on_a_node(topology);
+    if !scaled.is_empty() {
+        plan.notes.push(format!(
+            "the names of other services are now in /etc/hosts, so most clients use only the first container of {} on their node",
+            listed(&scaled)
+        ));
+    }
+    if topology.container_firewall == Some(ContainerFirewall::Enforce) {
+        plan.warnings.push(
+            "no node has recorded the containers' connections yet, and the undeclared ones will be blocked. \
+             To list them first, deploy `container-firewall: report`"
+                .to_owned(),
+        );
+    }
+}
+
+fn with_several_on_a_node(topology: &Topology) -> Vec<&str> {
+    let mut names = Vec::new();
+    for id in topology.service_ids().filter(|id| topology.own_network(*id).is_some()) {
+        let mut nodes = topology[id].placement.clone();
+        nodes.sort_unstable();
+        if nodes.windows(2).any(|pair| pair[0] == pair[1]) {
+            names.push(topology[id].name.as_str());
+        }
+    }
+    names
+}

@@ -1,0 +1,26 @@
+//! The mode of the firewall for the connections that containers open.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The treatment of a container's connection that no `traffic-to` declares.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ContainerFirewall {
+    /// The connection works, and `status` lists it.
+    Report,
+    /// The connection is blocked, and `status` and an alert name it.
+    Enforce,
+}
+
+impl fmt::Display for ContainerFirewall {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.pad(match self {
+            Self::Report => "report",
+            Self::Enforce => "enforce",
+        })
+    }
+}

@@ -1,0 +1,75 @@
+//! Reports the connections that `container-firewall` cannot limit.
+
+use crate::diagnostic::{Diagnostic, Severity};
+use crate::flow::FlowEndpoint;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::topology::{Endpoint, Loophole, ServiceId};
+
+macro_rules! with_keys {
+    ($keys:literal) => {
+        concat!(
+            "\
+container-firewall: enforce
+services:
+  worker: {image: worker:2.1.0, placement: node, traffic-to: \"internet:443\"",
+            $keys,
+            "}\n"
+        )
+    };
+}
+
+pub(super) const LINT: Lint = Lint {
+    id: "traffic-unenforced",
+    severity: Severity::Warning,
+    summary: "`container-firewall` cannot hold a service to its `traffic-to`.",
+    reason: "The firewall knows a service by its own network, and a server by its address. A host process, and a container \
+             in the node's network or in a shared one, have no such network. A privileged container, or one with Docker's \
+             socket, can remove the rules. The addresses behind a DNS name change, so such a server opens its port on \
+             all outside addresses.",
+    source: "The rendered firewall.",
+    bad: with_keys!(", network: host"),
+    good: with_keys!(""),
+    found: Found::Whole(check),
+    ..Lint::DEFAULTS
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    let topology = cx.topology;
+    if topology.container_firewall.is_none() {
+        return;
+    }
+    // The user cannot change the processes that follow from a database or a load balancer.
+    for id in topology.service_ids().filter(|id| topology.derived_from(Endpoint::Service(*id)).is_none()) {
+        match topology.loophole(id) {
+            Some(loophole) => findings.push(of_loophole(cx, id, loophole)),
+            None => report_outside_names(cx, id, findings),
+        }
+    }
+}
+
+fn of_loophole(cx: &Context<'_>, id: ServiceId, loophole: Loophole) -> Diagnostic {
+    let service = &cx.topology[id];
+    LINT.finding(format!("`{}` can open connections that the file does not declare", service.name), service.span)
+        .why(format!("it {}", loophole.cause(cx.topology)))
+        .help(format!("{}, or allow this finding", loophole.remedy(cx.topology)))
+}
+
+fn report_outside_names(cx: &Context<'_>, id: ServiceId, findings: &mut Findings) {
+    let topology = cx.topology;
+    let flows: Vec<_> = cx.flows.from(FlowEndpoint::Service(id)).collect();
+    for flow in &flows {
+        let FlowEndpoint::External(endpoint) = flow.server else { continue };
+        let endpoint = &topology[endpoint];
+        let Some(host) = endpoint.host.as_ref().filter(|_| endpoint.is_anywhere()) else { continue };
+        // Nobody expects a limit on a port that is open to the internet anyway.
+        if flows.iter().any(|other| other.server == FlowEndpoint::Internet && other.ports == flow.ports) {
+            continue;
+        }
+        let message = format!("`{}` can connect to {} of any outside address", topology[id].name, flow.ports);
+        findings.push(
+            LINT.finding(message, flow.span)
+                .why(format!("a firewall cannot follow the addresses of {host}"))
+                .help(format!("write the `addresses` of `{}`, or allow this finding", endpoint.name)),
+        );
+    }
+}

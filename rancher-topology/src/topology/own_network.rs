@@ -1,0 +1,185 @@
+//! The network that `container-firewall` gives to each service. A packet's interface then names its sender, and cannot be forged.
+//!
+//! `network` and `bridges` still decide which services find each other by name, so the analysis needs no new kind of route.
+
+use std::net::Ipv4Addr;
+
+use ipnet::Ipv4Net;
+
+use super::{Bridge, BridgeId, InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::document::ContainerFirewall;
+
+/// A Docker network that has only the containers of one service, and those with `network-of` that service.
+#[doc(hidden)]
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct OwnNetwork {
+    /// The addresses. They are the same on each node.
+    pub subnet: Ipv4Net,
+    /// The settings in Docker.
+    pub bridge: Bridge,
+}
+
+impl OwnNetwork {
+    /// The start of each interface's name. Docker's own names continue with hex digits after `br-`.
+    pub const INTERFACE_PREFIX: &str = "br-rg";
+    pub(crate) const PREFIX_LENGTH: u8 = 26;
+    /// The lower half of a subnet, without its first address and the gateway. Docker assigns the upper half.
+    pub(crate) const MOST_FIXED_ADDRESSES: usize = 30;
+
+    /// Returns the name of the interface of the network with these addresses.
+    #[must_use]
+    pub fn interface_of(subnet: Ipv4Net) -> String {
+        format!("{}{:08x}", Self::INTERFACE_PREFIX, subnet.network().to_bits())
+    }
+
+    /// Returns the addresses that Docker gives to stand-ins and one-off containers.
+    #[must_use]
+    pub fn dynamic_range_of(subnet: Ipv4Net) -> Ipv4Net {
+        Ipv4Net::new_assert(subnet.broadcast(), Self::PREFIX_LENGTH + 1).trunc()
+    }
+
+    /// Returns the node's address in the network.
+    #[must_use]
+    pub fn gateway_of(subnet: Ipv4Net) -> Ipv4Addr {
+        Ipv4Addr::from_bits(subnet.network().to_bits() + 1)
+    }
+}
+
+/// The reason why `container-firewall` cannot hold a service to its `traffic-to`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Loophole {
+    HostProcess,
+    HostNetwork,
+    /// Another program creates the container, and chooses its network.
+    Starter,
+    /// Docker's default bridge, or an overlay.
+    SharedNetwork,
+    KeptBridge(BridgeId),
+    /// With these two, the rules apply, but the container can remove them.
+    Privileged,
+    DockerSocket,
+}
+
+impl Loophole {
+    /// Returns the words that follow the service's name.
+    pub(crate) fn cause(self, topology: &Topology) -> String {
+        match self {
+            Self::HostProcess => "is no container".to_owned(),
+            Self::HostNetwork => "uses the network of its node".to_owned(),
+            Self::Starter => "is started by another program".to_owned(),
+            Self::SharedNetwork => "is in Docker's default bridge or in an overlay".to_owned(),
+            Self::KeptBridge(id) => {
+                format!("is in the bridge `{}`, which has {}", topology[id].name, topology[id].reason_to_stay())
+            }
+            Self::Privileged => "is privileged, and so can remove the rules".to_owned(),
+            Self::DockerSocket => "has Docker's socket, and so can remove the rules".to_owned(),
+        }
+    }
+
+    pub(crate) fn remedy(self, topology: &Topology) -> String {
+        match self {
+            Self::HostProcess => "run it as a container".to_owned(),
+            Self::HostNetwork | Self::SharedNetwork => "remove its `network`".to_owned(),
+            Self::Starter => "remove its `started-by`".to_owned(),
+            Self::KeptBridge(id) => format!("remove {} from `{}`", topology[id].reason_to_stay(), topology[id].name),
+            Self::Privileged => "remove `privileged`".to_owned(),
+            Self::DockerSocket => "remove that volume".to_owned(),
+        }
+    }
+}
+
+impl Bridge {
+    /// True if the file needs this very network, so that `container-firewall` cannot replace it with one for each service.
+    pub(crate) fn has_to_stay(&self) -> bool {
+        self.existing || self.ipv6_cidr.is_some() || self.cidr.as_ref().is_some_and(|cidr| !cidr.is_assumed())
+    }
+
+    /// Returns the key that makes [`Self::has_to_stay`] true.
+    pub(crate) const fn reason_to_stay(&self) -> &'static str {
+        if self.existing {
+            "`existing`"
+        } else if self.ipv6_cidr.is_some() {
+            "IPv6"
+        } else {
+            "`cidr`"
+        }
+    }
+}
+
+impl Topology {
+    /// Returns the network of a service's containers, also through `network-of`, if `container-firewall` gives them one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn own_network(&self, service: ServiceId) -> Option<&OwnNetwork> {
+        self[self.namespace_service(service)].own_network.as_ref()
+    }
+
+    /// Returns whether a service on a node has such a network.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_own_networks(&self, node: NodeId) -> bool {
+        self.instances_on(node).iter().any(|instance| self[self[*instance].service].own_network.is_some())
+    }
+
+    /// Returns the networks that a service's containers really join, apart from the shared service network.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn docker_bridges(&self, service: ServiceId) -> Vec<&Bridge> {
+        match &self[service].own_network {
+            Some(network) => vec![&network.bridge],
+            None => self[service].bridges.iter().map(|id| &self[*id]).collect(),
+        }
+    }
+
+    /// Returns whether a service's containers really join the shared service network.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn joins_shared_network(&self, service: ServiceId) -> bool {
+        self[service].in_service_network && self[service].own_network.is_none()
+    }
+
+    /// Returns the address of a container in its own network. Docker chooses it where a second container can take its place.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn own_address(&self, instance: InstanceId) -> Option<Ipv4Addr> {
+        let (id, node) = (self[instance].service, self[instance].node);
+        let network = self[id].own_network.as_ref()?;
+        if self[id].is_job() || self[id].second_port.is_some_and(|second| second.alternates) {
+            return None;
+        }
+        let earlier = self.instances_on(node).iter().filter(|other| self[**other].service == id && **other < instance);
+        let offset = u32::try_from(earlier.count()).ok()? + 1;
+        Some(Ipv4Addr::from_bits(OwnNetwork::gateway_of(network.subnet).to_bits() + offset))
+    }
+
+    /// Returns whether the firewall drops the undeclared connections of a service.
+    pub(crate) fn confines(&self, service: ServiceId) -> bool {
+        self.container_firewall == Some(ContainerFirewall::Enforce)
+            && self.own_network(service).is_some()
+            && self[self.namespace_service(service)].started_by == StartedBy::Person
+    }
+
+    pub(crate) fn loophole(&self, id: ServiceId) -> Option<Loophole> {
+        let (service, owner) = (&self[id], &self[self.namespace_service(id)]);
+        if !service.is_container() {
+            return Some(Loophole::HostProcess);
+        }
+        if owner.started_by != StartedBy::Person {
+            return Some(Loophole::Starter);
+        }
+        if owner.network == ServiceNetwork::Host {
+            return Some(Loophole::HostNetwork);
+        }
+        if let Some(bridge) = owner.bridges.iter().find(|bridge| self[**bridge].has_to_stay()) {
+            return Some(Loophole::KeptBridge(*bridge));
+        }
+        if owner.own_network.is_none() && !owner.network.is_none() {
+            return Some(Loophole::SharedNetwork);
+        }
+        if service.privileged {
+            return Some(Loophole::Privileged);
+        }
+        service.mounts_docker_socket().then_some(Loophole::DockerSocket)
+    }
+}
