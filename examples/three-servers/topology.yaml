@@ -1,5 +1,6 @@
 name: shop
 mesh: wireguard
+container-firewall: enforce
 nodes:
   all:
     os: debian-13

@@ -4,6 +4,7 @@
 #   rancher-gen deploy      run it on real servers, once the addresses and the domain are yours
 name: {{ name }}
 edition: 2027
+container-firewall: enforce # a container can open only the connections in its `traffic-to`
 nodes:
   app:
     os: debian-13
@@ -33,8 +34,8 @@ services:
 {% for path in unclear_volumes %}
     # The Dockerfile keeps data in {{ path }}. Add its full path to `volumes`, as in `files:/app/files`.
 {% endfor %}
+    traffic-to: [{% if database %}db, {% endif %}"internet:443", "internet:587"] # HTTPS and mail
 {% if database %}
-    traffic-to: db
     requires: db
     after: db
     environment:

@@ -36,6 +36,7 @@ mod builds;
 mod certificates;
 mod changes;
 mod clients;
+mod container_firewall;
 mod cost;
 mod data;
 mod database;

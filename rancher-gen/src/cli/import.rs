@@ -220,6 +220,10 @@ fn summary(args: &Args, imported: &Imported) -> String {
     }
 }
 
+/// The take-over replaces all containers anyway, so the key costs no further downtime now.
+const OFFER_OF_CONTAINER_FIREWALL: &str =
+    "To learn which connections the containers open, add `container-firewall: report`.";
+
 fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &str) -> String {
     let mut text = String::new();
     if !imported.secrets.is_empty() {
@@ -237,6 +241,7 @@ fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &st
     format!(
         "{text}
 The firewall will close every port that `endpoints` does not list.
+{OFFER_OF_CONTAINER_FIREWALL}
 Never run `kamal remove` or `kamal accessory remove`: they delete the data of accessories.
 Next:
   rancher-gen validate {file}  # {findings}
@@ -270,6 +275,7 @@ fn steps_after_compose(args: &Args, imported: &Imported, file: &str, findings: &
     format!(
         "{text}
 The firewall will close every port that `endpoints` does not list.
+{OFFER_OF_CONTAINER_FIREWALL}
 Never run `docker compose down -v` in the old folder: the new containers use the same volumes.
 Next:
   rancher-gen validate {file}  # {findings}

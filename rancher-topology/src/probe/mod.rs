@@ -4,6 +4,9 @@
 //! a probe of ten thousand nodes is no load: each node begins with its neighbours in the list of nodes, and all nodes together
 //! cover the whole cluster.
 
+#[doc(hidden)]
+pub mod containers;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::collections::CollectBTree as _;

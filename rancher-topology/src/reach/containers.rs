@@ -2,7 +2,7 @@
 
 use ipnet::Ipv4Net;
 
-use super::answer::{Cause, Change, ReachEndpoint, Refusal};
+use super::answer::{Cause, Change, ReachEndpoint, Refusal, Via};
 use super::path::{Path, Question, covers};
 use super::{Reach, ports_of};
 use crate::document::{Provider, Scheme};
@@ -97,6 +97,16 @@ impl Reach<'_> {
         match self.rules_of(path.question.client) {
             Some((instance, _)) => self.judged(path, instance, Verdict::No, || None),
             None => path,
+        }
+    }
+
+    /// Returns whether the routes and firewalls let a container's packets get to a server, whether or not it listens.
+    pub(crate) fn first_hop(&self, client: InstanceId, server: ConnectionEndpoint, ports: Ports) -> Verdict {
+        let client = &ReachEndpoint::End(ConnectionEndpoint::Instance(client));
+        let question = Question { client, server: &ReachEndpoint::End(server), ports, route: None };
+        match server {
+            ConnectionEndpoint::Instance(server) => self.over_bridge(&question, server).map_or(Verdict::No, |way| way.verdict),
+            _ => self.cross(Path::new(&question), client, question.server, ports).done(Via::Direct).verdict,
         }
     }
 

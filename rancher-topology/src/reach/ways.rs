@@ -338,7 +338,7 @@ impl Reach<'_> {
     }
 
     /// Returns the path from a node to its own container, or between containers on the same bridge.
-    fn over_bridge(&self, question: &Question<'_>, server: InstanceId) -> Option<Way> {
+    pub(super) fn over_bridge(&self, question: &Question<'_>, server: InstanceId) -> Option<Way> {
         let Question { client, ports, .. } = *question;
         let topology = self.topology;
         let server_service = topology[server].service;

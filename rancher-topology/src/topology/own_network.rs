@@ -154,7 +154,9 @@ impl Topology {
     }
 
     /// Returns whether the firewall drops the undeclared connections of a service.
-    pub(crate) fn confines(&self, service: ServiceId) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn confines(&self, service: ServiceId) -> bool {
         self.container_firewall == Some(ContainerFirewall::Enforce)
             && self.own_network(service).is_some()
             && self[self.namespace_service(service)].started_by == StartedBy::Person

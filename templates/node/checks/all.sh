@@ -5,6 +5,7 @@
 CHECKS=(
     'check_machine status'
     'check_firewall status'
+    'check_traffic status'
     'check_mesh status'
     'check_memory status'
     'check_docker_rules deploy'

@@ -31,6 +31,7 @@ RECORDS_TO_FORGET=(
     'restart'
     'assets'
     'backups/*/cache'
+    'hosts'
 )
 
 forget_records() {

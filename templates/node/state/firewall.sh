@@ -35,3 +35,6 @@ container_firewall_of() { # FOLDER
 
 # Prints LAST SEEN, SERVICE, ENTRY and DESTINATION of the recorded connections that a folder does not declare.
 undeclared_connections() { bash "$1/iptables/traffic.sh" undeclared; } # FOLDER
+
+# Succeeds if traffic.sh writes the /etc/hosts of the containers. Its folder stays when `container-firewall` goes.
+has_container_names() { [ -d "$STATE/hosts" ] && [ -e "$ETC/iptables/traffic.sh" ]; }

@@ -4,6 +4,7 @@ mod words;
 
 use rancher_topology::Topology;
 use rancher_topology::diagnostic::nearest;
+use rancher_topology::flow::ConnectionEndpoint;
 use rancher_topology::policy::{Direction, Verdict};
 use rancher_topology::reach::{
     Alike, Cause, Change, Hop, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
@@ -314,7 +315,8 @@ fn leaves_without_rule(topology: &Topology, answer: &Reachability) -> bool {
     open.any(|alike| {
         let lists_rules = answer.asked.is_none()
             && matches!(alike.first_pair, [ReachEndpoint::End(_), ReachEndpoint::Internet(_)]);
-        (lists_rules && !topology.enforces_outbound_rules())
+        let is_confined = matches!(alike.first_pair[0], ReachEndpoint::End(ConnectionEndpoint::Instance(id)) if topology.confines(topology[id].service));
+        (lists_rules && !is_confined && !topology.enforces_outbound_rules())
             || alike.ways.iter().take(1).flat_map(Way::unenforced).any(is_outbound)
     })
 }
@@ -446,7 +448,7 @@ fn packet(analysis: &Analysis<'_>, hop: &Hop, next: Option<&Hop>, ports: Option<
         is_blocked_at_source: hop
             .refused
             .iter()
-            .any(|own| matches!(own.cause, Cause::NoRule(Direction::Outbound, _))),
+            .any(|own| matches!(own.cause, Cause::NoRule(Direction::Outbound, _) | Cause::Undeclared)),
     }
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use rancher_gen::answers::matrix::{ByService, Certainty};
 use rancher_topology::Topology;
+use rancher_topology::document::ContainerFirewall;
 
 use super::topology::wrap;
 
@@ -31,8 +32,11 @@ pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
     if is_uncertain {
         text.push_str("(?) depends on addresses or routes that are unknown before deployment.\n");
     }
-    if !topology.enforces_outbound_rules() {
-        text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n");
+    match topology.container_firewall {
+        Some(ContainerFirewall::Enforce) => {}
+        Some(_) => text.push_str("`container-firewall: enforce` would block the undeclared connections of containers.\n"),
+        None if topology.enforces_outbound_rules() => {}
+        None => text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n"),
     }
     text
 }

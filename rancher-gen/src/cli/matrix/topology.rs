@@ -44,6 +44,11 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
         by_service =
             Some(matrix::by_service(&topology, &reach.service_connections(ports).ok_or_else(too_many)?));
     }
+    if let Some(rows) = by_service.as_ref().filter(|_| format != Format::Json) {
+        let text = if format == Format::Csv { services::csv(rows) } else { services::table(&topology, rows) + &restricted(&topology, ports) };
+        crate::cli::print(&text)?;
+        return Ok(Exit::Done);
+    }
     let matrix = reach.matrix().ok_or_else(too_many)?;
     let mut openings = matrix.openings();
     if let Some(ports) = ports {
@@ -54,21 +59,29 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
     }
     let over_v6 = reach.over_v6().into_iter().map(|rule| rule.words).collect();
     let shown = Shown { topology: &topology, matrix: &matrix, ports, over_v6 };
-    crate::cli::print(&match (format, by_service) {
-        (Format::Table, Some(rows)) => services::table(&topology, &rows) + &shown.restricted(),
-        (Format::Csv, Some(rows)) => services::csv(&rows),
-        (Format::Table, None) if all || openings.is_empty() => shown.text(&openings),
-        (Format::Table, None) => {
-            short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules() + &shown.restricted()
+    crate::cli::print(&match format {
+        Format::Table if all || openings.is_empty() => shown.text(&openings),
+        Format::Table => {
+            short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules() + &restricted(&topology, ports)
         }
-        (Format::Csv, None) => shown.csv(&openings),
-        (Format::Json, rows) => {
+        Format::Csv => shown.csv(&openings),
+        Format::Json => {
             let mut printed = matrix::json(&topology, &matrix, &openings, shown.over_v6);
-            printed.services = rows;
+            printed.services = by_service;
             crate::cli::json(&printed)
         }
     })?;
     Ok(Exit::Done)
+}
+
+fn restricted(topology: &Topology, ports: Option<Ports>) -> String {
+    let mut rules = matrix::restricted(topology);
+    rules.retain(|rule| ports.is_none_or(|ports| ports.range.contains(rule.port)));
+    if rules.is_empty() {
+        return String::new();
+    }
+    let lines: Vec<String> = rules.iter().map(matrix::Restricted::words).collect();
+    format!("Sites with `clients` (others get the status 403):\n  {}\n", lines.join("\n  "))
 }
 
 /// Formats the open connections, followed by a note on any that the table omits.
@@ -111,7 +124,7 @@ impl Shown<'_> {
         }
         end.push_str(" over IPv4.\n");
         end.push_str(&self.ipv6_rules());
-        end.push_str(&self.restricted());
+        end.push_str(&restricted(self.topology, self.ports));
         let words = |opening: &Opening| {
             let doubt = if opening.verdict == Verdict::Possible { "possibly " } else { "" };
             format!("{doubt}{}", opening.services)
@@ -150,16 +163,6 @@ impl Shown<'_> {
             return String::new();
         }
         format!("IPv6 rules (the rows above are for IPv4):\n  {}\n", self.over_v6.join("\n  "))
-    }
-
-    fn restricted(&self) -> String {
-        let mut rules = matrix::restricted(self.topology);
-        rules.retain(|rule| self.ports.is_none_or(|ports| ports.range.contains(rule.port)));
-        if rules.is_empty() {
-            return String::new();
-        }
-        let lines: Vec<String> = rules.iter().map(matrix::Restricted::words).collect();
-        format!("Sites with `clients` (others get the status 403):\n  {}\n", lines.join("\n  "))
     }
 
     fn listening(&self, opening: &Opening) -> String {

@@ -301,6 +301,7 @@ fn network(topology: &Topology, service: ServiceId) -> String {
         ServiceNetwork::Of(owner) => format!("shared with {}", topology[*owner].name),
         network if network.is_none() => "none".to_owned(),
         ServiceNetwork::Overlays(overlays) => many::listed(names(overlays)),
+        _ if topology.own_network(service).is_some() => "its own".to_owned(),
         ServiceNetwork::Bridge { .. }
             if topology[service].in_service_network || !topology[service].bridges.is_empty() =>
         {

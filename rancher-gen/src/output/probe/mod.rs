@@ -1,9 +1,11 @@
 //! A script for each node that tries connections to the other nodes, and compares them with the topology.
 
 use rancher_topology::Topology;
-use rancher_topology::flow::FlowGraph;
+use rancher_topology::flow::{ConnectionEndpoint, FlowGraph};
 use rancher_topology::policy::SecurityPolicy;
+use rancher_topology::probe::containers::{ContainerAttempt, MOST_OF_EACH_KIND, container_attempts};
 use rancher_topology::probe::{Attempt, Expected, MOST_BLOCKED, MOST_DECLARED, Probes};
+use rancher_topology::reach::Reach;
 use rancher_topology::topology::NodeId;
 use serde::Serialize;
 
@@ -20,6 +22,8 @@ struct Script {
     most_blocked: usize,
     has_engine: bool,
     has_second_ports: bool,
+    /// Set if containers have their own networks.
+    most_of_service: Option<usize>,
     nodes: Vec<Node>,
 }
 
@@ -28,6 +32,19 @@ struct Node {
     name: Raw,
     address: Raw,
     attempts: Vec<Row>,
+    from_containers: Vec<ContainerRow>,
+}
+
+/// The arguments of the script's function `try_from`.
+#[derive(Serialize)]
+struct ContainerRow {
+    client: String,
+    expected: Raw,
+    server: String,
+    node: String,
+    /// An address, or the name of a container.
+    target: String,
+    port: u16,
 }
 
 /// The arguments of the script's function `try`.
@@ -59,7 +76,7 @@ impl Output for Probe {
 
     fn node(&self, cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
         let probes = cx.once(|| Ok(Probes::of(cx.topology, cx.flows, cx.policy)))?;
-        let script = script_of(cx.topology, cx.flows, &probes, &[node]);
+        let script = script_of(cx.topology, cx.flows, cx.policy, &probes, &[node]);
         let path = format!("nodes/{}/probe.sh", cx.topology[node].name);
         out.template(cx, &path, "probe/probe.sh.j2", &script)
     }
@@ -71,22 +88,47 @@ impl Output for Probe {
 /// When the template is wrong.
 pub fn script(topology: &Topology, templates: &Templates, nodes: &[NodeId]) -> Result<String, TemplateError> {
     let flows = FlowGraph::of(topology);
-    let probes = Probes::of(topology, &flows, &SecurityPolicy::of(topology, &flows));
-    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &probes, nodes))
+    let policy = SecurityPolicy::of(topology, &flows);
+    let probes = Probes::of(topology, &flows, &policy);
+    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &policy, &probes, nodes))
 }
 
-fn script_of(topology: &Topology, flows: &FlowGraph, probes: &Probes, nodes: &[NodeId]) -> Script {
+fn script_of(topology: &Topology, flows: &FlowGraph, policy: &SecurityPolicy, probes: &Probes, nodes: &[NodeId]) -> Script {
+    let reach = topology.container_firewall.map(|_| Reach::of(topology, flows, policy));
+    let from_containers = |node: NodeId| {
+        let attempts = reach.iter().flat_map(|reach| container_attempts(topology, flows, reach, node));
+        attempts.map(|attempt| container_row(topology, &attempt)).collect()
+    };
     let node = |id: &NodeId| Node {
         name: Raw::name(&topology[*id].name),
         address: Raw::number(topology[*id].address),
         attempts: probes.attempts(topology, flows, *id).into_iter().map(|one| row(topology, one)).collect(),
+        from_containers: from_containers(*id),
     };
     Script {
         has_engine: nodes.iter().any(|node| topology.pool_of(*node).has_docker()),
         has_second_ports: topology.services.iter().any(|service| service.second_port.is_some()),
+        most_of_service: topology.container_firewall.map(|_| 2 * MOST_OF_EACH_KIND),
         most_declared: MOST_DECLARED,
         most_blocked: MOST_BLOCKED,
         nodes: nodes.iter().map(node).collect(),
+    }
+}
+
+fn container_row(topology: &Topology, attempt: &ContainerAttempt) -> ContainerRow {
+    let node = attempt.server.node(topology).unwrap_or(topology[attempt.client].node);
+    let server = match attempt.server {
+        ConnectionEndpoint::Instance(instance) => topology.container_name(instance).to_string(),
+        ConnectionEndpoint::Node(_) => format!("port {}", attempt.port),
+        other => other.name(topology),
+    };
+    ContainerRow {
+        client: topology.container_name(attempt.client).to_string(),
+        expected: Raw::word(if attempt.passes { "passes" } else { "dropped" }),
+        node: topology[node].name.to_string(),
+        target: attempt.address.map_or_else(|| server.clone(), |address| address.to_string()),
+        server,
+        port: attempt.port,
     }
 }
 

@@ -43,7 +43,7 @@ open_for_new_containers() {
 }
 
 # The name of a site leads to its present container.
-follow_sites() { if [ -e "$ETC/iptables/traffic.list" ]; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
+follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
 
 check_container_firewall() {
     local service entry destination lines=''

@@ -7,6 +7,7 @@
 # Runs only on the topology's nodes, and connects only to their addresses. A service behind a tunnel is tested from the
 # tunnel's local container, which needs `docker` and `nsenter`. If a service's protocol is known, it must reply:
 # tunnels, proxies and Docker accept connections even when the service is down.
+# Also tries up to 12 connections from inside the network of each service, which needs root.
 #
 # Prints a line for each difference. Exits 0 if there is none, 1 if there is one, and 2 if it cannot run here.
 set -u
@@ -88,6 +89,40 @@ try() { # as compare: prints NUMBER|KIND|NODE|ADDRESS|PORT|SERVER|CLIENTS|WHAT I
     sleep 0.2
 }
 
+# Prints the process id and the address of a running container.
+find_container() { # NAME
+    docker inspect --type=container -f '{{if .State.Running}}{{.State.Pid}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}{{end}}' "$1" 2>/dev/null
+}
+
+# Uses the node's bash in the container's network namespace, so the image needs no tool. A refusal has passed the firewalls too.
+compare_from() { # CLIENT passes|dropped ADDRESS PORT: prints what is wrong, or nothing
+    local client=$1 expected=$2 address=$3 port=$4 process source reply
+    if [ -z "$address" ] || ! read -r process source < <(find_container "$client") || [ -z "$source" ]; then
+        echo "was not tried from $client: that needs root, and both containers have to run" && return
+    fi
+    # The firewall records nothing from this address for a moment.
+    if ! PATH=$PATH:/usr/sbin:/sbin ipset -exist add rancher-gen-probes "$source" timeout 7 2>/dev/null; then
+        echo "was not tried from $client: the container firewall is not loaded" && return
+    fi
+    reply=$(timeout 5 nsenter -t "$process" -n bash -c "$TALK" probe "$address" "$port" '' 0.1 2>&1)
+    case $expected:$reply in
+    *:nsenter*) echo "was not tried from $client: ${reply:0:80}" ;;
+    passes:open* | passes:*refused*) ;;
+    passes:*) echo "cannot be reached from $client, but the topology allows it" ;;
+    dropped:?*) echo "can be reached from $client, but the topology blocks it" ;;
+    esac
+}
+
+try_from() { # CLIENT passes|dropped SERVER NODE ADDRESS|CONTAINER PORT: prints like `try`
+    local number=$((TRIED += 1)) client=$1 expected=$2 server=$3 node=$4 address=$5 port=$6
+    {
+        if [[ $address == *[!0-9.]* ]]; then read -r _ address < <(find_container "$address"); fi
+        found=$(compare_from "$client" "$expected" "$address" "$port")
+        if [ -n "$found" ]; then echo "$number|difference|$node|$address|$port|$server||$found"; fi
+    } &
+    sleep 0.2
+}
+
 connections() { # NODE
     case $1 in
     web-3)
@@ -95,6 +130,18 @@ connections() { # NODE
         try answer web-2 10.20.2.10 6379 cache app 'PING\r\n' '^(\+PONG|-(NOAUTH|NOPERM|DENIED|ERR))'
         try blocked web-1 10.20.1.10 22 web-1 '' '' ''
         try blocked web-1 10.20.1.10 8080 app '' '' ''
+        try_from app passes cache web-3 cache 6379
+        try_from app passes 'port 6379' web-3 10.20.3.10 6379
+        try_from app passes 'port 6379' web-1 10.20.1.10 6379
+        try_from app dropped 'port 22' web-3 10.20.3.10 22
+        try_from app dropped 'port 8080' web-3 10.20.3.10 8080
+        try_from app dropped 'port 22' web-1 10.20.1.10 22
+        try_from app dropped 'port 8080' web-1 10.20.1.10 8080
+        try_from cache dropped app web-3 app 8080
+        try_from cache dropped 'port 22' web-3 10.20.3.10 22
+        try_from cache dropped 'port 8080' web-3 10.20.3.10 8080
+        try_from cache dropped 'port 22' web-1 10.20.1.10 22
+        try_from cache dropped 'port 8080' web-1 10.20.1.10 8080
         ;;
     esac
     wait

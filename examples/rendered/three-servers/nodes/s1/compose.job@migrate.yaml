@@ -8,11 +8,13 @@ services:
     image: "shop-migrate"
     command: ["python", "shop.py"]
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_migrate_96937e": {}
     environment:
       PGHOST: "db"
       PGUSER: "shop"
       PGPASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
+    volumes:
+      - "/var/lib/rancher-gen/hosts/migrate.0c58d8:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
@@ -20,7 +22,7 @@ services:
         "max-file": "3"
     extra_hosts: ["db:host-gateway"]
     restart: "no"
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_migrate_96937e":
     external: true

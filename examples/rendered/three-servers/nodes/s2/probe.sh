@@ -7,6 +7,7 @@
 # Runs only on the topology's nodes, and connects only to their addresses. A service behind a tunnel is tested from the
 # tunnel's local container, which needs `docker` and `nsenter`. If a service's protocol is known, it must reply:
 # tunnels, proxies and Docker accept connections even when the service is down.
+# Also tries up to 12 connections from inside the network of each service, which needs root.
 #
 # Prints a line for each difference. Exits 0 if there is none, 1 if there is one, and 2 if it cannot run here.
 set -u
@@ -93,6 +94,40 @@ try() { # as compare: prints NUMBER|KIND|NODE|ADDRESS|PORT|SERVER|CLIENTS|WHAT I
     sleep 0.2
 }
 
+# Prints the process id and the address of a running container.
+find_container() { # NAME
+    docker inspect --type=container -f '{{if .State.Running}}{{.State.Pid}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}{{end}}' "$1" 2>/dev/null
+}
+
+# Uses the node's bash in the container's network namespace, so the image needs no tool. A refusal has passed the firewalls too.
+compare_from() { # CLIENT passes|dropped ADDRESS PORT: prints what is wrong, or nothing
+    local client=$1 expected=$2 address=$3 port=$4 process source reply
+    if [ -z "$address" ] || ! read -r process source < <(find_container "$client") || [ -z "$source" ]; then
+        echo "was not tried from $client: that needs root, and both containers have to run" && return
+    fi
+    # The firewall records nothing from this address for a moment.
+    if ! PATH=$PATH:/usr/sbin:/sbin ipset -exist add rancher-gen-probes "$source" timeout 7 2>/dev/null; then
+        echo "was not tried from $client: the container firewall is not loaded" && return
+    fi
+    reply=$(timeout 5 nsenter -t "$process" -n bash -c "$TALK" probe "$address" "$port" '' 0.1 2>&1)
+    case $expected:$reply in
+    *:nsenter*) echo "was not tried from $client: ${reply:0:80}" ;;
+    passes:open* | passes:*refused*) ;;
+    passes:*) echo "cannot be reached from $client, but the topology allows it" ;;
+    dropped:?*) echo "can be reached from $client, but the topology blocks it" ;;
+    esac
+}
+
+try_from() { # CLIENT passes|dropped SERVER NODE ADDRESS|CONTAINER PORT: prints like `try`
+    local number=$((TRIED += 1)) client=$1 expected=$2 server=$3 node=$4 address=$5 port=$6
+    {
+        if [[ $address == *[!0-9.]* ]]; then read -r _ address < <(find_container "$address"); fi
+        found=$(compare_from "$client" "$expected" "$address" "$port")
+        if [ -n "$found" ]; then echo "$number|difference|$node|$address|$port|$server||$found"; fi
+    } &
+    sleep 0.2
+}
+
 connections() { # NODE
     case $1 in
     s2)
@@ -123,6 +158,11 @@ connections() { # NODE
         try blocked s1 203.0.113.17 2380 db-etcd '' '' ''
         try blocked s1 203.0.113.17 9909 all '' '' ''
         try blocked s3 192.0.2.201 2381 db-etcd '' '' ''
+        try_from web passes 'port 5432' s2 10.213.119.153 5432
+        try_from web dropped 'port 22' s2 10.213.119.153 22
+        try_from web dropped 'port 21521' s2 10.213.119.153 21521
+        try_from web dropped 'port 22' s3 10.213.92.45 22
+        try_from web dropped 'port 21521' s3 10.213.92.45 21521
         ;;
     esac
     wait

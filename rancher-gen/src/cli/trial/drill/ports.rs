@@ -78,7 +78,7 @@ fn compare(declared: &[PortRange], open: &[u16]) -> Finding {
 pub(super) fn probe(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
     let topology = context.topology;
     let nodes: Vec<NodeId> = topology.node_ids().collect();
-    if nodes.len() < 2 {
+    if nodes.len() < 2 && topology.container_firewall.is_none() {
         return Ok(Vec::new());
     }
     progress("trying the connections between the nodes");
@@ -90,7 +90,7 @@ pub(super) fn probe(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
         let probed =
             output.and_then(|output| serde_json::from_str::<Probed>(&output.stdout).or(Err(output.stderr)));
         let finding = match probed {
-            Ok(probed) => probed.finding(),
+            Ok(probed) => probed.finding(topology.container_firewall.is_some()),
             Err(reason) => Finding::differs(&format!("the probe has not run: {reason}")),
         };
         Check { kind: CheckKind::Connections, subject: topology[*node].name.to_string(), finding }
@@ -98,15 +98,13 @@ pub(super) fn probe(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
 }
 
 impl Probed {
-    fn finding(&self) -> Finding {
+    fn finding(&self, has_containers: bool) -> Finding {
         if self.tried == 0 {
             return Finding::ok("the file gives this node no connection to try");
         }
         if self.differences.is_empty() {
-            return Finding::ok(format!(
-                "{} connections to other nodes are open or blocked as declared",
-                self.tried
-            ));
+            let kind = if has_containers { "of the node and its containers" } else { "to other nodes" };
+            return Finding::ok(format!("{} connections {kind} are open or blocked as declared", self.tried));
         }
         let sentences =
             self.differences.iter().map(|ProbedDifference { server, node, address, port, difference }| {

@@ -1,18 +1,21 @@
-//! The notes for a deployment that adds or removes `container-firewall`.
+//! The consequences of a deployment that adds or removes `container-firewall`.
 
 use rancher_topology::Topology;
 use rancher_topology::document::ContainerFirewall;
+use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route};
 
 use crate::answers::failure::words::listed;
 use crate::deploy::Plan;
 use crate::deploy::plan::PlanInput;
 
-pub(super) fn add_notes(PlanInput { topology, survey, .. }: PlanInput<'_>, plan: &mut Plan) {
-    let has_key = topology.container_firewall.is_some();
-    if survey.earlier.iter().all(|old| old.container_firewall.is_some() == has_key) {
-        return;
-    }
-    if !has_key {
+/// True if the containers move to other networks.
+pub(super) fn comes_or_goes(PlanInput { topology, survey, .. }: PlanInput<'_>) -> bool {
+    survey.earlier.iter().any(|old| old.container_firewall.is_some() != topology.container_firewall.is_some())
+}
+
+pub(super) fn describe_move(topology: &Topology, plan: &mut Plan) {
+    add_waiting_clients(topology, plan);
+    if topology.container_firewall.is_none() {
         plan.notes.push("without `container-firewall`, the services share their networks again. So each container is replaced once, and stops first".to_owned());
         return;
     }
@@ -35,6 +38,17 @@ pub(super) fn add_notes(PlanInput { topology, survey, .. }: PlanInput<'_>, plan:
              To list them first, deploy `container-firewall: report`"
                 .to_owned(),
         );
+    }
+}
+
+/// A client that waits for a job stays in its old network, while its servers on that node have left it.
+fn add_waiting_clients(topology: &Topology, plan: &mut Plan) {
+    let flows = FlowGraph::of(topology);
+    for id in topology.service_ids().filter(|id| !topology[*id].awaits.is_empty() && !topology[*id].is_job()) {
+        if let Some(flow) = flows.from(FlowEndpoint::Service(id)).find(|flow| flow.route == Route::Bridge) {
+            let reason = format!("it cannot reach {} until it has moved to its new network too", flow.server.name(topology));
+            plan.interrupt(&topology[id].name, None, reason);
+        }
     }
 }
 

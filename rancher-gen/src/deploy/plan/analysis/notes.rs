@@ -43,9 +43,12 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     if plan.changes_nodes() {
         plan.notes.extend(large_folders(input.topology));
     }
-    super::container_firewall::add_notes(input, plan);
     plan.notes.extend(dump_notes);
-    plan.notes.extend(ways);
+    if super::container_firewall::comes_or_goes(input) {
+        super::container_firewall::describe_move(input.topology, plan);
+    } else {
+        plan.notes.extend(ways);
+    }
     plan.notes.extend(stand_in_notes);
     plan.notes.extend(alerts(input));
     add_unused_options(input, plan);

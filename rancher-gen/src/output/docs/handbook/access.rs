@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::{IndexMap, IndexSet};
 use ipnet::IpNet;
 use rancher_topology::Topology;
+use rancher_topology::document::ContainerFirewall;
 use rancher_topology::document::Provider;
 use rancher_topology::flow::{Flow, FlowEndpoint, Reason, Wire};
 use rancher_topology::policy::{EffectiveGroup, EffectiveRule, Member, RulePeer};
@@ -22,6 +23,9 @@ pub(super) struct AccessPage<'s> {
     sites: &'s [SiteRow],
     rows: Vec<AccessRow>,
     is_on_aws: bool,
+    /// The two modes of `container-firewall`.
+    confines: bool,
+    reports: bool,
     /// The ways in that the rows do not show.
     exceptions: Vec<String>,
 }
@@ -76,6 +80,8 @@ pub(super) fn page<'s>(cx: &Context<'_>, sites: &'s [SiteRow]) -> AccessPage<'s>
     AccessPage {
         sites,
         rows,
+        confines: topology.container_firewall == Some(ContainerFirewall::Enforce),
+        reports: topology.container_firewall == Some(ContainerFirewall::Report),
         is_on_aws: *topology.network.provider == Provider::Aws,
         exceptions: exceptions(topology),
     }

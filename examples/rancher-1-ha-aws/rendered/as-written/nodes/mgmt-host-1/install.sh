@@ -2434,6 +2434,9 @@ has_docker_rules() {
     [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]]
 }
 
+# No rule of another program can lift the drops of that backend.
+docker_uses_nftables() { grep -Eqs '"firewall-backend"[[:space:]]*:[[:space:]]*"nftables"' "$DAEMON"; }
+
 # --- the containers of one-off commands ------------------------------------------------------------------------------
 # Owns their names, and the functions that run.sh gets.
 
@@ -2883,6 +2886,7 @@ RECORDS_TO_FORGET=(
     'restart'
     'assets'
     'backups/*/cache'
+    'hosts'
 )
 
 forget_records() {
@@ -3399,6 +3403,18 @@ time_of_firewall_event() { # FILE
     local time
     read -r time 2>/dev/null <"$1" && [[ $time =~ ^[0-9]+$ ]] && echo "$time"
 }
+
+# Prints `report` or `enforce`, or nothing if the containers of that folder have no firewall.
+container_firewall_of() { # FOLDER
+    local line
+    [ -e "$1/iptables/traffic.list" ] || return 0
+    while IFS= read -r line; do
+        if [[ $line == CONTAINER_FIREWALL=* ]]; then line=${line#*=} && echo "${line//\'/}"; fi
+    done <"$1/iptables/firewall.conf"
+}
+
+# Prints LAST SEEN, SERVICE, ENTRY and DESTINATION of the recorded connections that a folder does not declare.
+undeclared_connections() { bash "$1/iptables/traffic.sh" undeclared; } # FOLDER
 
 # --- the last healthy folder -----------------------------------------------------------------------------------------
 # Owns the copy of it.
@@ -6520,6 +6536,7 @@ lacks_policy() { [ "$(getenforce 2>/dev/null)" = Enforcing ] && ! rpm -q "$1-sel
 CHECKS=(
     'check_machine status'
     'check_firewall status'
+    'check_traffic status'
     'check_mesh status'
     'check_memory status'
     'check_docker_rules deploy'
@@ -6798,6 +6815,10 @@ check_firewall() {
         IPv?': not loaded') fault='the firewall is not loaded' ;;
         IPv?:*) : "${fault:=another program has changed the firewall}" ;;
         *' is new and not covered'*) : "${fault:=the firewall does not cover the new interface ${line%% *}}" ;;
+        'the networks of the services are not connected'*)
+            broken_promise firewall routes "the rules that connect the services' networks are gone. Their containers cannot reach each other" \
+                'To add them, run there' "$FIREWALL repair" repairs
+            ;;
         *' is allowed until the next deployment')
             report_row problems gap "${line%% *}" \
                 "${line%% *} can reach all ports, because of \`firewall.sh allow\`. If it needs access, add it to the topology file. To end the exception: $(command_to_install_again)"
@@ -7122,6 +7143,58 @@ check_timers() {
         if ! unit_is_enabled "$name.timer"; then command="systemctl enable $name.timer; $command"; fi
         broken_promise timer "$name" "the timer $name is stopped. $consequence" 'To start it, run there' "$command" repairs
     done
+}
+
+# --- the connections of containers that no `traffic-to` declares -----------------------------------------------------
+# Owns their check, and the words for them.
+
+# A port scan would fill the screen.
+MOST_UNDECLARED_LINES=20
+
+# Prints a sentence without a full stop.
+describe_undeclared() { # VERB SERVICE ENTRY DESTINATION
+    local verb=$1 service=$2 entry=$3 destination=$4
+    case $entry in
+    -) echo "$service $verb $destination. To allow it, name that address under \`endpoints\`, and add it to \`traffic-to\` of $service" ;;
+    *:protocol-*) echo "$service $verb $destination. \`traffic-to\` cannot declare that protocol" ;;
+    *) echo "$service $verb $destination. To allow it, add to \`traffic-to\` of $service: \"$entry\"" ;;
+    esac
+}
+
+check_traffic() {
+    local mode seen service entry destination now verb='has connected to' text count=0
+    mode=$(container_firewall_of "$ETC")
+    if [ -z "$mode" ]; then return; fi
+    if [ "$mode" = enforce ]; then verb='was blocked from'; fi
+    printf -v now '%(%s)T' -1
+    while IFS=$TAB read -r seen service entry destination; do
+        # Until it is declared, `report` keeps a connection from the next mode. A blocked one only matters while it is tried.
+        if [ "$mode" = enforce ] && [ "$((now - seen))" -ge "$WARNING_SECONDS" ]; then continue; fi
+        if [ "$((count += 1))" -gt "$MOST_UNDECLARED_LINES" ]; then continue; fi
+        text=$(describe_undeclared "$verb" "$service" "$entry" "$destination")
+        if [ "$entry" = - ]; then entry=$destination; fi
+        # During an update, the installed table lacks the connections that the new version may open.
+        if [ "$mode" = enforce ] && [ "$((now - seen))" -lt "$ALERT_SECONDS" ] && [ -z "$(print_firewall_notice)" ]; then
+            problem blocked "$service/$entry" "$text"
+        else
+            report_row problems undeclared "$service/$entry" "$text"
+        fi
+    done < <(undeclared_connections "$ETC")
+    if [ "$count" -gt "$MOST_UNDECLARED_LINES" ]; then
+        report_row problems undeclared - "$((count - MOST_UNDECLARED_LINES)) more connections are undeclared. To list all, run there: $ETC/iptables/traffic.sh undeclared"
+    fi
+}
+
+# A blocked connection only times out, so the application's log rarely names it.
+explain_blocked_connections() {
+    local seen service entry destination now
+    if [ "$(container_firewall_of "$HERE")" != enforce ]; then return; fi
+    printf -v now '%(%s)T' -1
+    while IFS=$TAB read -r seen service entry destination; do
+        if [ "$((now - seen))" -lt "$ALERT_SECONDS" ]; then
+            echo "install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"
+        fi
+    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
 }
 
 # --- the watcher of the alerts ---------------------------------------------------------------------------------------
@@ -8304,6 +8377,7 @@ wait_until_healthy() { # CONTAINERS
         if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
     done
     for name in "${bad[@]}"; do explain "${name%%: *}" "${name#*: }" >&2; done # never empty
+    explain_blocked_connections >&2
     advise
 }
 
@@ -9460,6 +9534,29 @@ remind() { # [SECONDS]: until the old rules come back
     say "$NODE: the firewall is loaded, and nothing else has changed yet. Confirm from a new connection${1:+ within $1 s}: $HERE/install.sh --confirm"
 }
 
+# Under the installed rules, a job or a stand-in would lack its new connections and names. A deployment has opened them already.
+open_for_new_containers() {
+    if [ -z "$HOLDER$DRY" ] && [ -n "$NEW_RULES" ] && [ -e "$HERE/iptables/traffic.list" ]; then run bash "$HERE/iptables/firewall.sh" open; fi
+}
+
+# The name of a site leads to its present container.
+follow_sites() { if [ -e "$ETC/iptables/traffic.list" ]; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
+
+check_container_firewall() {
+    local service entry destination lines=''
+    if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
+    if docker_uses_nftables; then
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON, and reboot"
+    fi
+    if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
+    while IFS=$TAB read -r _ service entry destination; do
+        lines+=$'\n'"  $(describe_undeclared 'has connected to' "$service" "$entry" "$destination")"
+    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+    if [ -n "$lines" ] && refuses undeclared-traffic; then
+        die "nothing was changed, because \`container-firewall: enforce\` would block connections that were in use:$lines"$'\n'"To block them: --accept undeclared-traffic"
+    fi
+}
+
 # --- the mesh --------------------------------------------------------------------------------------------------------
 # Owns the calls of mesh.sh that change the tunnel, and the checks before them.
 
@@ -9585,6 +9682,7 @@ lacks_packages() {
         command -v iptables >/dev/null 2>&1 || missing+=(iptables)
         [ -z "$SETS" ] || command -v ipset >/dev/null 2>&1 || missing+=(ipset)
     fi
+    if [ -e "$HERE/iptables/traffic.list" ] && [[ " ${missing[*]-} " != *' ipset '* ]]; then command -v ipset >/dev/null 2>&1 || missing+=(ipset); fi
     MISSING_PACKAGES=${missing[*]-}
     if [ -z "$MISSING_PACKAGES" ]; then HAS_ALL_PACKAGES=yes && return 1; fi
 }
@@ -10303,6 +10401,7 @@ start_job() { # JOB
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
     job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
     explain_dependencies "$unit"
+    explain_blocked_connections >&2
     die "the job $1 $ending"
 }
 
@@ -10497,6 +10596,7 @@ settle_healthy_version() {
     local after
     forget_addresses
     end_stand_ins
+    follow_sites
     remove_old_assets
     finish_kubernetes
     record_identities
@@ -10601,6 +10701,7 @@ prepare() {
     plan
     report_differences
     units_are_whole
+    check_container_firewall
     if check_neighbours; then
         check_ports
         needed
@@ -11398,6 +11499,7 @@ give_up_stand_in() { # CONTAINER REASON
         echo "install.sh: the last lines of the new $1:" >&2
         printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
     fi
+    explain_blocked_connections >&2
     end_stand_in "$1"
     die "the new version of $1 $2. The old container was not changed, and has all clients"
 }
@@ -11606,6 +11708,7 @@ adopt_successor() { # CONTAINER
     # After an interruption, either can be gone already.
     change_quietly docker rm "$1" "$DRAFT.$1" || only_lacks "$told" || die "the old $1 cannot be removed: $told"
     change_quietly docker rename "$STAND_IN$1" "$1" || die "the new $1 cannot get its name: $told"
+    follow_sites
     FACTS[$1]=${FACTS[$STAND_IN$1]} FACTS[$STAND_IN$1]=''
     release_ports "$1"
     forget_stand_in "$1"
@@ -11981,6 +12084,8 @@ run_due_jobs() {
 servers_are_well() { # JOB
     local name
     is_installed || return 1
+    # The servers have to move to the networks of the job first.
+    if [ -e "$HERE/iptables/traffic.list" ]; then [ -e "$ETC/iptables/traffic.list" ]; else [ ! -e "$ETC/iptables/traffic.list" ]; fi || return 1
     # The installation can be the repair of Docker.
     if [ -n "$COMPOSE" ] && ! engine_answers; then return 1; fi
     # Before a take-over, an old container can have the name of a server.
@@ -12017,6 +12122,7 @@ job_all() { # JOB
     if service=$(data_missing_for "$1"); then die "the job $1 cannot run: $(why_held_back "$service")"; fi
     if takes_over_now; then die "the job $1 cannot run before the take-over. Run $HERE/install.sh --hold first"; fi
     say "$NODE: job $1"
+    open_for_new_containers
     await_servers "$1"
     # Otherwise guard.sh would refuse the folders that --leave has given up.
     forget_former_identities
@@ -12596,6 +12702,7 @@ check_starts_first() { # CONTAINER
 start_stand_in() { # CONTAINER
     check_starts_first "$1"
     prepare
+    open_for_new_containers
     launch_stand_in "$1" temporary || return 0
     await_stand_in "$1" "$STEADY"
     open_stand_in "$1"

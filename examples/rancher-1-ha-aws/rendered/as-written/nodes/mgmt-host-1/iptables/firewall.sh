@@ -21,6 +21,9 @@
 # Changes only the chains RANCHER-GEN*, the jumps to them and the sets rgen-*. Established connections stay open when
 # their port is blocked: end them with `conntrack -D`. Exits 0 on success, 1 on failure, 2 on invalid arguments.
 #
+# With SERVICE_NETWORK in firewall.conf, it also owns the sets rancher-gen-*, one rule each in DOCKER-USER and in the table
+# raw, and the containers' /etc/hosts. The rules for containers also end established connections.
+#
 # With FORWARDS_IPV6 in firewall.conf, it also sets `accept_ra` of the external interfaces.
 #
 # Compatible with CentOS 7: iptables 1.4.21, ipset 6, bash 4.2.
@@ -84,6 +87,7 @@ ipt() { # FAMILY ARGUMENTS
 restore() { # FAMILY FILE [--test]
     local command=${TOOL[$1]}-restore file=$2 tries=3 try
     shift 2
+    if grep -q " $RECORD_SET " "$file"; then create_container_sets || return 1; fi
     if [[ $("$command" --help 2>&1 </dev/null) == *--wait* ]]; then
         command="$command --wait=10" tries=1
     elif [[ $("$command" --version 2>/dev/null </dev/null) == *nf_tables* ]]; then
@@ -242,7 +246,7 @@ rules() { # FAMILY: our chains and their rules, in iptables-restore format
 }
 
 saved() { # FAMILY: like `rules`, without the additions of `open`
-    rules "$1" | sed "/^\(:\|-A \)${ADDED}[ -]/d; / -j $ADDED-BR\$/d; s/ -j $ADDED\$/ -j DROP/"
+    rules "$1" | sed "/^\(:\|-A \)${ADDED}[ -]/d; / -j $ADDED-\(BR\|OUT\)\$/d; s/ -j $ADDED\$/ -j DROP/"
 }
 
 chains() { # FAMILY
@@ -353,6 +357,107 @@ drop_sets_but() { # NAMES
     done
 }
 
+# --- the services' own networks -----------------------------------------------------------------------------------
+
+# These sets have no part in a rollback, which would rewind the record. probe.sh lists its sources in the last one.
+RECORD_SET=rancher-gen-undeclared RESOLVER_SET=rancher-gen-resolvers PROBE_SET=rancher-gen-probes
+
+create_container_sets() {
+    ipset -exist create "$RECORD_SET" hash:ip,port,ip && ipset -exist create "$RESOLVER_SET" hash:ip &&
+        ipset -exist create "$PROBE_SET" hash:ip timeout 60
+}
+
+destroy_container_sets() {
+    local name
+    for name in "$RECORD_SET" "$RESOLVER_SET" "$PROBE_SET"; do ipset destroy "$name" 2>/dev/null; done
+    return 0
+}
+
+# Docker 20.10 forwards a container's DNS queries from the container's own namespace. Earlier resolvers stay until the
+# next boot, because a running container keeps them.
+allow_resolvers() {
+    local file key address
+    for file in /etc/resolv.conf /run/systemd/resolve/resolv.conf; do
+        [ -r "$file" ] || continue
+        while read -r key address _; do
+            if [[ $key == nameserver && $address == *.*.*.* ]]; then echo "add $RESOLVER_SET $address"; fi
+        done <"$file"
+    done | ipset -exist restore
+}
+
+# Docker drops all packets between its networks: up to version 28 in the table filter, and since then in raw. These two
+# rules leave that decision to our chains.
+routing_rule() { # -C|-I|-D filter|raw RANGE
+    local action=$1 table=$2 range=$3
+    if [ "$table" = filter ]; then
+        iptables -w "$action" DOCKER-USER -i br-rg+ -o br-rg+ -d "$range" -j ACCEPT
+    else
+        iptables -w -t raw "$action" PREROUTING -i br-rg+ -d "$range" -j ACCEPT
+    fi
+}
+
+# Sets ROUTED to the ranges that need those rules. The file also has the earlier ones, as long as a rollback can need them.
+find_routed() {
+    ROUTED=''
+    read -r ROUTED 2>/dev/null <"$STATE/routed"
+    if [[ " $ROUTED " != *" ${SERVICE_NETWORK-} "* ]]; then ROUTED+=${SERVICE_NETWORK:+ $SERVICE_NETWORK}; fi
+}
+
+has_routing_rules() {
+    local range
+    find_routed
+    for range in $ROUTED; do
+        { routing_rule -C filter "$range" && routing_rule -C raw "$range"; } 2>/dev/null || return 1
+    done
+}
+
+add_routing_rules() {
+    local range table
+    find_routed
+    for range in $ROUTED; do
+        # At boot, Docker has not created it yet.
+        iptables -w -N DOCKER-USER 2>/dev/null
+        for table in filter raw; do
+            routing_rule -C "$table" "$range" 2>/dev/null || routing_rule -I "$table" "$range" || return 1
+        done
+    done
+}
+
+remove_routing_rules_but() { # RANGE|''
+    local kept=$1 range table
+    find_routed
+    if [ -z "$ROUTED" ]; then return; fi
+    for range in $ROUTED; do
+        if [ "$range" = "$kept" ]; then continue; fi
+        for table in filter raw; do routing_rule -D "$table" "$range" 2>/dev/null; done
+    done
+    if [ -n "$kept" ]; then echo "$kept" >"$STATE/routed"; else rm -f "$STATE/routed" && destroy_container_sets; fi
+}
+
+# Follows the chains, which have to filter before anything is routed.
+connect_containers() { # hosts|add-hosts
+    add_routing_rules || return 1
+    if [ -z "${SERVICE_NETWORK-}" ]; then return 0; fi
+    # A full disk must not keep the firewall from loading.
+    { mkdir -p "$STATE" && echo "$ROUTED" >"$STATE/routed"; } 2>/dev/null
+    bash "$HERE/traffic.sh" "$1" || say "the names of the containers cannot be written"
+    if has_set "$RESOLVER_SET"; then allow_resolvers; fi
+}
+
+watch_containers() {
+    # After `stop`, nothing filters.
+    if [ -z "${SERVICE_NETWORK-}" ] || [ ! -e "$MEMORY/loaded/rules.v4" ] || ! has_set "$RECORD_SET"; then return 0; fi
+    lock
+    if ! has_routing_rules; then
+        add_routing_rules || die "the rules that connect the services' networks are gone, and cannot be added again"
+        say "another program had removed the rules that connect the services' networks, so they were added again"
+    fi
+    allow_resolvers
+    bash "$HERE/traffic.sh" collect || die "the undeclared connections cannot be written to $STATE"
+    exec 9>&-
+    bash "$HERE/traffic.sh" follow
+}
+
 # --- addresses that an operator has allowed -----------------------------------------------------------------------
 
 # Each address is an empty file in the folder `allowed`, and a rule with this comment. `load` leaves the rules out, so
@@ -426,6 +531,7 @@ restore_state() { # FOLDER
         if [ -e "$file" ]; then replace "$family" "$file" || failed=1; else remove "$family" || failed=1; fi
     done
     drop_sets_but "$names"
+    if [ -e "$1/rules.v4" ]; then connect_containers add-hosts || failed=1; fi
     return "$failed"
 }
 
@@ -605,6 +711,7 @@ note_way_back() {
 
 settled() {
     rm -rf "$STATE/unconfirmed" "$STATE/notice" "$STATE/allowed" "$MEMORY/allowed"
+    remove_routing_rules_but "${SERVICE_NETWORK-}"
 }
 
 # --- preflight checks ---------------------------------------------------------------------------------------------
@@ -621,7 +728,7 @@ preflight() { # [start]
             command -v "${TOOL[word]}$device" >/dev/null 2>&1 || die "${TOOL[word]}$device is missing: install the package iptables"
         done
     done
-    if [ -n "$SETS" ] && ! command -v ipset >/dev/null 2>&1; then die "ipset is missing: install the package ipset"; fi
+    if [ -n "$SETS${SERVICE_NETWORK-}" ] && ! command -v ipset >/dev/null 2>&1; then die "ipset is missing: install the package ipset"; fi
     for word in $INTERFACES; do
         if [ "${1:-}" = start ] || [ "${word%+}" != "$word" ]; then continue; fi
         # `ip` also finds an interface by its `altname`, but iptables matches only the primary name.
@@ -675,6 +782,7 @@ load_files() {
     done
     for family in $FAMILIES; do replace "$family" "$HERE/rules.v$family" || return 1; done
     drop_sets_but "$SETS"
+    connect_containers hosts || return 1
     note_loaded
 }
 
@@ -724,12 +832,14 @@ load() { # [--way-back SECONDS]
 # Prints the loaded rules, with each DROP replaced by a jump to the rules of this folder.
 union() { # FAMILY
     local new asked="\\1 -j $ADDED"
-    new=$(for_this_host "$HERE/rules.v$1" | sed "s/^\(:\|-A \)$CHAIN/\1$ADDED/; s/ -j $CHAIN\([^ ]*\)\$/ -j $ADDED\1/
+    new=$(for_this_host "$HERE/rules.v$1" | sed "s/^\(:\|-A \)$CHAIN/\1$ADDED/; s/ -\([jg]\) $CHAIN\([^ ]*\)\$/ -\1 $ADDED\2/
         s/ --match-set \(rgen-[^ ]*\) / --match-set \1.add /")
     # On a bridge, a packet has to pass both chains.
     case $new in *":$ADDED-BR "*) asked="$asked\\n\\1 -j $ADDED-BR" ;; esac
     echo '*mangle'
     { saved "$1" && echo "$new"; } | grep '^:'
+    # The loaded rules do not know the services' own networks yet, and would let a job's packets pass.
+    if [[ $new == *":$ADDED-OUT "* ]] && ! saved "$1" | grep -q "^:$CHAIN-OUT "; then echo "-A $CHAIN -i br-rg+ -j $ADDED-OUT"; fi
     saved "$1" | sed -n "s/^\(-.*\) -j DROP\$/$asked/; /^-/p"
     echo "$new" | grep '^-'
     echo COMMIT
@@ -757,6 +867,7 @@ open() {
     done
     rm -f "$file"
     if [ -z "$opened" ]; then say "no rancher-gen firewall is loaded, so everything is allowed already" && return; fi
+    connect_containers add-hosts || die "the networks of the services could not be connected"
     note_loaded
     if [ ! -e "$STATE/unconfirmed" ]; then
         notice "The firewall of $NODE also allows the traffic of a pending update, until install.sh is run."
@@ -907,6 +1018,7 @@ stop() {
     rm -rf "$MEMORY"
     for family in $FAMILIES; do remove "$family" || die "the chains of IPv$family could not be removed"; done
     drop_sets_but
+    remove_routing_rules_but ''
     rm -rf "$STATE"
 }
 
@@ -921,6 +1033,8 @@ check() {
     done
     for family in $FAMILIES; do restore "$family" "$HERE/rules.v$family" --test || failed=1; done
     for name in $created; do ipset destroy "$name"; done
+    # The kernel keeps a set that a loaded rule uses.
+    if [ -n "${SERVICE_NETWORK-}" ] && [ ! -e "$STATE/routed" ]; then destroy_container_sets; fi
     return "$failed"
 }
 
@@ -946,6 +1060,7 @@ status() {
             echo "$name is new and not covered: $HERE/firewall.sh load" && loaded=3
         fi
     done
+    if ! has_routing_rules; then echo "the networks of the services are not connected: $HERE/firewall.sh repair" && loaded=3; fi
     if [ -n "$is_open" ]; then
         echo "open for an update: $HERE/firewall.sh load ends it" && loaded=3
     fi
@@ -964,7 +1079,7 @@ load) load "${2:-}" "${3:-}" ;;
 prepare) prepare ;;
 start) start ;;
 boot) boot ;;
-repair) repair ;;
+repair) repair && watch_containers ;;
 confirm) confirm ;;
 open) open ;;
 allow) allow "${@:2}" ;;

@@ -1,0 +1,217 @@
+#!/bin/bash
+# Gives the containers of this node their names, and reads the record of their undeclared connections.
+# Rendered by rancher-gen, the same on every node.
+#
+#   traffic.sh undeclared   print each missing `traffic-to` entry: LAST SEEN, SERVICE, ENTRY and DESTINATION, with tabs
+#   traffic.sh collect      move the kernel's record to the disk, without the connections that are declared now
+#   traffic.sh hosts        write the containers' /etc/hosts
+#   traffic.sh add-hosts    the same, but keep the names that this folder lacks
+#   traffic.sh follow       ask Docker for the addresses of the sites that have no fixed one, and write them there
+#
+# The rows of traffic.list, with spaces between the fields. PORTS is a protocol's number, a first and a last port.
+#   this NODE
+#   host FILE ADDRESS NAMES           ADDRESS can be `host-gateway`, or CONTAINER@DEFAULT
+#   network RANGE SERVICE
+#   rule SERVICE PORTS DESTINATION    a range, `service:SERVICE`, `node`, `outside` or `internet`
+#   inside RANGE                      no part of `outside`
+#   private RANGE                     no part of `internet`
+#   node RANGE NODE POOL
+#   port PORTS NAME PORT NODES        a listener on these nodes. PORT is its first one for `traffic-to`, or `-`
+#   server PORTS NAME PORT RANGE
+#   endpoint RANGE NAME
+set -u
+export LC_ALL=C
+PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+
+TABLE=$(dirname "${BASH_SOURCE[0]}")/traffic.list
+HOSTS=/var/lib/rancher-gen/hosts
+# A line for each container without a fixed address: CONTAINER ADDRESS.
+SITES=$HOSTS/.sites
+# A line for each connection: LAST SEEN, SERVICE, the ADDRESS, the number of the PROTOCOL, and the PORT.
+RECORD=${RANCHER_GEN_STATE:-/var/lib/rancher-gen/firewall}/undeclared
+KERNEL_RECORD=rancher-gen-undeclared
+KEPT_SECONDS=$((35 * 86400))
+# A crawler or a port scan must not push the one connection of a monthly job out of the record.
+MOST_FOR_ONE_PORT=20 MOST_FOR_ONE_SERVICE=2000
+
+# --- names --------------------------------------------------------------------------------------------------------
+
+# Docker's `host-gateway` is the address of its default bridge, which does not exist before Docker's first start.
+host_gateway() {
+    local address
+    if read -r _ _ _ address _ < <(ip -4 -o address show docker0 2>/dev/null); then
+        echo "${address%/*}"
+    else
+        awk '$1 == "this" { node = $2 } $1 == "node" && $3 == node { sub("/.*", "", $2); print $2; exit }' "$TABLE"
+    fi
+}
+
+# Prints FILE and a line of its text.
+wanted_lines() {
+    awk -v gateway="$(host_gateway)" -v sites="$SITES" '
+        BEGIN { while ((getline < sites) > 0) address_of[$1] = $2 }
+        $1 != "host" { next }
+        $3 == "host-gateway" { $3 = gateway }
+        split($3, parts, "@") == 2 { $3 = parts[1] in address_of ? address_of[parts[1]] : parts[2] }
+        { print substr($0, length("host ") + 1) }' "$TABLE"
+}
+
+# A container keeps the file that it has mounted, so this neither renames nor empties it.
+write_in_place() { # PATH TEXT
+    local path=$1 text=$2
+    # Docker creates a folder in place of a missing file.
+    if [ -d "$path" ]; then rmdir "$path" || return; fi
+    printf %s "$text" 1<>"$path" && truncate -s "${#text}" "$path" && chmod 644 "$path"
+}
+
+write_hosts() { # replace|add
+    local mode=$1 file line old_text code=0
+    local -A texts=()
+    mkdir -p "$HOSTS" || return
+    while read -r file line; do texts[$file]+=$line$'\n'; done < <(wanted_lines)
+    for file in "${!texts[@]}"; do
+        old_text=''
+        if [ -f "$HOSTS/$file" ]; then IFS= read -rd '' old_text <"$HOSTS/$file"; fi
+        if [ "$mode" = add ]; then
+            while read -r line; do
+                if [[ -n $line && ${texts[$file]} != *" ${line#* }"$'\n'* ]]; then texts[$file]+=$line$'\n'; fi
+            done < <(printf %s "$old_text")
+        fi
+        if [ "${texts[$file]}" != "$old_text" ]; then write_in_place "$HOSTS/$file" "${texts[$file]}" || code=1; fi
+    done
+    return "$code"
+}
+
+follow_sites() {
+    local containers addresses
+    mapfile -t containers < <(awk '$1 == "host" && sub("@.*", "", $3) && !seen[$3]++ { print $3 }' "$TABLE")
+    # A question would start a Docker that somebody has stopped.
+    if [ "${#containers[@]}" != 0 ] && systemctl -q is-active docker.service; then
+        addresses=$(timeout 10 docker inspect --type=container -f '{{.Name}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "${containers[@]}" 2>/dev/null |
+            sed -n 's|^/\([^ ]* [0-9.]\+\)$|\1|p') # never empty
+        if [ -n "$addresses" ] && [ "$addresses" != "$(cat "$SITES" 2>/dev/null)" ]; then echo "$addresses" >"$SITES"; fi
+    fi
+    write_hosts add
+}
+
+# --- the record ---------------------------------------------------------------------------------------------------
+
+# Reads the table, and then the lines `local ADDRESS`, `add SET ENTRY` of ipset, and those of the record.
+# Prints the undeclared ones like the record, with ENTRY and DESTINATION as further fields.
+# shellcheck disable=SC2016
+JUDGE='
+function number(address,    bytes) {
+    split(address, bytes, "[./]")
+    return ((bytes[1] * 256 + bytes[2]) * 256 + bytes[3]) * 256 + bytes[4]
+}
+function is_in(address, range,    offset) {
+    offset = number(address) - number(range)
+    return offset >= 0 && offset < 2 ^ (32 - substr(range, index(range, "/") + 1))
+}
+# Returns the first row of a kind whose field has the address, and leaves its fields in `row`.
+function find(kind, field, address,    position) {
+    for (position = 1; position <= count[kind]; position++) {
+        split(rows[kind, position], row, " ")
+        if (is_in(address, row[field])) return position
+    }
+    return 0
+}
+function has_port(field) { return row[field] == protocol && row[field + 1] <= port + 0 && port + 0 <= row[field + 2] }
+function is_declared(    position, is_outside, is_public, to) {
+    is_outside = !is_local && !find("inside", 2, address)
+    is_public = is_outside && !find("private", 2, address)
+    for (position = 1; position <= count["rule"]; position++) {
+        split(rows["rule", position], row, " ")
+        if (row[2] != service || !has_port(3)) continue
+        to = row[6]
+        if (to == "service:" neighbour || to == "node" && is_local || to == "outside" && is_outside || to == "internet" && is_public) return 1
+        if (to ~ /^[0-9]/ && !is_in_networks && is_in(address, to)) return 1
+    }
+    return 0
+}
+function with_port(name, first) {
+    if (first == "-") return name
+    if (protocol != 6 && protocol != 17) return name ":protocol-" protocol
+    return name ":" first (protocol == 17 ? "/udp" : "")
+}
+function listener_entry() { return with_port(row[5], row[6] == "-" ? "-" : row[6] + port - row[3]) }
+function entry(    position, node, pool) {
+    if (neighbour != "") return with_port(neighbour, port)
+    for (position = 1; position <= count["server"]; position++) {
+        split(rows["server", position], row, " ")
+        if (has_port(2) && is_in(address, row[7])) return listener_entry()
+    }
+    if (find("node", 2, address)) node = row[3]; else if (is_local) node = this_node
+    for (position = 1; node != "" && position <= count["port"]; position++) {
+        split(rows["port", position], row, " ")
+        if (has_port(2) && index(rows["port", position] " ", " " node " ")) return listener_entry()
+    }
+    if (node != "") return with_port(pool_of[node], port)
+    if (find("endpoint", 2, address)) return with_port(row[3], port)
+    return find("inside", 2, address) || find("private", 2, address) ? "-" : with_port("internet", port)
+}
+function judge(seen) {
+    is_local = address in local_addresses
+    is_in_networks = find("network", 2, address)
+    neighbour = is_in_networks && !is_local ? row[3] : ""
+    if (!(service in services) || seen < now - kept_seconds || is_declared()) return
+    print seen, service, address, protocol, port, entry()
+}
+NR == FNR {
+    rows[$1, ++count[$1]] = $0
+    if ($1 == "this") this_node = $2
+    if ($1 == "network") services[$3] = 1
+    if ($1 == "node") pool_of[$3] = $4
+    next
+}
+$1 == "local" { local_addresses[$2] = 1 }
+$1 == "add" && split($3, parts, "[,:]") == 4 && find("network", 2, parts[4]) {
+    service = row[3]; address = parts[1]
+    protocol = parts[2] == "tcp" ? 6 : parts[2] == "udp" ? 17 : parts[2] == "icmp" ? 1 : parts[2]
+    port = protocol == 1 ? 0 : parts[3]
+    judge(now)
+}
+$1 ~ /^[0-9]+$/ && NF == 5 { service = $2; address = $3; protocol = $4; port = $5; judge($1) }
+'
+
+# Prints the newest connections first.
+judge() { # The kernel's ENTRIES
+    local entries=$1 now
+    printf -v now '%(%s)T' -1
+    {
+        ip -4 -o address show | awk '{ sub("/.*", "", $4); print "local", $4 }'
+        echo "$entries"
+        cat "$RECORD" 2>/dev/null
+    } | awk -v now="$now" -v kept_seconds="$KEPT_SECONDS" "$JUDGE" "$TABLE" - | sort -k1,1nr -k2 |
+        awk -v for_port="$MOST_FOR_ONE_PORT" -v for_service="$MOST_FOR_ONE_SERVICE" \
+            '!seen[$2, $3, $4, $5]++ && ++with_port[$2, $4, $5, $6] <= for_port && ++of_service[$2] <= for_service'
+}
+
+kernel_entries() { ipset save "$KERNEL_RECORD" 2>/dev/null | grep '^add '; }
+
+print_undeclared() {
+    judge "$(kernel_entries)" | awk -v OFS='\t' '
+        { destination = $4 == 6 ? $3 ":" $5 : $4 == 17 ? $3 ":" $5 "/udp" : $3 ($4 == 1 ? " (ICMP)" : " (protocol " $4 ")") }
+        !seen[$2, $6 == "-" ? destination : $6]++ { print $1, $2, $6, destination }' | sort -t$'\t' -k2,4
+}
+
+# The kernel forgets an entry only when the disk has it.
+collect() {
+    local entries record
+    entries=$(kernel_entries)
+    if [ -z "$entries" ] && [ ! -s "$RECORD" ]; then return 0; fi
+    record=$(judge "$entries" | cut -d' ' -f1-5)
+    if [ "$record" != "$(cat "$RECORD" 2>/dev/null)" ]; then
+        mkdir -p "${RECORD%/*}" && printf %s "${record:+$record$'\n'}" >"$RECORD.new" && sync "$RECORD.new" && mv "$RECORD.new" "$RECORD" || return
+    fi
+    if [ -n "$entries" ]; then echo "${entries//add $KERNEL_RECORD/del $KERNEL_RECORD}" | ipset -exist restore; fi
+}
+
+case ${1-} in
+undeclared) print_undeclared ;;
+collect) collect ;;
+hosts) write_hosts replace ;;
+add-hosts) write_hosts add ;;
+follow) follow_sites ;;
+*) sed -n '5,9s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
+esac

@@ -1,0 +1,1 @@
+../../web-1/iptables/traffic.sh

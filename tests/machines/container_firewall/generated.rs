@@ -1,0 +1,169 @@
+//! Random topologies, in which every container sends real packets to every listener. The kernel and `reach` have to agree.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use rancher_topology::Topology;
+use rancher_topology::flow::FlowGraph;
+use rancher_topology::policy::{SecurityPolicy, Verdict};
+use rancher_topology::reach::{Reach, Via};
+use rancher_topology::topology::{Endpoint, InstanceId};
+
+use crate::support::cluster::System;
+use crate::support::site::Site;
+use crate::support::tools::feed;
+
+/// The stranger's machine has these addresses: a public one, one of an endpoint, and a private one that the file lacks.
+const OUTSIDE: [&str; 3] = ["198.51.100.10", "198.51.100.25", "192.168.77.1"];
+const OUTSIDE_PORTS: [u16; 2] = [25, 443];
+const CONTAINER_PORTS: [u16; 2] = [80, 81];
+const SERVICES: usize = 5;
+
+fn random_file(random: &mut fastrand::Rng) -> String {
+    let mode = if random.u8(..4) == 0 { "report" } else { "enforce" };
+    let mut file = format!(
+        "name: shop
+container-firewall: {mode}
+nodes:
+  n: {{hosts: {{n-1: 10.50.1.11, n-2: 10.50.1.12}}, os: debian-12, engine: docker-20.10.24}}
+endpoints:
+  operator: {{addresses: 10.50.1.70, traffic-to: 'n:22'}}
+  mail: {{addresses: 198.51.100.25, ports: 25}}
+  api: {{host: api.example.com, ports: 443}}
+  company: {{addresses: 10.0.0.0/8}}
+bridges: {{front: {{}}, back: {{internal: true}}}}
+services:
+"
+    );
+    for number in 0..SERVICES {
+        let placement = ["n-1", "n-2", "n"][random.usize(..3)];
+        let network = ["default", "default", "default", "front", "[default, front]", "[default, back]", "back"][random.usize(..7)];
+        let publish = if network != "back" && random.bool() { format!("'{}:80'", 8000 + number) } else { String::new() };
+        let mut traffic_to = BTreeSet::new();
+        for _ in 0..random.usize(..4) {
+            let server = random.usize(..SERVICES);
+            traffic_to.insert(match random.u8(..10) {
+                0 => "'internet:443'".to_owned(),
+                1 => ["mail", "api"][random.usize(..2)].to_owned(),
+                2 => "'n:22'".to_owned(),
+                3 => "'company:81'".to_owned(),
+                4 => format!("s{server}"),
+                _ => format!("'s{server}:{}'", CONTAINER_PORTS[random.usize(..2)]),
+            });
+        }
+        let _ = writeln!(
+            file,
+            "  s{number}: {{image: 'lab/web:1', command: [/busybox, sh, -c, '/busybox httpd -p 81 && exec /site'], stop-signal: SIGKILL, \
+             listen: [80, 81], placement: {placement}, network: {network}, publish: [{publish}], traffic-to: [{}]}}",
+            Vec::from_iter(traffic_to).join(", ")
+        );
+    }
+    file
+}
+
+/// An address and a port, and the answer of `reach` for the path that starts with them.
+struct Attempt {
+    address: String,
+    port: u16,
+    verdict: Verdict,
+}
+
+fn attempts(topology: &Topology, reach: &Reach<'_>, client: InstanceId) -> Vec<Attempt> {
+    let mut attempts = Vec::new();
+    let mut add = |server: Endpoint, address: String, port: u16, is_path: &dyn Fn(Via) -> bool| {
+        let answer = reach.ask(&[Endpoint::Instance(client)], &[server], Some(port.to_string().parse().unwrap()));
+        let ways = answer.alike.iter().flat_map(|alike| &alike.ways).filter(|way| is_path(way.via));
+        let verdict = ways.map(|way| way.verdict).min().unwrap_or(Verdict::No);
+        attempts.push(Attempt { address, port, verdict });
+    };
+    for server in topology.containers_on(topology[client].node).filter(|server| *server != client) {
+        for port in CONTAINER_PORTS {
+            let address = topology.own_address(server).unwrap().to_string();
+            add(Endpoint::Instance(server), address, port, &|via| via == Via::Bridge);
+        }
+    }
+    for node in topology.node_ids() {
+        let services = topology.containers_on(node).map(|instance| &topology[topology[instance].service]);
+        let published = services.flat_map(|service| &service.publish).map(|publish| publish.host.first());
+        for port in published.chain([22]).collect::<BTreeSet<_>>() {
+            add(Endpoint::Node(node), topology[node].address.to_string(), port, &|_| true);
+        }
+    }
+    for address in OUTSIDE {
+        for port in OUTSIDE_PORTS {
+            add(Endpoint::Network(format!("{address}/32").parse().unwrap()), address.to_owned(), port, &|_| true);
+        }
+    }
+    attempts
+}
+
+/// Returns how often each verdict was compared.
+fn compare(site: &Site, file: &str, topology: &Topology) -> BTreeMap<Verdict, usize> {
+    let flows = FlowGraph::of(topology);
+    let policy = SecurityPolicy::of(topology, &flows);
+    let reach = Reach::of(topology, &flows, &policy);
+    let mut counts = BTreeMap::new();
+    for node in topology.node_ids() {
+        let (mut script, mut expected) = (String::new(), Vec::new());
+        for client in topology.containers_on(node) {
+            let name = topology.container_name(client);
+            let _ = write!(script, "docker exec {name} /busybox sh -c '");
+            for Attempt { address, port, verdict } in attempts(topology, &reach, client) {
+                let _ = write!(script, "/busybox nc -w3 {address} {port} -e /busybox true 2>&- && echo {name} {address} {port} & ");
+                expected.push((format!("{name} {address} {port}"), verdict));
+            }
+            script.push_str("wait' &\n");
+        }
+        let printed = feed(&mut site.cluster.machines[topology[node].name.as_str()].command("bash"), &(script + "wait"));
+        for (attempt, verdict) in expected {
+            let is_open = printed.lines().any(|line| line == attempt);
+            let agrees = verdict == Verdict::Possible || is_open == (verdict == Verdict::Yes);
+            assert!(agrees, "{attempt} on {}: `reach` says {verdict:?}\n{file}", topology[node].name);
+            *counts.entry(verdict).or_default() += 1;
+        }
+    }
+    counts
+}
+
+fn agree(system: System, seeds: std::ops::Range<u64>) {
+    let site = Site::new(system, 2, "1");
+    for address in OUTSIDE {
+        site.cluster.stranger.ip(&format!("address add {address}/32 dev lo"));
+        for port in OUTSIDE_PORTS {
+            site.cluster.stranger.serve_tcp(&format!("{address}:{port}"), "outside");
+        }
+        for machine in site.cluster.machines.values() {
+            machine.network.ip(&format!("route add {address} via {}", super::STRANGER));
+        }
+    }
+
+    let mut counts: BTreeMap<Verdict, usize> = BTreeMap::new();
+    for seed in seeds {
+        let mut random = fastrand::Rng::with_seed(seed);
+        // Many random files declare a connection that has no route.
+        let (file, topology) = loop {
+            let file = random_file(&mut random);
+            if let Ok(topology) = rancher_topology::validate(&file).into_valid() {
+                break (file, topology);
+            }
+        };
+        site.cluster.deploy(&file, "--accept undeclared-traffic");
+        for (verdict, count) in compare(&site, &file, &topology) {
+            *counts.entry(verdict).or_default() += count;
+        }
+    }
+    eprintln!("{counts:?}");
+    let certain = counts[&Verdict::Yes] + counts[&Verdict::No];
+    assert!(counts.get(&Verdict::Possible).is_none_or(|possible| possible * 5 < certain), "{counts:?}");
+}
+
+#[test]
+fn long_series_of_topologies_agrees_with_reach() {
+    agree(System::Debian12, 0..12);
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn the_newest_docker_agrees_with_reach() {
+    agree(System::DebianUnstable, 12..20);
+}

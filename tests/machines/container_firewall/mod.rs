@@ -1,0 +1,156 @@
+//! `container-firewall` on machines. No namespace here has a route out, and nothing sends a packet to a metadata address.
+
+mod generated;
+
+use crate::support::cli::assert_says;
+use crate::support::cluster::System;
+use crate::support::site::Site;
+use crate::support::wait::eventually;
+
+const STRANGER: &str = "10.50.1.99";
+
+/// `web` is a site, and `tool` only a client. `store` has one container for both nodes.
+fn file(site: &Site, version: &str, mode: &str, traffic_to: &str) -> String {
+    let key = if mode.is_empty() { String::new() } else { format!("container-firewall: {mode}\n") };
+    let more = format!(
+        "    after: migrate
+    traffic-to: store
+  store: {{image: 'lab/web:1', stop-signal: SIGKILL, placement: n-1, listen: 80, health: /, publish: '8080:80'}}
+  tool: {{image: 'lab/web:1', stop-signal: SIGKILL, placement: n-1, traffic-to: [{traffic_to}]}}
+  migrate:
+    image: lab/web:{version}
+    placement: n-1
+    job: true
+    traffic-to: store
+    command: [/busybox, nc, -w3, store, '80', -e, /busybox, 'true']
+"
+    );
+    key + &site.file(version) + &more
+}
+
+/// Returns whether a container of n-1 can open a connection.
+fn connects(site: &Site, client: &str, host: &str, port: u16) -> bool {
+    let attempt = format!("docker exec {client} /busybox nc -w2 {host} {port} -e /busybox true");
+    site.cluster.machines["n-1"].command(&attempt).output().unwrap().status.success()
+}
+
+fn containers(site: &Site) -> String {
+    site.cluster.run("n-1", "docker inspect -f '{{.Id}} {{.State.StartedAt}}' web store tool")
+}
+
+fn with_stranger(system: System) -> Site {
+    let site = Site::new(system, 2, "1 2");
+    site.cluster.stranger.serve_tcp(&format!("{STRANGER}:25"), "mail");
+    site
+}
+
+#[test]
+fn a_running_cluster_reports_and_then_enforces() {
+    adoption(&mut with_stranger(System::Debian12));
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn the_newest_docker_reports_and_then_enforces() {
+    let mut site = with_stranger(System::DebianUnstable);
+    adoption(&mut site);
+    rules_outlast_accidents(&mut site);
+}
+
+fn adoption(site: &mut Site) {
+    site.cluster.deploy(&file(site, "1", "", ""), "");
+    let printed = site.cluster.deploy(&file(site, "2", "report", ""), "");
+    assert_says(&printed, "each container is replaced once");
+    assert!(!site.cluster.ends_with(0, "status --audit").contains("traffic-to"));
+
+    // A site has no fixed address, and its name has to follow each release.
+    site.cluster.deploy(&file(site, "1", "report", ""), "");
+    for (host, port) in [("store", 80), ("web", 80), ("10.50.1.11", 22), (STRANGER, 25)] {
+        assert!(connects(site, "tool", host, port), "{host}:{port}");
+    }
+    site.cluster.run("n-1", "bash /var/lib/rancher-gen/folder/probe.sh && systemctl start rancher-gen-guard@node");
+    site.cluster.off("n-1");
+    site.cluster.on("n-1");
+    eventually("the name of the site", || connects(site, "tool", "web", 80));
+    eventually("the health", || site.cluster.rancher_gen("status").output().unwrap().status.success());
+    let status = site.cluster.ends_with(0, "status");
+    for entry in ["tool: \"store:80\"", "tool: \"web:80\"", "tool: \"n:22\"", "tool has connected to 10.50.1.99:25"] {
+        assert_says(&status, entry);
+    }
+    assert_eq!(status.matches("has connected to").count(), 4, "{status}");
+
+    let before = containers(site);
+    let enforcing = file(site, "1", "enforce", "store");
+    let refusal = site.cluster.deploy_fails(&enforcing, "", "--accept undeclared-traffic");
+    assert!(refusal.contains("\"web:80\"") && !refusal.contains("\"store:80\""), "{refusal}");
+    let visitors = site.visitors("POST", 20, &site.addresses);
+    site.cluster.deploy(&enforcing, "--accept undeclared-traffic");
+    assert_eq!(containers(site), before);
+    assert_enforces(site);
+    assert_says(&site.cluster.ends_with(1, "status"), "tool was blocked from 10.50.1.11:22");
+
+    // A new neighbour and a new connection arrive together with a release.
+    let grown = file(site, "2", "enforce", "store, cache")
+        + "  cache: {image: 'lab/web:1', stop-signal: SIGKILL, placement: n-1, listen: 80}\n";
+    let tool = site.cluster.run("n-1", "docker inspect -f {{.Id}} tool");
+    assert!(!site.cluster.deploy(&grown, "").contains("web st"), "the site starts once");
+    assert_eq!(visitors.finish().answers, ["1", "2"]);
+    assert!(connects(site, "tool", "cache", 80));
+    assert_eq!(site.cluster.run("n-1", "docker inspect -f {{.Id}} tool"), tool);
+    for node in ["n-1", "n-2"] {
+        site.cluster.run(node, "bash /var/lib/rancher-gen/folder/probe.sh");
+    }
+}
+
+#[track_caller]
+fn assert_enforces(site: &Site) {
+    eventually("the declared connection", || connects(site, "tool", "store", 80));
+    for (host, port) in [("web", 80), ("10.50.1.11", 22), ("10.50.1.12", 80), (STRANGER, 25)] {
+        assert!(!connects(site, "tool", host, port), "{host}:{port}");
+    }
+}
+
+#[test]
+fn long_accidents_leave_no_gap_and_failures_name_the_missing_line() {
+    let mut site = with_stranger(System::Debian12);
+    site.cluster.deploy(&file(&site, "1", "enforce", "store"), "");
+    rules_outlast_accidents(&mut site);
+
+    site.cluster.ends_with(0, "run tool -- /busybox nc -w2 store 80 -e /busybox true");
+    site.cluster.ends_with(1, "run tool -- /busybox nc -w2 10.50.1.11 22 -e /busybox true");
+    let without_line = file(&site, "2", "enforce", "store").replace("job: true\n    traffic-to: store", "job: true");
+    let job_calls_site = without_line.replace("-w3, store", "-w3, 10.50.1.12");
+    site.cluster.deploy_fails(&job_calls_site, "", "migrate was blocked from 10.50.1.12:80");
+
+    // The way back leaves nothing behind.
+    site.cluster.deploy(&file(&site, "1", "", ""), "");
+    assert!(connects(&site, "tool", "store", 80));
+    let leftovers = "{ iptables-save; ipset list -n; docker network ls; } | grep -E 'br-rg|rancher-gen[-_][a-z]' || true";
+    assert_eq!(site.cluster.run("n-1", leftovers), "");
+}
+
+fn rules_outlast_accidents(site: &mut Site) {
+    site.cluster.run("n-1", "systemctl restart docker");
+    assert_enforces(site);
+    site.cluster.run("n-1", "iptables -F DOCKER-USER && iptables -t raw -D PREROUTING 1 && iptables -t mangle -F");
+    site.cluster.run("n-1", "systemctl start rancher-gen-guard@node");
+    assert_enforces(site);
+
+    // A real boot also empties the kernel's tables and sets.
+    site.cluster.off("n-1");
+    let empty = "nft flush ruleset && sleep 1 && ipset destroy";
+    crate::support::tools::run(site.cluster.machines["n-1"].network.command("sh").args(["-c", empty]));
+    site.cluster.on("n-1");
+    assert_enforces(site);
+
+    // With IPv6 switched on in its namespace, a container would reach sshd at the link address of its bridge.
+    let over_ipv6 = "inside=\"nsenter -n -t $(docker inspect -f {{.State.Pid}} tool)\"
+        $inside sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0 && sleep 3
+        bridge=$(ip -o route get $(docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' tool) | cut -d' ' -f3)
+        address=$(ip -6 -br address show $bridge | awk '{ print $3 }')
+        try() { $inside timeout 3 bash -c \": </dev/tcp/${address%/*}%eth0/22\" 2>/dev/null && echo open || echo closed; }
+        try && ip6tables -t mangle -F RANCHER-GEN && sleep 1 && try";
+    site.cluster.run("n-1", "systemctl stop rancher-gen-guard@node.timer");
+    assert_eq!(site.cluster.run("n-1", over_ipv6), "closed\nopen");
+    site.cluster.run("n-1", "systemctl start rancher-gen-guard@node.timer rancher-gen-guard@node");
+}
