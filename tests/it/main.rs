@@ -37,6 +37,7 @@ mod cli;
 mod company;
 mod compose;
 mod constructors;
+mod container_firewall;
 mod containers;
 mod database_clusters;
 mod databases;

@@ -11,7 +11,8 @@ use crate::support::tools::run;
 fn every_rendered_script_passes_shellcheck() {
     let folder = tempfile::tempdir().unwrap();
     let (mut scripts, mut confs) = (BTreeSet::new(), BTreeSet::new());
-    for text in [AS_WRITTEN, HARDENED, &fleet(2), include_str!("../../examples/shop/topology.yaml")] {
+    let shop = include_str!("../../examples/shop/topology.yaml");
+    for text in [AS_WRITTEN, HARDENED, &fleet(2), shop, &format!("container-firewall: enforce\n{shop}")] {
         for (path, file) in rendered(text).tree.iter() {
             let path = path.to_string();
             if path.ends_with(".sh") {

@@ -66,6 +66,7 @@ mod terraform_edits;
 mod tighten;
 mod touched;
 mod tunnels;
+mod undeclared;
 mod update_py;
 mod validate;
 mod vpc;

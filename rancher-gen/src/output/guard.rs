@@ -165,7 +165,8 @@ fn render_networks(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Resul
         creations.push(compose::network_words(topology));
     }
     for bridge in compose::bridges(topology, topology.instances_on(node)) {
-        if bridge.is_created && bridge.mtu.is_none() && (bridge.create_options.is_empty() || !bridge.existing) {
+        if bridge.is_created && bridge.mtu.is_none() && (bridge.create_options.is_empty() || !bridge.existing)
+        {
             creations.push(compose::bridge_creation(bridge));
         }
     }

@@ -28,7 +28,9 @@ pub(super) fn differences(
         networks.chain(topology.joins_shared_network(id).then(|| topology.service_network_name())).collect(),
     );
     let written = service.options.addresses.iter().map(ToString::to_string);
-    let instance = topology.containers_on(node).find(|instance| topology.container_name(*instance) == live.name.as_str());
+    let instance = topology
+        .containers_on(node)
+        .find(|instance| topology.container_name(*instance) == live.name.as_str());
     let derived = instance.and_then(|instance| topology.own_address(instance));
     stated.insert("address", written.chain(derived.map(|address| address.to_string())).collect());
     stated.extend(service.options.restart_limit.map(|limit| ("restart-limit", vec![limit.to_string()])));

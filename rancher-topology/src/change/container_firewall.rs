@@ -11,7 +11,8 @@ use crate::topology::{ServiceId, Topology};
 pub(super) fn changes(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
     let mut changes = Vec::new();
     if old.container_firewall != new.container_firewall {
-        let [before, after] = [old, new].map(|topology| topology.container_firewall.map(|mode| mode.to_string()));
+        let [before, after] =
+            [old, new].map(|topology| topology.container_firewall.map(|mode| mode.to_string()));
         changes.push(ValueChange { what: "mode".to_owned(), before, after });
     }
     if old.container_firewall.is_none() || new.container_firewall.is_none() {
@@ -21,19 +22,26 @@ pub(super) fn changes(old: &Topology, new: &Topology, matched: &Matched) -> Vec<
     let is_enforced = new.container_firewall == Some(ContainerFirewall::Enforce);
     let (old_flows, new_flows) = (FlowGraph::of(old), FlowGraph::of(new));
     for (old_id, new_id) in kept(&matched.services) {
+        if new.own_network(new_id).is_none() {
+            continue;
+        }
+        let kind = if is_enforced { "allowed" } else { "declared" };
+        let what = format!("{kind} connection of {}", new[new_id].name);
         let (before, after) = (connections(old, &old_flows, old_id), connections(new, &new_flows, new_id));
-        if before != after && new.own_network(new_id).is_some() {
-            let verb = if is_enforced { "may connect to" } else { "is not reported for" };
-            changes.push(ValueChange { what: format!("{} {verb}", new[new_id].name), before, after });
+        for added in after.difference(&before) {
+            changes.push(ValueChange { what: what.clone(), before: None, after: Some(added.clone()) });
+        }
+        for removed in before.difference(&after) {
+            changes.push(ValueChange { what: what.clone(), before: Some(removed.clone()), after: None });
         }
     }
     changes
 }
 
-fn connections(topology: &Topology, flows: &FlowGraph, client: ServiceId) -> Option<String> {
+fn connections(topology: &Topology, flows: &FlowGraph, client: ServiceId) -> BTreeSet<String> {
     let mut entries = BTreeSet::new();
     for flow in flows.from(FlowEndpoint::Service(client)) {
         entries.insert(format!("{} on {}", flow.server.name(topology), flow.ports));
     }
-    Some(Vec::from_iter(entries).join(", ")).filter(|list| !list.is_empty())
+    entries
 }

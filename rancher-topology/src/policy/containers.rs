@@ -70,7 +70,8 @@ impl AddressClasses {
     /// Collects the addresses of a topology.
     #[must_use]
     pub fn of(topology: &Topology) -> Self {
-        let parsed = |ranges: &[&str]| -> Vec<Ipv4Net> { ranges.iter().flat_map(|range| range.parse()).collect() };
+        let parsed =
+            |ranges: &[&str]| -> Vec<Ipv4Net> { ranges.iter().flat_map(|range| range.parse()).collect() };
         let mut inside = parsed(&NEVER_OUTSIDE);
         inside.push(*topology.network.service_network);
         inside.extend(topology.node_ids().flat_map(|node| addresses_of_node(topology, node)));
@@ -108,7 +109,12 @@ pub fn addresses_of_node(topology: &Topology, node: NodeId) -> Vec<Ipv4Net> {
 
 /// Returns the sorted rules for the containers of `service` on `node`, with those of all services in the same network namespace.
 #[must_use]
-pub fn container_rules(topology: &Topology, flows: &FlowGraph, service: ServiceId, node: NodeId) -> Vec<ContainerRule> {
+pub fn container_rules(
+    topology: &Topology,
+    flows: &FlowGraph,
+    service: ServiceId,
+    node: NodeId,
+) -> Vec<ContainerRule> {
     let owner = topology.namespace_service(service);
     let mut rules = RuleList { topology, owner, node, rules: Vec::new() };
     let neighbours = topology.instances_on(node).iter().map(|instance| topology[*instance].service);
@@ -119,15 +125,23 @@ pub fn container_rules(topology: &Topology, flows: &FlowGraph, service: ServiceI
     }
     rules.add_name_servers();
     if topology.pool_of(node).access.as_ref().is_some_and(|access| access.containers) {
-        rules.add_networks(vec![AWS_METADATA.into()], PortNumber::saturating(80).tcp(), "the role of the node");
+        rules.add_networks(
+            vec![AWS_METADATA.into()],
+            PortNumber::saturating(80).tcp(),
+            "the role of the node",
+        );
     }
 
     let mut rules = rules.rules;
     if topology.is_isolated(owner) {
-        rules.retain(|rule| matches!(rule.destination, ContainerDestination::Containers(_) | ContainerDestination::OwnNode));
+        rules.retain(|rule| {
+            matches!(rule.destination, ContainerDestination::Containers(_) | ContainerDestination::OwnNode)
+        });
     }
     rules.sort_unstable();
-    rules.dedup_by(|later, earlier| (&later.destination, later.ports) == (&earlier.destination, earlier.ports));
+    rules.dedup_by(|later, earlier| {
+        (&later.destination, later.ports) == (&earlier.destination, earlier.ports)
+    });
     rules
 }
 
@@ -155,14 +169,22 @@ impl RuleList<'_> {
         }
         if scope != Scope::OwnNode {
             let others = nodes.iter().filter(|node| **node != self.node);
-            self.add_networks(others.flat_map(|node| addresses_of_node(self.topology, *node)).collect(), ports, purpose);
+            self.add_networks(
+                others.flat_map(|node| addresses_of_node(self.topology, *node)).collect(),
+                ports,
+                purpose,
+            );
         }
     }
 
     /// Outside AWS, the file does not say where a database or a load balancer without nodes runs.
     fn add_subnets(&mut self, subnets: &[SubnetId], ports: Ports, purpose: &str) {
         if *self.topology.network.provider == Provider::Aws {
-            self.add_networks(subnets.iter().map(|subnet| self.topology[*subnet].cidr).collect(), ports, purpose);
+            self.add_networks(
+                subnets.iter().map(|subnet| self.topology[*subnet].cidr).collect(),
+                ports,
+                purpose,
+            );
         } else {
             self.add(ContainerDestination::Outside, ports, purpose);
         }
@@ -174,14 +196,18 @@ impl RuleList<'_> {
         let with_port = |port| Ports { range: PortNumber::saturating(port).range(), ..flow.ports };
         match (&flow.route, flow.server) {
             (Route::Loopback | Route::Overlay(_), _) => {}
-            (Route::Balanced { balancer, listen, .. }, _) => self.add_balancer(*balancer, Scope::EveryNode, with_port(*listen)),
+            (Route::Balanced { balancer, listen, .. }, _) => {
+                self.add_balancer(*balancer, Scope::EveryNode, with_port(*listen))
+            }
             (Route::Tunnels(mesh), FlowEndpoint::Service(server)) => {
                 let ports = with_port(topology[*mesh].published);
                 self.add_nodes(&topology[server].placement, Scope::OtherNodes, ports, purpose);
             }
             (_, FlowEndpoint::Service(server)) => self.add_service(server, flow),
             (_, FlowEndpoint::LoadBalancer(id)) => self.add_balancer(id, flow.scope, flow.ports),
-            (_, FlowEndpoint::Pool(id)) => self.add_nodes(&topology[id].nodes, flow.scope, flow.ports, purpose),
+            (_, FlowEndpoint::Pool(id)) => {
+                self.add_nodes(&topology[id].nodes, flow.scope, flow.ports, purpose)
+            }
             (_, FlowEndpoint::Database(id)) => self.add_subnets(&topology[id].subnets, flow.ports, purpose),
             (_, FlowEndpoint::Internet) => self.add(ContainerDestination::Internet, flow.ports, purpose),
             (_, FlowEndpoint::External(id)) if topology[id].is_internet() => {
@@ -235,9 +261,14 @@ impl RuleList<'_> {
     fn add_name_servers(&mut self) {
         let options = self.topology[self.owner].options.stated().into_iter();
         let written = options.filter(|(key, _)| *key == "dns").flat_map(|(_, value)| value.into_words());
-        let servers: Vec<Ipv4Net> = written.flat_map(|word| word.parse::<Ipv4Addr>()).map(Ipv4Net::from).collect();
+        let servers: Vec<Ipv4Net> =
+            written.flat_map(|word| word.parse::<Ipv4Addr>()).map(Ipv4Net::from).collect();
         for protocol in [Protocol::Udp, Protocol::Tcp] {
-            self.add_networks(servers.clone(), Ports { protocol, range: PortNumber::saturating(53).range() }, "dns");
+            self.add_networks(
+                servers.clone(),
+                Ports { protocol, range: PortNumber::saturating(53).range() },
+                "dns",
+            );
         }
     }
 }

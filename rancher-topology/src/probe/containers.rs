@@ -35,7 +35,12 @@ type Candidate = (ConnectionEndpoint, u16);
 
 /// Returns the connections that the containers of a node try. A job has no container to try them from.
 #[must_use]
-pub fn container_attempts(topology: &Topology, flows: &FlowGraph, reach: &Reach<'_>, node: NodeId) -> Vec<ContainerAttempt> {
+pub fn container_attempts(
+    topology: &Topology,
+    flows: &FlowGraph,
+    reach: &Reach<'_>,
+    node: NodeId,
+) -> Vec<ContainerAttempt> {
     let mut containers: Vec<InstanceId> = topology.containers_on(node).collect();
     containers.retain(|instance| {
         let service = &topology[topology[*instance].service];
@@ -69,14 +74,21 @@ pub fn container_attempts(topology: &Topology, flows: &FlowGraph, reach: &Reach<
 }
 
 /// Leaves out the servers beyond the cluster's nodes.
-fn declared(topology: &Topology, flows: &FlowGraph, client: InstanceId, neighbours: &[InstanceId]) -> Vec<Candidate> {
+fn declared(
+    topology: &Topology,
+    flows: &FlowGraph,
+    client: InstanceId,
+    neighbours: &[InstanceId],
+) -> Vec<Candidate> {
     let node = topology[client].node;
     let mut candidates = Vec::new();
     for rule in container_rules(topology, flows, topology[client].service, node) {
         let server = match &rule.destination {
             ContainerDestination::Containers(subnet) => {
                 let has_subnet = |instance: &&InstanceId| {
-                    topology.own_network(topology[**instance].service).is_some_and(|network| network.subnet == *subnet)
+                    topology
+                        .own_network(topology[**instance].service)
+                        .is_some_and(|network| network.subnet == *subnet)
                 };
                 neighbours.iter().find(has_subnet).copied().map(ConnectionEndpoint::Instance)
             }
@@ -85,7 +97,9 @@ fn declared(topology: &Topology, flows: &FlowGraph, client: InstanceId, neighbou
                 let has = |address: Ipv4Addr| networks.iter().any(|network| network.contains(&address));
                 let other_node = nodes_after(topology, node).find(|other| has(topology[*other].address));
                 let balancer = topology.virtual_balancers().find(|(_, haproxy)| has(haproxy.address));
-                other_node.map(ConnectionEndpoint::Node).or(balancer.map(|(id, _)| ConnectionEndpoint::LoadBalancer(id)))
+                other_node
+                    .map(ConnectionEndpoint::Node)
+                    .or(balancer.map(|(id, _)| ConnectionEndpoint::LoadBalancer(id)))
             }
             ContainerDestination::Outside | ContainerDestination::Internet => None,
         };

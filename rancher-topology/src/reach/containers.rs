@@ -32,7 +32,11 @@ impl Reach<'_> {
     }
 
     /// Returns the ports that a confined client may use at some of these outside addresses.
-    pub(super) fn ports_of_confined(&self, client: &ReachEndpoint, server: &ReachEndpoint) -> Option<Vec<Ports>> {
+    pub(super) fn ports_of_confined(
+        &self,
+        client: &ReachEndpoint,
+        server: &ReachEndpoint,
+    ) -> Option<Vec<Ports>> {
         let (instance, rules) = self.rules_of(client)?;
         let (service, node) = (self.topology[instance].service, self.topology[instance].node);
         let target = self.dialled_addresses(server);
@@ -105,7 +109,9 @@ impl Reach<'_> {
         let client = &ReachEndpoint::End(ConnectionEndpoint::Instance(client));
         let question = Question { client, server: &ReachEndpoint::End(server), ports, route: None };
         match server {
-            ConnectionEndpoint::Instance(server) => self.over_bridge(&question, server).map_or(Verdict::No, |way| way.verdict),
+            ConnectionEndpoint::Instance(server) => {
+                self.over_bridge(&question, server).map_or(Verdict::No, |way| way.verdict)
+            }
             _ => self.cross(Path::new(&question), client, question.server, ports).done(Via::Direct).verdict,
         }
     }
@@ -122,7 +128,9 @@ impl Reach<'_> {
         let (name, is_confined) = (&topology[id].name, topology.confines(id));
         let Some(hop) = path.hops.first_mut() else { return path };
         if verdict == Verdict::Possible && is_confined {
-            hop.doubts.push(format!("`traffic-to` of `{name}` allows only some of the addresses that the server may have"));
+            hop.doubts.push(format!(
+                "`traffic-to` of `{name}` allows only some of the addresses that the server may have"
+            ));
         }
         if verdict != Verdict::No {
             return path;
@@ -132,7 +140,9 @@ impl Reach<'_> {
         let mut refusal = Refusal {
             cause: Cause::Undeclared,
             words: format!("`traffic-to` of `{name}` lacks this connection"),
-            note: entry.is_none().then(|| "name the server under `endpoints`, and add it to `traffic-to`".to_owned()),
+            note: entry
+                .is_none()
+                .then(|| "name the server under `endpoints`, and add it to `traffic-to`".to_owned()),
             change: entry.map(|entry| Change {
                 to: format!("`traffic-to` of service `{name}`"),
                 line: format!("- {entry}"),
@@ -187,8 +197,11 @@ impl Reach<'_> {
             ContainerDestination::Containers(_) => Endpoints::default(),
             ContainerDestination::OwnNode => {
                 // The holder of a virtual address has it as one of its own.
-                let held = self.topology.virtual_balancers().filter(|(_, haproxy)| haproxy.nodes.contains(&node));
-                Endpoints::hosts(held.map(|(_, haproxy)| haproxy.address).chain([self.topology[node].address]))
+                let held =
+                    self.topology.virtual_balancers().filter(|(_, haproxy)| haproxy.nodes.contains(&node));
+                Endpoints::hosts(
+                    held.map(|(_, haproxy)| haproxy.address).chain([self.topology[node].address]),
+                )
             }
             ContainerDestination::Networks(networks) => endpoints(networks),
             ContainerDestination::Outside => self.address_classes().outside(),

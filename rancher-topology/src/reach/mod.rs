@@ -315,7 +315,13 @@ impl<'t> Reach<'t> {
     }
 
     /// Splits the ports to check at every boundary of a rule, published port or listener.
-    fn pieces(&self, client: &ReachEndpoint, server: &ReachEndpoint, sockets: &[Ports], asked: Option<Ports>) -> Vec<Ports> {
+    fn pieces(
+        &self,
+        client: &ReachEndpoint,
+        server: &ReachEndpoint,
+        sockets: &[Ports],
+        asked: Option<Ports>,
+    ) -> Vec<Ports> {
         let listened = sockets.iter().fold(Services::default(), |all, own| all.union(&(*own).into()));
         let wanted = asked.map_or_else(|| listened.clone(), Services::from);
         let inside = ports_of(&wanted.intersection(&listened));

@@ -125,8 +125,12 @@ impl Topology {
         if self.bridges.is_empty() {
             return Vec::new();
         }
-        let used: BTreeSet<_> =
-            self.services_on(pool).into_iter().filter(|id| self[*id].own_network.is_none()).flat_map(|id| &self[id].bridges).collect_btree();
+        let used: BTreeSet<_> = self
+            .services_on(pool)
+            .into_iter()
+            .filter(|id| self[*id].own_network.is_none())
+            .flat_map(|id| &self[id].bridges)
+            .collect_btree();
         let ranges = used.into_iter().filter_map(|id| Some((*id, self[*id].cidr.as_ref()?.value)));
         ranges.filter(|(_, range)| self.network.overlap(*range).is_none()).collect()
     }

@@ -115,7 +115,10 @@ impl Topology {
     /// Returns the addresses of the service network on the nodes of a pool, if one of them has it.
     #[must_use]
     pub fn service_network_of(&self, pool: PoolId) -> Option<Ipv4Net> {
-        let has_it = self[pool].nodes.iter().any(|node| self.has_service_network(*node) || self.has_own_networks(*node));
+        let has_it = self[pool]
+            .nodes
+            .iter()
+            .any(|node| self.has_service_network(*node) || self.has_own_networks(*node));
         has_it.then_some(*self.network.service_network)
     }
 

@@ -70,7 +70,11 @@ impl Loophole {
             Self::Starter => "is started by another program".to_owned(),
             Self::SharedNetwork => "is in Docker's default bridge or in an overlay".to_owned(),
             Self::KeptBridge(id) => {
-                format!("is in the bridge `{}`, which has {}", topology[id].name, topology[id].reason_to_stay())
+                format!(
+                    "is in the bridge `{}`, which has {}",
+                    topology[id].name,
+                    topology[id].reason_to_stay()
+                )
             }
             Self::Privileged => "is privileged, and so can remove the rules".to_owned(),
             Self::DockerSocket => "has Docker's socket, and so can remove the rules".to_owned(),
@@ -82,7 +86,9 @@ impl Loophole {
             Self::HostProcess => "run it as a container".to_owned(),
             Self::HostNetwork | Self::SharedNetwork => "remove its `network`".to_owned(),
             Self::Starter => "remove its `started-by`".to_owned(),
-            Self::KeptBridge(id) => format!("remove {} from `{}`", topology[id].reason_to_stay(), topology[id].name),
+            Self::KeptBridge(id) => {
+                format!("remove {} from `{}`", topology[id].reason_to_stay(), topology[id].name)
+            }
             Self::Privileged => "remove `privileged`".to_owned(),
             Self::DockerSocket => "remove that volume".to_owned(),
         }
@@ -148,7 +154,8 @@ impl Topology {
         if self[id].is_job() || self[id].second_port.is_some_and(|second| second.alternates) {
             return None;
         }
-        let earlier = self.instances_on(node).iter().filter(|other| self[**other].service == id && **other < instance);
+        let earlier =
+            self.instances_on(node).iter().filter(|other| self[**other].service == id && **other < instance);
         let offset = u32::try_from(earlier.count()).ok()? + 1;
         Some(Ipv4Addr::from_bits(OwnNetwork::gateway_of(network.subnet).to_bits() + offset))
     }

@@ -37,8 +37,14 @@ services:
     );
     for number in 0..SERVICES {
         let placement = ["n-1", "n-2", "n"][random.usize(..3)];
-        let network = ["default", "default", "default", "front", "[default, front]", "[default, back]", "back"][random.usize(..7)];
-        let publish = if network != "back" && random.bool() { format!("'{}:80'", 8000 + number) } else { String::new() };
+        let network =
+            ["default", "default", "default", "front", "[default, front]", "[default, back]", "back"]
+                [random.usize(..7)];
+        let publish = if network != "back" && random.bool() {
+            format!("'{}:80'", 8000 + number)
+        } else {
+            String::new()
+        };
         let mut traffic_to = BTreeSet::new();
         for _ in 0..random.usize(..4) {
             let server = random.usize(..SERVICES);
@@ -71,7 +77,8 @@ struct Attempt {
 fn attempts(topology: &Topology, reach: &Reach<'_>, client: InstanceId) -> Vec<Attempt> {
     let mut attempts = Vec::new();
     let mut add = |server: Endpoint, address: String, port: u16, is_path: &dyn Fn(Via) -> bool| {
-        let answer = reach.ask(&[Endpoint::Instance(client)], &[server], Some(port.to_string().parse().unwrap()));
+        let answer =
+            reach.ask(&[Endpoint::Instance(client)], &[server], Some(port.to_string().parse().unwrap()));
         let ways = answer.alike.iter().flat_map(|alike| &alike.ways).filter(|way| is_path(way.via));
         let verdict = ways.map(|way| way.verdict).min().unwrap_or(Verdict::No);
         attempts.push(Attempt { address, port, verdict });
@@ -91,7 +98,12 @@ fn attempts(topology: &Topology, reach: &Reach<'_>, client: InstanceId) -> Vec<A
     }
     for address in OUTSIDE {
         for port in OUTSIDE_PORTS {
-            add(Endpoint::Network(format!("{address}/32").parse().unwrap()), address.to_owned(), port, &|_| true);
+            add(
+                Endpoint::Network(format!("{address}/32").parse().unwrap()),
+                address.to_owned(),
+                port,
+                &|_| true,
+            );
         }
     }
     attempts
@@ -109,12 +121,18 @@ fn compare(site: &Site, file: &str, topology: &Topology) -> BTreeMap<Verdict, us
             let name = topology.container_name(client);
             let _ = write!(script, "docker exec {name} /busybox sh -c '");
             for Attempt { address, port, verdict } in attempts(topology, &reach, client) {
-                let _ = write!(script, "/busybox nc -w3 {address} {port} -e /busybox true 2>&- && echo {name} {address} {port} & ");
+                let _ = write!(
+                    script,
+                    "/busybox nc -w3 {address} {port} -e /busybox true 2>&- && echo {name} {address} {port} & "
+                );
                 expected.push((format!("{name} {address} {port}"), verdict));
             }
             script.push_str("wait' &\n");
         }
-        let printed = feed(&mut site.cluster.machines[topology[node].name.as_str()].command("bash"), &(script + "wait"));
+        let printed = feed(
+            &mut site.cluster.machines[topology[node].name.as_str()].command("bash"),
+            &(script + "wait"),
+        );
         for (attempt, verdict) in expected {
             let is_open = printed.lines().any(|line| line == attempt);
             let agrees = verdict == Verdict::Possible || is_open == (verdict == Verdict::Yes);

@@ -68,13 +68,16 @@ fn adoption(site: &mut Site) {
     for (host, port) in [("store", 80), ("web", 80), ("10.50.1.11", 22), (STRANGER, 25)] {
         assert!(connects(site, "tool", host, port), "{host}:{port}");
     }
-    site.cluster.run("n-1", "bash /var/lib/rancher-gen/folder/probe.sh && systemctl start rancher-gen-guard@node");
+    site.cluster
+        .run("n-1", "bash /var/lib/rancher-gen/folder/probe.sh && systemctl start rancher-gen-guard@node");
     site.cluster.off("n-1");
     site.cluster.on("n-1");
     eventually("the name of the site", || connects(site, "tool", "web", 80));
     eventually("the health", || site.cluster.rancher_gen("status").output().unwrap().status.success());
-    let status = site.cluster.ends_with(0, "status");
-    for entry in ["tool: \"store:80\"", "tool: \"web:80\"", "tool: \"n:22\"", "tool has connected to 10.50.1.99:25"] {
+    let status = site.cluster.ends_with(0, "status").split_whitespace().collect::<Vec<_>>().join(" ");
+    for entry in
+        ["tool: \"store:80\"", "tool: \"web:80\"", "tool: \"n:22\"", "tool has connected to 10.50.1.99:25"]
+    {
         assert_says(&status, entry);
     }
     assert_eq!(status.matches("has connected to").count(), 4, "{status}");
@@ -118,21 +121,24 @@ fn long_accidents_leave_no_gap_and_failures_name_the_missing_line() {
 
     site.cluster.ends_with(0, "run tool -- /busybox nc -w2 store 80 -e /busybox true");
     site.cluster.ends_with(1, "run tool -- /busybox nc -w2 10.50.1.11 22 -e /busybox true");
-    let without_line = file(&site, "2", "enforce", "store").replace("job: true\n    traffic-to: store", "job: true");
+    let without_line =
+        file(&site, "2", "enforce", "store").replace("job: true\n    traffic-to: store", "job: true");
     let job_calls_site = without_line.replace("-w3, store", "-w3, 10.50.1.12");
     site.cluster.deploy_fails(&job_calls_site, "", "migrate was blocked from 10.50.1.12:80");
 
     // The way back leaves nothing behind.
     site.cluster.deploy(&file(&site, "1", "", ""), "");
     assert!(connects(&site, "tool", "store", 80));
-    let leftovers = "{ iptables-save; ipset list -n; docker network ls; } | grep -E 'br-rg|rancher-gen[-_][a-z]' || true";
+    let leftovers =
+        "{ iptables-save; ipset list -n; docker network ls; } | grep -E 'br-rg|rancher-gen[-_][a-z]' || true";
     assert_eq!(site.cluster.run("n-1", leftovers), "");
 }
 
 fn rules_outlast_accidents(site: &mut Site) {
     site.cluster.run("n-1", "systemctl restart docker");
     assert_enforces(site);
-    site.cluster.run("n-1", "iptables -F DOCKER-USER && iptables -t raw -D PREROUTING 1 && iptables -t mangle -F");
+    site.cluster
+        .run("n-1", "iptables -F DOCKER-USER && iptables -t raw -D PREROUTING 1 && iptables -t mangle -F");
     site.cluster.run("n-1", "systemctl start rancher-gen-guard@node");
     assert_enforces(site);
 

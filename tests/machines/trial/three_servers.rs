@@ -6,6 +6,7 @@ use crate::support::wait::eventually;
 
 const FILE: &str = r#"name: shop
 mesh: wireguard
+container-firewall: enforce
 nodes:
   all: {os: debian-13, engine: docker-29, hosts: {s1: 203.0.113.17, s2: 198.51.100.42, s3: 192.0.2.201}}
 endpoints:

@@ -34,7 +34,9 @@ pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
     }
     match topology.container_firewall {
         Some(ContainerFirewall::Enforce) => {}
-        Some(_) => text.push_str("`container-firewall: enforce` would block the undeclared connections of containers.\n"),
+        Some(_) => text.push_str(
+            "`container-firewall: enforce` would block the undeclared connections of containers.\n",
+        ),
         None if topology.enforces_outbound_rules() => {}
         None => text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n"),
     }

@@ -45,7 +45,11 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
             Some(matrix::by_service(&topology, &reach.service_connections(ports).ok_or_else(too_many)?));
     }
     if let Some(rows) = by_service.as_ref().filter(|_| format != Format::Json) {
-        let text = if format == Format::Csv { services::csv(rows) } else { services::table(&topology, rows) + &restricted(&topology, ports) };
+        let text = if format == Format::Csv {
+            services::csv(rows)
+        } else {
+            services::table(&topology, rows) + &restricted(&topology, ports)
+        };
         crate::cli::print(&text)?;
         return Ok(Exit::Done);
     }
@@ -62,7 +66,9 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
     crate::cli::print(&match format {
         Format::Table if all || openings.is_empty() => shown.text(&openings),
         Format::Table => {
-            short(&matrix::summary(&topology, &matrix, &openings)) + &shown.ipv6_rules() + &restricted(&topology, ports)
+            short(&matrix::summary(&topology, &matrix, &openings))
+                + &shown.ipv6_rules()
+                + &restricted(&topology, ports)
         }
         Format::Csv => shown.csv(&openings),
         Format::Json => {

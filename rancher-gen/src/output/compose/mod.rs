@@ -34,7 +34,7 @@ pub use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub use health::{period, probes};
 pub(super) use network::{
-    aliases,    UNIT as NETWORK_UNIT, bridges, creation as bridge_creation, words as network_words,
+    UNIT as NETWORK_UNIT, aliases, bridges, creation as bridge_creation, words as network_words,
 };
 pub(super) use options::grace_seconds;
 pub(crate) use options::lines as option_lines;

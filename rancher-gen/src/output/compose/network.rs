@@ -47,7 +47,8 @@ pub(super) fn is_used(topology: &Topology, stack: &Stack) -> bool {
 
 /// Returns the entries of `bridges` that some containers are in, in file order, and then their own networks.
 pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[InstanceId]) -> Vec<&'t Bridge> {
-    let services: BTreeSet<ServiceId> = instances.iter().map(|instance| topology[*instance].service).collect_btree();
+    let services: BTreeSet<ServiceId> =
+        instances.iter().map(|instance| topology[*instance].service).collect_btree();
     let (alone, sharing): (Vec<ServiceId>, Vec<ServiceId>) =
         services.into_iter().partition(|id| topology.own_network(*id).is_some());
     let ids: BTreeSet<_> = sharing.iter().flat_map(|id| &topology[*id].bridges).collect_btree();
@@ -81,7 +82,8 @@ pub(super) fn attachments(topology: &Topology, instance: InstanceId) -> Vec<Atta
     let id = topology[instance].service;
     if topology.own_network(id).is_some() {
         let ipv4 = topology.own_address(instance).map(|address| address.to_string());
-        let attachment = |bridge: &Bridge| Attachment { name: bridge.docker_name(), ipv4: ipv4.clone(), ipv6: None };
+        let attachment =
+            |bridge: &Bridge| Attachment { name: bridge.docker_name(), ipv4: ipv4.clone(), ipv6: None };
         return topology.docker_bridges(id).into_iter().map(attachment).collect();
     }
     let service = &topology[id];

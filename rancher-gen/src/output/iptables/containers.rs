@@ -11,7 +11,9 @@
 
 use ipnet::Ipv4Net;
 use rancher_topology::document::ContainerFirewall;
-use rancher_topology::policy::containers::{AddressClasses, ContainerDestination, ContainerRule, container_rules};
+use rancher_topology::policy::containers::{
+    AddressClasses, ContainerDestination, ContainerRule, container_rules,
+};
 use rancher_topology::scalar::Protocol;
 use rancher_topology::topology::{NodeId, OwnNetwork, ServiceId, Topology};
 use serde::Serialize;
@@ -127,7 +129,11 @@ fn service_rules(
     }
 
     // A server can still send when the kernel has forgotten a connection. The record would take the client's port for a destination.
-    let late_target = if topology.container_firewall == Some(ContainerFirewall::Enforce) { "-g RANCHER-GEN-DENY" } else { "-j RETURN" };
+    let late_target = if topology.container_firewall == Some(ContainerFirewall::Enforce) {
+        "-g RANCHER-GEN-DENY"
+    } else {
+        "-j RETURN"
+    };
     for ports in topology[id].listen.iter().filter(|ports| ports.protocol == Protocol::Tcp) {
         let late_replies = format!("-p tcp --sport {} ! --syn", port_range(ports.range));
         rules.push(line(&late_replies, "late replies", late_target)?);
@@ -139,8 +145,12 @@ fn allowing(rule: &ContainerRule) -> Result<Vec<Raw>, Unquotable> {
     let packets = packets(rule.ports.into(), true);
     let packets = packets.trim_start();
     let (matches, target) = match &rule.destination {
-        ContainerDestination::Containers(subnet) => (vec![format!("-d {subnet} {packets} {IN_SUBNET}")], "-j RETURN"),
-        ContainerDestination::OwnNode => (vec![format!("{packets} -m addrtype --dst-type LOCAL")], "-j RETURN"),
+        ContainerDestination::Containers(subnet) => {
+            (vec![format!("-d {subnet} {packets} {IN_SUBNET}")], "-j RETURN")
+        }
+        ContainerDestination::OwnNode => {
+            (vec![format!("{packets} -m addrtype --dst-type LOCAL")], "-j RETURN")
+        }
         ContainerDestination::Networks(networks) => {
             (networks.iter().map(|network| format!("-d {network} {packets}")).collect(), "-j RETURN")
         }

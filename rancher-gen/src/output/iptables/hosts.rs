@@ -36,7 +36,10 @@ fn extra_hosts(topology: &Topology, service: ServiceId, node: NodeId) -> Vec<Str
 /// Appends the rows `host` for the file of a service.
 pub(super) fn add_rows(topology: &Topology, service: ServiceId, node: NodeId, table: &mut String) {
     let file = file_name(topology, service, node);
-    let _ = writeln!(table, "host {file} 127.0.0.1 localhost\nhost {file} ::1 localhost ip6-localhost ip6-loopback");
+    let _ = writeln!(
+        table,
+        "host {file} 127.0.0.1 localhost\nhost {file} ::1 localhost ip6-localhost ip6-loopback"
+    );
     let mut written_names = BTreeSet::new();
     for entry in extra_hosts(topology, service, node) {
         let Some((name, address)) = entry.split_once(':') else { continue };
@@ -47,7 +50,11 @@ pub(super) fn add_rows(topology: &Topology, service: ServiceId, node: NodeId, ta
     // An undeclared neighbour keeps its name too. Otherwise a connection to it would fail without a record.
     for neighbour in topology.containers_on(node) {
         let id = topology[neighbour].service;
-        if id == service || topology.namespace_service(id) != id || topology[id].is_job() || !topology.share_names(service, id) {
+        if id == service
+            || topology.namespace_service(id) != id
+            || topology[id].is_job()
+            || !topology.share_names(service, id)
+        {
             continue;
         }
         let Some(address) = address_of(topology, neighbour) else { continue };
@@ -66,7 +73,8 @@ fn address_of(topology: &Topology, instance: InstanceId) -> Option<String> {
     if let Some(address) = topology.own_address(instance) {
         return Some(address.to_string());
     }
-    let first = OwnNetwork::dynamic_range_of(topology.own_network(topology[instance].service)?.subnet).network();
+    let first =
+        OwnNetwork::dynamic_range_of(topology.own_network(topology[instance].service)?.subnet).network();
     if topology.container_firewall == Some(ContainerFirewall::Enforce) {
         return Some(first.to_string());
     }

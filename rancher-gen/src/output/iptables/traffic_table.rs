@@ -5,7 +5,9 @@
 use std::fmt::Write as _;
 
 use ipnet::{IpNet, Ipv4Net};
-use rancher_topology::policy::containers::{AddressClasses, ContainerDestination, addresses_of_node, container_rules};
+use rancher_topology::policy::containers::{
+    AddressClasses, ContainerDestination, addresses_of_node, container_rules,
+};
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{NodeId, ServiceId, ServiceKind, ServiceNetwork, Topology};
 
@@ -14,7 +16,12 @@ use super::hosts;
 use crate::output::{Context, RenderError, Rendering};
 use crate::tree::Mode;
 
-pub(super) fn render(cx: &Context<'_>, node: NodeId, folder: &str, out: &mut Rendering) -> Result<(), RenderError> {
+pub(super) fn render(
+    cx: &Context<'_>,
+    node: NodeId,
+    folder: &str,
+    out: &mut Rendering,
+) -> Result<(), RenderError> {
     struct SharedRows(String);
     let topology = cx.topology;
     let mut table = format!(
@@ -37,7 +44,11 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, folder: &str, out: &mut Ren
     out.file(&format!("{folder}/traffic.sh"), cx.shared("iptables/traffic.sh.j2")?, Mode::Executable)
 }
 
-fn words_of(topology: &Topology, networks: &[(ServiceId, Ipv4Net)], destination: &ContainerDestination) -> Vec<String> {
+fn words_of(
+    topology: &Topology,
+    networks: &[(ServiceId, Ipv4Net)],
+    destination: &ContainerDestination,
+) -> Vec<String> {
     match destination {
         ContainerDestination::Containers(subnet) => {
             let servers = networks.iter().filter(|(_, network)| network == subnet);
@@ -68,7 +79,8 @@ fn rows_of_cluster(topology: &Topology) -> String {
     }
     for node in topology.node_ids() {
         for address in addresses_of_node(topology, node) {
-            let _ = writeln!(table, "node {address} {} {}", topology[node].name, topology.pool_of(node).endpoint);
+            let _ =
+                writeln!(table, "node {address} {} {}", topology[node].name, topology.pool_of(node).endpoint);
         }
     }
     add_load_balancers(topology, &mut table);
@@ -89,7 +101,8 @@ fn add_load_balancers(topology: &Topology, table: &mut String) {
             if let Some(address) = balancer.virtual_address() {
                 let _ = writeln!(table, "server {ports} {entry} {address}/32");
             } else if balancer.haproxy.is_some() {
-                let _ = writeln!(table, "port {ports} {entry} {}", names(topology, balancer.listening_nodes()));
+                let _ =
+                    writeln!(table, "port {ports} {entry} {}", names(topology, balancer.listening_nodes()));
             } else {
                 for subnet in balancer.subnets.iter() {
                     let _ = writeln!(table, "server {ports} {entry} {}", topology[*subnet].cidr);
@@ -117,7 +130,13 @@ fn add_host_ports(topology: &Topology, table: &mut String) {
 fn add_outside_servers(topology: &Topology, table: &mut String) {
     for database in &topology.databases {
         for subnet in database.subnets.iter() {
-            let _ = writeln!(table, "server 6 {port} {port} {} - {}", database.name, topology[*subnet].cidr, port = database.port);
+            let _ = writeln!(
+                table,
+                "server 6 {port} {port} {} - {}",
+                database.name,
+                topology[*subnet].cidr,
+                port = database.port
+            );
         }
     }
     let mut ranges = Vec::new();

@@ -93,7 +93,13 @@ pub fn script(topology: &Topology, templates: &Templates, nodes: &[NodeId]) -> R
     templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &policy, &probes, nodes))
 }
 
-fn script_of(topology: &Topology, flows: &FlowGraph, policy: &SecurityPolicy, probes: &Probes, nodes: &[NodeId]) -> Script {
+fn script_of(
+    topology: &Topology,
+    flows: &FlowGraph,
+    policy: &SecurityPolicy,
+    probes: &Probes,
+    nodes: &[NodeId],
+) -> Script {
     let reach = topology.container_firewall.map(|_| Reach::of(topology, flows, policy));
     let from_containers = |node: NodeId| {
         let attempts = reach.iter().flat_map(|reach| container_attempts(topology, flows, reach, node));

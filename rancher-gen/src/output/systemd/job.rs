@@ -117,7 +117,11 @@ fn container(topology: &Topology, instance: InstanceId, version: u16) -> Contain
         file: stack.path(),
         preparation: stack.preparation(topology),
         encoded: stack.encoded_secrets(topology),
-        network: if topology.joins_shared_network(topology[instance].service) { compose::network_words(topology) } else { Vec::new() },
+        network: if topology.joins_shared_network(topology[instance].service) {
+            compose::network_words(topology)
+        } else {
+            Vec::new()
+        },
         bridges: compose::bridges(topology, &[instance])
             .into_iter()
             .filter(|own| own.is_created)

@@ -81,7 +81,9 @@ fn finding(cx: &Context<'_>, assertion: &Assertion, found: &Counterexample) -> D
     {
         return finding.help(match cx.topology.loophole(cx.topology[instance].service) {
             Some(loophole) => format!("{}, or remove the assertion", loophole.remedy(cx.topology)),
-            None => "write `container-firewall: enforce` when `status` lists no undeclared connection".to_owned(),
+            None => {
+                "write `container-firewall: enforce` when `status` lists no undeclared connection".to_owned()
+            }
         });
     }
     let finding = finding.why("a node's firewall filters only inbound packets");

@@ -49,9 +49,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 
 fn of_loophole(cx: &Context<'_>, id: ServiceId, loophole: Loophole) -> Diagnostic {
     let service = &cx.topology[id];
-    LINT.finding(format!("`{}` can open connections that the file does not declare", service.name), service.span)
-        .why(format!("it {}", loophole.cause(cx.topology)))
-        .help(format!("{}, or allow this finding", loophole.remedy(cx.topology)))
+    LINT.finding(
+        format!("`{}` can open connections that the file does not declare", service.name),
+        service.span,
+    )
+    .why(format!("it {}", loophole.cause(cx.topology)))
+    .help(format!("{}, or allow this finding", loophole.remedy(cx.topology)))
 }
 
 fn report_outside_names(cx: &Context<'_>, id: ServiceId, findings: &mut Findings) {

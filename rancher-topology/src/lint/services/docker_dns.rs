@@ -46,7 +46,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let service = &topology[id];
         // The resolver and the server's name can stand in different files.
         let texts = || service.files.iter().filter_map(|file| Some((file, file.contents()?)));
-        let Some((file, _)) = texts().find(|(_, text)| words(text).any(|word| word == DOCKER_DNS)) else { continue };
+        let Some((file, _)) = texts().find(|(_, text)| words(text).any(|word| word == DOCKER_DNS)) else {
+            continue;
+        };
         let mut all_words = texts().flat_map(|(_, text)| words(text));
         let Some(name) = all_words.find(|word| names_neighbour(topology, id, word)) else { continue };
         findings.push(
@@ -59,7 +61,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 }
 
 fn names_neighbour(topology: &Topology, client: ServiceId, name: &str) -> bool {
-    let named = topology.services_named(name).iter().copied().filter(|server| topology.finds(client, *server));
+    let named =
+        topology.services_named(name).iter().copied().filter(|server| topology.finds(client, *server));
     let mut servers = named.chain(topology.aliased(client, name));
     servers.any(|server| topology.namespace_service(server) != topology.namespace_service(client))
 }

@@ -20,8 +20,12 @@ impl Resolver<'_> {
                 continue;
             }
             let Some(subnet) = free_subnet(range, &topology[id].name, &taken) else {
-                let span = self.document.network.service_network.as_ref().map_or(key.span, |range| range.span);
-                let error = unusable(format!("the service network {range} has no room for `{}`", topology[id].name), span);
+                let span =
+                    self.document.network.service_network.as_ref().map_or(key.span, |range| range.span);
+                let error = unusable(
+                    format!("the service network {range} has no room for `{}`", topology[id].name),
+                    span,
+                );
                 let why = format!("each service needs a /{} of it", OwnNetwork::PREFIX_LENGTH);
                 self.error(error.why(why).help("write a larger range as `service-network` under `network`"));
                 return;
@@ -35,7 +39,8 @@ impl Resolver<'_> {
     /// Reports the services that would need such a network, and cannot have it.
     fn can_have_own_network(&mut self, topology: &Topology, service: &Service) -> bool {
         let bridges = service.bridges.iter().map(|id| &topology[*id]);
-        let (staying, replaced): (Vec<&Bridge>, Vec<&Bridge>) = bridges.partition(|bridge| bridge.has_to_stay());
+        let (staying, replaced): (Vec<&Bridge>, Vec<&Bridge>) =
+            bridges.partition(|bridge| bridge.has_to_stay());
         let needs_one = service.in_service_network || !replaced.is_empty();
         if !needs_one || !matches!(service.network, ServiceNetwork::Bridge { .. }) {
             return false;
@@ -43,7 +48,8 @@ impl Resolver<'_> {
 
         let name = &service.name;
         if let Some(bridge) = staying.first() {
-            let message = format!("`{name}` cannot be in the bridge `{}` and in another network", bridge.name);
+            let message =
+                format!("`{name}` cannot be in the bridge `{}` and in another network", bridge.name);
             let why = format!(
                 "that bridge stays as it is, because it has {}. Docker could send the connections to other services through it",
                 bridge.reason_to_stay()
@@ -58,7 +64,8 @@ impl Resolver<'_> {
             self.error(error.why("that file has the names of the other services").help("use `extra-hosts`"));
         }
         if most_on_one_node(&service.placement) > OwnNetwork::MOST_FIXED_ADDRESSES {
-            let message = format!("`{name}` has more than {} containers on a node", OwnNetwork::MOST_FIXED_ADDRESSES);
+            let message =
+                format!("`{name}` has more than {} containers on a node", OwnNetwork::MOST_FIXED_ADDRESSES);
             self.error(unusable(message, service.span).help("lower its `scale`, or give it more nodes"));
         }
         true
@@ -66,10 +73,14 @@ impl Resolver<'_> {
 
     fn check_docker_versions(&mut self, topology: &Topology, span: Span) {
         let confined = topology.services.iter().filter(|service| service.own_network.is_some());
-        let pools: BTreeSet<_> = confined.flat_map(|service| &service.placement).map(|node| topology[*node].pool).collect();
+        let pools: BTreeSet<_> =
+            confined.flat_map(|service| &service.placement).map(|node| topology[*node].pool).collect();
         for pool in pools.into_iter().map(|id| &topology[id]) {
             if pool.has_docker() && !pool.engine.version.at_least(20, 10) {
-                let message = format!("`container-firewall` needs Docker 20.10, and `{}` has {}", pool.name, pool.engine);
+                let message = format!(
+                    "`container-firewall` needs Docker 20.10, and `{}` has {}",
+                    pool.name, pool.engine
+                );
                 self.error(unusable(message, span).help("update the `engine` of that pool first"));
             }
         }
@@ -82,7 +93,8 @@ fn free_subnet(range: Ipv4Net, name: &str, taken: &BTreeSet<Ipv4Net>) -> Option<
     let size = 1_u32 << (32 - OwnNetwork::PREFIX_LENGTH);
     let start = u32::try_from(digest(name) % u64::from(count)).ok()?;
     let firsts = (0..count).map(|step| range.network().to_bits() + (start + step) % count * size);
-    let mut subnets = firsts.map(|first| Ipv4Net::new_assert(Ipv4Addr::from_bits(first), OwnNetwork::PREFIX_LENGTH));
+    let mut subnets =
+        firsts.map(|first| Ipv4Net::new_assert(Ipv4Addr::from_bits(first), OwnNetwork::PREFIX_LENGTH));
     subnets.find(|subnet| !taken.contains(subnet))
 }
 
@@ -92,7 +104,10 @@ fn own_network(topology: &Topology, service: &Service, subnet: Ipv4Net) -> OwnNe
         // An internal network reaches no other one, so the firewall takes over that task.
         internal: false,
         existing: false,
-        cidr: Some(Known::assumed(subnet, "a part of the service network, chosen by the name of the service")),
+        cidr: Some(Known::assumed(
+            subnet,
+            "a part of the service network, chosen by the name of the service",
+        )),
         ipv6_cidr: None,
         mtu: service.bridges.iter().filter_map(|id| topology[*id].mtu).min(),
         is_created: true,

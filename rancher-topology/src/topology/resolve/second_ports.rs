@@ -102,9 +102,12 @@ fn reason_to_keep_port(topology: &Topology, id: ServiceId, first: PortRange) -> 
     }
     // With `container-firewall`, a name stands for a fixed address, which only the regular container has.
     let names_service = |traffic: &Traffic| {
-        traffic.through.is_none() && matches!(&traffic.to, TrafficTarget::Services(servers) if servers.contains(&id))
+        traffic.through.is_none()
+            && matches!(&traffic.to, TrafficTarget::Services(servers) if servers.contains(&id))
     };
-    if service.own_network.is_some() && topology.services.iter().flat_map(|client| &client.traffic_to).any(names_service) {
+    if service.own_network.is_some()
+        && topology.services.iter().flat_map(|client| &client.traffic_to).any(names_service)
+    {
         return Some(Reason::ClientsByName);
     }
     None

@@ -44,8 +44,11 @@ impl Document {
         let taken = self.ranges();
         let is_free = |range: &Ipv4Net| !taken.iter().any(|net| net.contains(range) || range.contains(net));
         // The first block has the networks from before that key, which exist until their containers are replaced.
-        let (prefix, blocks) =
-            if self.container_firewall.is_some() { (DIVIDED_PREFIX, &PRIVATE[1..]) } else { (PREFIX, &PRIVATE[..]) };
+        let (prefix, blocks) = if self.container_firewall.is_some() {
+            (DIVIDED_PREFIX, &PRIVATE[1..])
+        } else {
+            (PREFIX, &PRIVATE[..])
+        };
         let ranges =
             |block: Ipv4Net| -> Vec<Ipv4Net> { block.subnets(prefix).into_iter().flatten().collect() };
         let blocks = blocks.iter().flat_map(|block| block.parse());

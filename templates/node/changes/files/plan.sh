@@ -163,7 +163,8 @@ plan_removals() {
         fi
         if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
         DROP+=("$target")
-        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
+        # Any other file of the firewall goes with a change of firewall.conf, and is still there when the new rules are confirmed.
+        if [ "$target" = "$FIREWALL" ]; then NEW_RULES=yes; fi
         ours "$target" || KEEP+=("$target")
     done < <(printf '%s\n' "${unplanned[@]}" | sort -u) # never empty
 }

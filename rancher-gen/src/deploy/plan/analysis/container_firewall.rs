@@ -6,15 +6,19 @@ use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route};
 
 use crate::answers::failure::words::listed;
 use crate::deploy::Plan;
-use crate::deploy::plan::PlanInput;
+use crate::deploy::plan::{PlanInput, Schedule};
+use crate::deploy::step::StepEffect;
 
 /// True if the containers move to other networks.
 pub(super) fn comes_or_goes(PlanInput { topology, survey, .. }: PlanInput<'_>) -> bool {
     survey.earlier.iter().any(|old| old.container_firewall.is_some() != topology.container_firewall.is_some())
 }
 
-pub(super) fn describe_move(topology: &Topology, plan: &mut Plan) {
-    add_waiting_clients(topology, plan);
+pub(super) fn describe_move(topology: &Topology, schedule: &mut Schedule) {
+    if schedule.effects().any(|effect| matches!(effect, StepEffect::RunsJob { .. })) {
+        add_waiting_clients(topology, &mut schedule.plan);
+    }
+    let plan = &mut schedule.plan;
     if topology.container_firewall.is_none() {
         plan.notes.push("without `container-firewall`, the services share their networks again. So each container is replaced once, and stops first".to_owned());
         return;
@@ -44,9 +48,13 @@ pub(super) fn describe_move(topology: &Topology, plan: &mut Plan) {
 /// A client that waits for a job stays in its old network, while its servers on that node have left it.
 fn add_waiting_clients(topology: &Topology, plan: &mut Plan) {
     let flows = FlowGraph::of(topology);
-    for id in topology.service_ids().filter(|id| !topology[*id].awaits.is_empty() && !topology[*id].is_job()) {
+    for id in topology.service_ids().filter(|id| !topology[*id].awaits.is_empty() && !topology[*id].is_job())
+    {
         if let Some(flow) = flows.from(FlowEndpoint::Service(id)).find(|flow| flow.route == Route::Bridge) {
-            let reason = format!("it cannot reach {} until it has moved to its new network too", flow.server.name(topology));
+            let reason = format!(
+                "it cannot reach {} until it has moved to its new network too",
+                flow.server.name(topology)
+            );
             plan.interrupt(&topology[id].name, None, reason);
         }
     }

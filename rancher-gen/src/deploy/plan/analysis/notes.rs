@@ -7,7 +7,7 @@ use rancher_topology::rollout::initial_secrets;
 use rancher_topology::topology::Service;
 
 use super::certificates;
-use super::{backups, jobs, replacements, sites, stand_ins};
+use super::{backups, container_firewall, jobs, replacements, sites, stand_ins};
 use crate::answers::failure::words::listed;
 use crate::deploy::history::{Deployment, History, Record, is_too_large_to_keep, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -20,7 +20,13 @@ use crate::remote::service_of;
 /// Adds the remarks of a deployment. The user reads them in this order.
 pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule) {
     let removal_note = jobs::early_removals(input.topology, schedule);
-    let ways = replacements::notes(input, schedule);
+    // While all containers move to other networks, no edit would avoid their stop.
+    let mut ways = Vec::new();
+    if container_firewall::comes_or_goes(input) {
+        container_firewall::describe_move(input.topology, schedule);
+    } else {
+        ways = replacements::notes(input, schedule);
+    }
     let stand_in_notes = stand_ins::notes(input, schedule);
     let dump_notes = backups::running_dumps(input, schedule);
     let plan = &mut schedule.plan;
@@ -44,11 +50,7 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
         plan.notes.extend(large_folders(input.topology));
     }
     plan.notes.extend(dump_notes);
-    if super::container_firewall::comes_or_goes(input) {
-        super::container_firewall::describe_move(input.topology, plan);
-    } else {
-        plan.notes.extend(ways);
-    }
+    plan.notes.extend(ways);
     plan.notes.extend(stand_in_notes);
     plan.notes.extend(alerts(input));
     add_unused_options(input, plan);

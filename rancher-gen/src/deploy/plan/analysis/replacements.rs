@@ -45,8 +45,9 @@ impl Limits<'_> {
         let survey = self.input.survey;
         let machine = survey.of(self.node);
         let (state, pending, name) = (&machine.state, &machine.pending, &container.name);
-        let changes_networks =
-            pending.put.iter().any(InstalledPath::is_network_unit) && !pending.keeps_networks && !keeps_own_network(self.input, service);
+        let changes_networks = pending.put.iter().any(InstalledPath::is_network_unit)
+            && !pending.keeps_networks
+            && !keeps_own_network(self.input, service);
         let lacks_port =
             service.second_port.is_some_and(|second| !pending.second_ports.contains(&second.port));
         let probe_of = |service: &Service| service.health.as_ref().map(|health| health.probe.clone());
@@ -115,7 +116,9 @@ fn earlier_versions<'s>(survey: &'s Survey, service: &Service) -> impl Iterator<
 
 /// With `container-firewall`, each new service brings a network, and that is no concern of the others.
 fn keeps_own_network(PlanInput { topology, survey, .. }: PlanInput<'_>, service: &Service) -> bool {
-    let network_in = |version: &Topology| Some(version.own_network(version.service_named(&service.name)?)?.bridge.docker_name());
+    let network_in = |version: &Topology| {
+        Some(version.own_network(version.service_named(&service.name)?)?.bridge.docker_name())
+    };
     let Some(network) = network_in(topology) else { return false };
     let mut earlier = survey.earlier.iter().peekable();
     earlier.peek().is_some() && earlier.all(|old| network_in(old).as_ref() == Some(&network))

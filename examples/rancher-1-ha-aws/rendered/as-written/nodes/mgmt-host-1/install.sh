@@ -41,6 +41,7 @@
 #       missing-mount            a read-only mount is missing, and becomes an empty folder
 #       port-in-use              another program holds a port that a service needs
 #       leased-address           flannel can take the virtual address of Kubernetes
+#       undeclared-traffic       recorded connections of containers are blocked
 #       backup-differs           restored data differs from the facts of its dump
 #       failed-statements        a restore leaves out the statements of a dump that fail
 #       backup-password          the nodes get a password that does not open the backups
@@ -486,7 +487,7 @@ die() {
 
 # --force stands for these. A new id does not belong here, because scripts pass --force without knowing about it.
 FORCED_IDS='edited-files firewall-removal other-authority ufw shared-data take-over-data removed-containers other-token stopped-server'
-REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs failed-statements backup-password"
+REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address undeclared-traffic backup-differs failed-statements backup-password"
 REFUSED=''
 
 add_accepted() { # ID
@@ -3415,6 +3416,9 @@ container_firewall_of() { # FOLDER
 
 # Prints LAST SEEN, SERVICE, ENTRY and DESTINATION of the recorded connections that a folder does not declare.
 undeclared_connections() { bash "$1/iptables/traffic.sh" undeclared; } # FOLDER
+
+# Succeeds if traffic.sh writes the /etc/hosts of the containers. Its folder stays when `container-firewall` goes.
+has_container_names() { [ -d "$STATE/hosts" ] && [ -e "$ETC/iptables/traffic.sh" ]; }
 
 # --- the last healthy folder -----------------------------------------------------------------------------------------
 # Owns the copy of it.
@@ -9106,7 +9110,8 @@ plan_removals() {
         fi
         if [ "$target" = "$DAEMON" ] && ! ours "$target"; then continue; fi
         DROP+=("$target")
-        case $target in "$ETC"/iptables/*) NEW_RULES=yes ;; esac
+        # Any other file of the firewall goes with a change of firewall.conf, and is still there when the new rules are confirmed.
+        if [ "$target" = "$FIREWALL" ]; then NEW_RULES=yes; fi
         ours "$target" || KEEP+=("$target")
     done < <(printf '%s\n' "${unplanned[@]}" | sort -u) # never empty
 }
@@ -9540,7 +9545,7 @@ open_for_new_containers() {
 }
 
 # The name of a site leads to its present container.
-follow_sites() { if [ -e "$ETC/iptables/traffic.list" ]; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
+follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
 
 check_container_firewall() {
     local service entry destination lines=''
