@@ -4,13 +4,14 @@
 #
 #   traffic.sh undeclared   print each missing `traffic-to` entry: LAST SEEN, SERVICE, ENTRY and DESTINATION, with tabs
 #   traffic.sh collect      move the kernel's record to the disk, without the connections that are declared now
-#   traffic.sh hosts        write the containers' /etc/hosts
-#   traffic.sh add-hosts    the same, but keep the names that this folder lacks
-#   traffic.sh follow       ask Docker for the addresses of the sites that have no fixed one, and write them there
+#   traffic.sh add          add the missing names to the containers' /etc/hosts
+#   traffic.sh update       the same, and change the addresses of the others
+#   traffic.sh prune        the same, and remove the names that this folder lacks
+#   traffic.sh follow       like `add`, but first ask Docker for the addresses that only it knows
 #
 # The rows of traffic.list, with spaces between the fields. PORTS is a protocol's number, a first and a last port.
 #   this NODE
-#   host FILE ADDRESS NAMES           ADDRESS can be `host-gateway`, or CONTAINER@DEFAULT
+#   host FILE ADDRESS NAMES           ADDRESS can be CONTAINER@DEFAULT or host-gateway@DEFAULT
 #   network RANGE SERVICE
 #   rule SERVICE PORTS DESTINATION    a range, `service:SERVICE`, `node`, `outside` or `internet`
 #   inside RANGE                      no part of `outside`
@@ -24,9 +25,9 @@ export LC_ALL=C
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
 TABLE=$(dirname "${BASH_SOURCE[0]}")/traffic.list
-HOSTS=/var/lib/rancher-gen/hosts
-# A line for each container without a fixed address: CONTAINER ADDRESS.
-SITES=$HOSTS/.sites
+HOSTS=${RANCHER_GEN_STATE:-/var/lib/rancher-gen}/hosts
+# The last known addresses that only Docker knows, because the names are also written at boot: CONTAINER ADDRESS.
+SITES=$HOSTS/.sites GATEWAY=$HOSTS/.gateway
 # A line for each connection: LAST SEEN, SERVICE, the ADDRESS, the number of the PROTOCOL, and the PORT.
 RECORD=${RANCHER_GEN_STATE:-/var/lib/rancher-gen/firewall}/undeclared
 KERNEL_RECORD=rancher-gen-undeclared
@@ -36,55 +37,70 @@ MOST_FOR_ONE_PORT=20 MOST_FOR_ONE_SERVICE=2000
 
 # --- names --------------------------------------------------------------------------------------------------------
 
-# Docker's `host-gateway` is the address of its default bridge, which does not exist before Docker's first start.
-host_gateway() {
+# Docker's `host-gateway` is the address of its default bridge.
+remember_gateway() {
     local address
-    if read -r _ _ _ address _ < <(ip -4 -o address show docker0 2>/dev/null); then
-        echo "${address%/*}"
-    else
-        awk '$1 == "this" { node = $2 } $1 == "node" && $3 == node { sub("/.*", "", $2); print $2; exit }' "$TABLE"
-    fi
+    read -r _ _ _ address _ < <(ip -4 -o address show docker0 2>/dev/null) || return 0
+    if [ "host-gateway ${address%/*}" != "$(cat "$GATEWAY" 2>/dev/null)" ]; then echo "host-gateway ${address%/*}" >"$GATEWAY"; fi
 }
 
-# Prints FILE and a line of its text.
-wanted_lines() {
-    awk -v gateway="$(host_gateway)" -v sites="$SITES" '
-        BEGIN { while ((getline < sites) > 0) address_of[$1] = $2 }
-        $1 != "host" { next }
-        $3 == "host-gateway" { $3 = gateway }
-        split($3, parts, "@") == 2 { $3 = parts[1] in address_of ? address_of[parts[1]] : parts[2] }
-        { print substr($0, length("host ") + 1) }' "$TABLE"
+# Prints FILE and a line of its text, for each file that has to change. A running container needs the names of its own version.
+# So an address changes only with the containers, and a name goes only after them.
+changed_lines() { # add|update|prune
+    cat "$SITES" "$GATEWAY" 2>/dev/null | awk -v mode="$1" -v table="$TABLE" -v folder="$HOSTS" '
+        function names_in(line) { return substr(line, index(line, " ") + 1) }
+        function read_old(file,    line) {
+            old_count[file] = 0
+            while ((getline line < (folder "/" file)) > 0) {
+                old_line[file, ++old_count[file]] = line
+                old_text[file] = old_text[file] file " " line "\n"
+                is_old[file, names_in(line)] = 1
+            }
+            close(folder "/" file)
+        }
+        { address_of[$1] = $2 }
+        END {
+            while ((getline < table) > 0) {
+                if ($1 != "host") continue
+                file = $2
+                if (!(file in old_count)) read_old(file)
+                is_fixed = split($3, parts, "@") == 1
+                if (!is_fixed) $3 = parts[1] in address_of ? address_of[parts[1]] : parts[2]
+                line = names_in(names_in($0))
+                if (mode == "add" && is_fixed && (file, names_in(line)) in is_old) continue
+                text[file] = text[file] file " " line "\n"
+                is_written[file, names_in(line)] = 1
+            }
+            for (file in old_count) {
+                for (position = 1; mode != "prune" && position <= old_count[file]; position++) {
+                    line = old_line[file, position]
+                    if (line ~ / / && !((file, names_in(line)) in is_written)) text[file] = text[file] file " " line "\n"
+                }
+                if (text[file] != old_text[file]) printf "%s", text[file]
+            }
+        }'
 }
 
 # A container keeps the file that it has mounted, so this neither renames nor empties it.
 write_in_place() { # PATH TEXT
     local path=$1 text=$2
-    # Docker creates a folder in place of a missing file.
-    if [ -d "$path" ]; then rmdir "$path" || return; fi
     printf %s "$text" 1<>"$path" && truncate -s "${#text}" "$path" && chmod 644 "$path"
 }
 
-write_hosts() { # replace|add
-    local mode=$1 file line old_text code=0
+write_hosts() { # add|update|prune
+    local file line code=0
     local -A texts=()
-    mkdir -p "$HOSTS" || return
-    while read -r file line; do texts[$file]+=$line$'\n'; done < <(wanted_lines)
-    for file in "${!texts[@]}"; do
-        old_text=''
-        if [ -f "$HOSTS/$file" ]; then IFS= read -rd '' old_text <"$HOSTS/$file"; fi
-        if [ "$mode" = add ]; then
-            while read -r line; do
-                if [[ -n $line && ${texts[$file]} != *" ${line#* }"$'\n'* ]]; then texts[$file]+=$line$'\n'; fi
-            done < <(printf %s "$old_text")
-        fi
-        if [ "${texts[$file]}" != "$old_text" ]; then write_in_place "$HOSTS/$file" "${texts[$file]}" || code=1; fi
-    done
+    mkdir -p "$HOSTS" && exec 8<"$HOSTS" && flock 8 && remember_gateway || return
+    # Docker creates a folder in place of a missing file.
+    find "$HOSTS" -mindepth 1 -type d -empty -delete
+    while read -r file line; do texts[$file]+=$line$'\n'; done < <(changed_lines "$1")
+    for file in "${!texts[@]}"; do write_in_place "$HOSTS/$file" "${texts[$file]}" || code=1; done
     return "$code"
 }
 
 follow_sites() {
     local containers addresses
-    mapfile -t containers < <(awk '$1 == "host" && sub("@.*", "", $3) && !seen[$3]++ { print $3 }' "$TABLE")
+    mapfile -t containers < <(awk '$1 == "host" && sub("@.*", "", $3) && $3 != "host-gateway" && !seen[$3]++ { print $3 }' "$TABLE")
     # A question would start a Docker that somebody has stopped.
     if [ "${#containers[@]}" != 0 ] && systemctl -q is-active docker.service; then
         addresses=$(timeout 10 docker inspect --type=container -f '{{.Name}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "${containers[@]}" 2>/dev/null |
@@ -210,8 +226,7 @@ collect() {
 case ${1-} in
 undeclared) print_undeclared ;;
 collect) collect ;;
-hosts) write_hosts replace ;;
-add-hosts) write_hosts add ;;
+add | update | prune) write_hosts "$1" ;;
 follow) follow_sites ;;
-*) sed -n '5,9s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
+*) sed -n '5,10s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
 esac

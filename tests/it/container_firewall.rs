@@ -167,3 +167,29 @@ fn the_plan_and_the_diff_say_what_each_step_takes() {
     assert_says(&diff, "mode: enforce, was report");
     assert_says(&diff, "allowed connection of worker removed: mail on 25/tcp");
 }
+
+#[test]
+fn the_plan_names_the_side_effects_of_an_edit() {
+    let plan = |old: &str, new: &str| {
+        let project = Project::new(old);
+        project.write("new.yaml", new);
+        project.run("plan t.yaml new.yaml").split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let with_job = |tag: &str| {
+        shop("enforce").replace("health: /up,", "health: /up, after: migrate,").replace("shop:1.0.0", tag)
+            + &format!("  migrate: {{image: '{tag}', placement: app, job: true}}\n")
+    };
+    let printed = plan(&with_job("shop:1.0.0"), &with_job("shop:2.0.0").replace("[search, db,", "[db,"));
+    assert_says(&printed, "its old container is blocked from search");
+
+    // These two names start their search at the same subnet.
+    let colliding = shop("enforce")
+        .replace("services:\n", "services:\n  db-admin: {image: 'admin:1.0.0', placement: app}\n");
+    assert_says(&plan(&shop("enforce"), &colliding), "search is replaced, because db-admin gets its subnet");
+}
+
+#[test]
+fn a_node_behind_a_nat_reaches_its_own_proxy_at_the_public_address() {
+    let rules = Project::new(&shop("enforce")).render().of_node("shop-1/iptables/rules.v4");
+    assert_says(&rules, "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"sites\" -j RETURN");
+}

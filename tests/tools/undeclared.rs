@@ -1,4 +1,4 @@
-//! `traffic.sh` turns the kernel's record into entries of `traffic-to`. Scripts stand in for `ip` and `ipset`.
+//! `traffic.sh` writes the containers' names, and turns the kernel's record into entries of `traffic-to`. Scripts stand in for `ip` and `ipset`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -109,4 +109,34 @@ fn a_crawler_pushes_no_rare_connection_out_of_the_record() {
     assert_eq!(node.entries(), ["internet:443", "internet:587"]);
     assert_eq!(fs::read_to_string(node.0.0.path().join("undeclared")).unwrap().lines().count(), 21);
     assert_eq!(fs::read_to_string(node.0.0.path().join("deleted")).unwrap().matches("del ").count(), 5000);
+}
+
+#[test]
+fn a_name_keeps_its_address_until_the_containers_change() {
+    let node = Node::new();
+    node.declare("db");
+    node.traffic("add");
+    let names = || {
+        let files = fs::read_dir(node.0.0.path().join("hosts")).unwrap().map(|entry| entry.unwrap().path());
+        let mut files = files.filter(|path| path.file_stem().unwrap() == "worker");
+        fs::read_to_string(files.next().unwrap()).unwrap()
+    };
+    let line_of =
+        |name: &str| names().lines().find(|line| line.ends_with(&format!(" {name}"))).map(str::to_owned);
+    assert_eq!(line_of("db").unwrap(), "172.17.0.1 db");
+    let search = line_of("search").unwrap();
+
+    // At boot, Docker's default bridge does not exist yet.
+    node.0.write("ip", "#!/bin/sh\n");
+    let edited = SHOP.replace("ENTRY", "db").replace("  web:", "  shop:")
+        + "network: {service-network: 10.200.0.0/16}\n";
+    node.0.write("t.yaml", &edited);
+    node.0.run("render t.yaml --out r");
+    node.traffic("add");
+    assert_eq!(line_of("search"), Some(search));
+    assert!(line_of("shop").is_some());
+    node.traffic("update");
+    assert!(line_of("search").unwrap().starts_with("10.200.") && line_of("web").is_some());
+    node.traffic("prune");
+    assert_eq!((line_of("web"), line_of("db").unwrap()), (None, "172.17.0.1 db".to_owned()));
 }

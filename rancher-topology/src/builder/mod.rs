@@ -112,8 +112,8 @@ pub use self::services::Program;
 pub use self::traffic::{Port, Target};
 use crate::LoadError;
 use crate::document::{
-    Alerts, Backups, Database, Document, Edition, External, KeyPath, LoadBalancer, MeshKind, Named, Network,
-    NodeMesh, OneOrMany, Pool, Provider, SecurityGroup, Service, Subnet,
+    Alerts, Backups, ContainerFirewall, Database, Document, Edition, External, KeyPath, LoadBalancer,
+    MeshKind, Named, Network, NodeMesh, OneOrMany, Pool, Provider, SecurityGroup, Service, Subnet,
 };
 use crate::scalar::{DatabaseEngine, Engine, Name, Os, Peer};
 
@@ -186,6 +186,12 @@ impl Builder {
     /// Encrypts all traffic between the nodes with WireGuard.
     pub fn mesh(&mut self) -> &mut Self {
         self.document.mesh = Some(NodeMesh::new(MeshKind::Wireguard).into());
+        self
+    }
+
+    /// Holds each container to its `traffic_to`, or only records its other connections.
+    pub fn container_firewall(&mut self, mode: ContainerFirewall) -> &mut Self {
+        self.document.container_firewall = Some(mode.into());
         self
     }
 

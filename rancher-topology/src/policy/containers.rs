@@ -10,7 +10,7 @@ use super::Endpoints;
 use crate::document::{Provider, Scheme, Scope};
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Route};
 use crate::scalar::{PortNumber, PortRange, Ports, Protocol};
-use crate::topology::{LoadBalancerId, NodeId, ServiceId, ServiceNetwork, SubnetId, Topology};
+use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, ServiceNetwork, SubnetId, Topology};
 
 /// No outside host has these addresses: "this network", loopback, link-local with the usual metadata address, and multicast with the
 /// reserved range (RFC 6890). The single ones are the metadata services of Alibaba Cloud, Azure and Oracle Cloud Classic.
@@ -104,7 +104,9 @@ pub fn addresses_of_node(topology: &Topology, node: NodeId) -> Vec<Ipv4Net> {
             addresses.push(Ipv4Net::from(*public));
         }
     }
-    Ipv4Net::aggregate(&addresses)
+    addresses.sort_unstable();
+    addresses.dedup();
+    addresses
 }
 
 /// Returns the sorted rules for the containers of `service` on `node`, with those of all services in the same network namespace.
@@ -166,6 +168,11 @@ impl RuleList<'_> {
     fn add_nodes(&mut self, nodes: &[NodeId], scope: Scope, ports: Ports, purpose: &str) {
         if scope != Scope::OtherNodes && nodes.contains(&self.node) {
             self.add(ContainerDestination::OwnNode, ports, purpose);
+            // Behind a NAT, the node itself lacks its public address.
+            let mut translated = addresses_of_node(self.topology, self.node);
+            let node = &self.topology[self.node];
+            translated.retain(|network| ![node.address, node.machine_address].contains(&network.addr()));
+            self.add_networks(translated, ports, purpose);
         }
         if scope != Scope::OwnNode {
             let others = nodes.iter().filter(|node| **node != self.node);
@@ -208,7 +215,10 @@ impl RuleList<'_> {
             (_, FlowEndpoint::Pool(id)) => {
                 self.add_nodes(&topology[id].nodes, flow.scope, flow.ports, purpose)
             }
-            (_, FlowEndpoint::Database(id)) => self.add_subnets(&topology[id].subnets, flow.ports, purpose),
+            (_, FlowEndpoint::Database(id)) => match fixed_address(topology, id) {
+                Some(address) => self.add_networks(vec![address.into()], flow.ports, purpose),
+                None => self.add_subnets(&topology[id].subnets, flow.ports, purpose),
+            },
             (_, FlowEndpoint::Internet) => self.add(ContainerDestination::Internet, flow.ports, purpose),
             (_, FlowEndpoint::External(id)) if topology[id].is_internet() => {
                 self.add(ContainerDestination::Internet, flow.ports, purpose);
@@ -271,6 +281,11 @@ impl RuleList<'_> {
             );
         }
     }
+}
+
+/// Returns the address of a database that the operator runs outside the nodes. That of RDS changes at a failover.
+pub(crate) fn fixed_address(topology: &Topology, database: DatabaseId) -> Option<Ipv4Addr> {
+    if *topology.network.provider == Provider::Aws { None } else { topology[database].observed_address }
 }
 
 /// Returns the ports of a server's node that lead to `ports` of the server.

@@ -7,7 +7,9 @@ use super::path::{Path, Question, covers};
 use super::{Reach, ports_of};
 use crate::document::{Provider, Scheme};
 use crate::flow::ConnectionEndpoint;
-use crate::policy::containers::{ContainerDestination, ContainerRule, container_rules, endpoints};
+use crate::policy::containers::{
+    ContainerDestination, ContainerRule, container_rules, endpoints, fixed_address,
+};
 use crate::policy::{Endpoints, Services, Verdict};
 use crate::scalar::Ports;
 use crate::topology::{InstanceId, NodeId, ServiceId, ServiceKind, SubnetId};
@@ -150,17 +152,17 @@ impl Reach<'_> {
                 place: Some(topology[id].span),
             }),
         };
-        match (is_confined, topology.loophole(id)) {
+        let loophole = topology.loophole_in_namespace(client);
+        let cause = loophole
+            .map(|(service, loophole)| format!("`{}` {}", topology[service].name, loophole.cause(topology)));
+        match (is_confined, cause) {
             (true, None) => hop.refused.push(refusal),
-            (true, Some(loophole)) => {
-                hop.doubts.push(format!("{}, but `{name}` {}", refusal.words, loophole.cause(topology)));
+            (true, Some(cause)) => {
+                hop.doubts.push(format!("{}, but {cause}", refusal.words));
                 hop.unenforced.push(refusal);
             }
-            (false, loophole) => {
-                let cause = match loophole {
-                    Some(loophole) => format!("`{name}` {}", loophole.cause(topology)),
-                    None => "`container-firewall` only reports".to_owned(),
-                };
+            (false, cause) => {
+                let cause = cause.as_deref().unwrap_or("`container-firewall` only reports");
                 refusal.words = format!("{} ({cause})", refusal.words);
                 hop.unenforced.push(refusal);
             }
@@ -237,7 +239,10 @@ impl Reach<'_> {
                     in_subnets(&balancer.subnets)
                 }
             }
-            ReachEndpoint::End(ConnectionEndpoint::Database(id)) => in_subnets(&topology[*id].subnets),
+            ReachEndpoint::End(ConnectionEndpoint::Database(id)) => match fixed_address(topology, *id) {
+                Some(address) => Endpoints::hosts([address]),
+                None => in_subnets(&topology[*id].subnets),
+            },
             ReachEndpoint::End(_) if self.is_on_internet(server) => classes.internet(),
             ReachEndpoint::End(end) => match end.node(topology) {
                 Some(node) => Endpoints::hosts([topology[node].address]),

@@ -169,6 +169,14 @@ impl Topology {
             && self[self.namespace_service(service)].started_by == StartedBy::Person
     }
 
+    /// Like [`Self::loophole`], but any service in the same network namespace can have it.
+    pub(crate) fn loophole_in_namespace(&self, instance: InstanceId) -> Option<(ServiceId, Loophole)> {
+        let id = self[instance].service;
+        let neighbours = self.instances_on(self[instance].node).iter().map(|other| self[*other].service);
+        let sharing = neighbours.filter(|other| self.namespace_service(*other) == self.namespace_service(id));
+        [id].into_iter().chain(sharing).find_map(|service| Some((service, self.loophole(service)?)))
+    }
+
     pub(crate) fn loophole(&self, id: ServiceId) -> Option<Loophole> {
         let (service, owner) = (&self[id], &self[self.namespace_service(id)]);
         if !service.is_container() {
@@ -189,6 +197,9 @@ impl Topology {
         if service.privileged {
             return Some(Loophole::Privileged);
         }
-        service.mounts_docker_socket().then_some(Loophole::DockerSocket)
+        if service.mounts_docker_socket() {
+            return Some(Loophole::DockerSocket);
+        }
+        None
     }
 }

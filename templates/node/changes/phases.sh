@@ -125,6 +125,7 @@ settle_healthy_version() {
     forget_addresses
     end_stand_ins
     follow_sites
+    prune_names
     remove_old_assets
     finish_kubernetes
     record_identities

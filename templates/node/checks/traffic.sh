@@ -7,8 +7,9 @@ MOST_UNDECLARED_LINES=20
 # Prints a sentence without a full stop.
 describe_undeclared() { # VERB SERVICE ENTRY DESTINATION
     local verb=$1 service=$2 entry=$3 destination=$4
-    case $entry in
-    -) echo "$service $verb $destination. To allow it, name that address under \`endpoints\`, and add it to \`traffic-to\` of $service" ;;
+    case $destination/$entry in
+    169.254.169.254:*) echo "$service $verb $destination, the provider's metadata service. Only on AWS, \`containers: true\` under \`access\` of its pool allows that" ;;
+    */-) echo "$service $verb $destination. To allow it, name that address under \`endpoints\`, and add it to \`traffic-to\` of $service" ;;
     *:protocol-*) echo "$service $verb $destination. \`traffic-to\` cannot declare that protocol" ;;
     *) echo "$service $verb $destination. To allow it, add to \`traffic-to\` of $service: \"$entry\"" ;;
     esac

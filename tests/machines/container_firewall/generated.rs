@@ -45,26 +45,34 @@ services:
         } else {
             String::new()
         };
-        let mut traffic_to = BTreeSet::new();
-        for _ in 0..random.usize(..4) {
-            let server = random.usize(..SERVICES);
-            traffic_to.insert(match random.u8(..10) {
-                0 => "'internet:443'".to_owned(),
-                1 => ["mail", "api"][random.usize(..2)].to_owned(),
-                2 => "'n:22'".to_owned(),
-                3 => "'company:81'".to_owned(),
-                4 => format!("s{server}"),
-                _ => format!("'s{server}:{}'", CONTAINER_PORTS[random.usize(..2)]),
-            });
-        }
         let _ = writeln!(
             file,
             "  s{number}: {{image: 'lab/web:1', command: [/busybox, sh, -c, '/busybox httpd -p 81 && exec /site'], stop-signal: SIGKILL, \
-             listen: [80, 81], placement: {placement}, network: {network}, publish: [{publish}], traffic-to: [{}]}}",
-            Vec::from_iter(traffic_to).join(", ")
+             listen: [80, 81], placement: {placement}, network: {network}, publish: [{publish}], traffic-to: [\n    #s{number}\n    ]}}"
         );
     }
+    for _ in 0..6 * SERVICES {
+        let mark = format!("#s{}", random.usize(..SERVICES));
+        let grown = file.replace(&mark, &format!("'{}',\n    {mark}", random_entry(random)));
+        // Many random entries have no route.
+        if rancher_topology::validate(&grown).into_valid().is_ok() {
+            file = grown;
+        }
+    }
     file
+}
+
+fn random_entry(random: &mut fastrand::Rng) -> String {
+    let server = random.usize(..SERVICES);
+    match random.u8(..20) {
+        0 => "internet:443".to_owned(),
+        1 => "mail".to_owned(),
+        2 => "api".to_owned(),
+        3 => "n:22".to_owned(),
+        4 => "company:81".to_owned(),
+        5 | 6 => format!("s{server}"),
+        _ => format!("s{server}:{}", CONTAINER_PORTS[random.usize(..2)]),
+    }
 }
 
 /// An address and a port, and the answer of `reach` for the path that starts with them.
@@ -123,7 +131,7 @@ fn compare(site: &Site, file: &str, topology: &Topology) -> BTreeMap<Verdict, us
             for Attempt { address, port, verdict } in attempts(topology, &reach, client) {
                 let _ = write!(
                     script,
-                    "/busybox nc -w3 {address} {port} -e /busybox true 2>&- && echo {name} {address} {port} & "
+                    "/busybox nc -w3 {address} {port} -e /busybox true 2>/dev/null && echo {name} {address} {port} & "
                 );
                 expected.push((format!("{name} {address} {port}"), verdict));
             }
@@ -157,14 +165,8 @@ fn agree(system: System, seeds: std::ops::Range<u64>) {
 
     let mut counts: BTreeMap<Verdict, usize> = BTreeMap::new();
     for seed in seeds {
-        let mut random = fastrand::Rng::with_seed(seed);
-        // Many random files declare a connection that has no route.
-        let (file, topology) = loop {
-            let file = random_file(&mut random);
-            if let Ok(topology) = rancher_topology::validate(&file).into_valid() {
-                break (file, topology);
-            }
-        };
+        let file = random_file(&mut fastrand::Rng::with_seed(seed));
+        let topology = rancher_topology::validate(&file).into_valid().expect(&file);
         site.cluster.deploy(&file, "--accept undeclared-traffic");
         for (verdict, count) in compare(&site, &file, &topology) {
             *counts.entry(verdict).or_default() += count;

@@ -10,9 +10,38 @@ use crate::support::tools::run;
 const RUNNING: &str = "systemctl show -p MainPID patroni etcd docker && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web && \
     cat /sys/class/net/rgen-mesh/ifindex && wg show rgen-mesh public-key";
 
+/// The line of the example that 0.1.5 does not know.
+const FIREWALL: &str = "container-firewall: enforce\n";
+
+#[test]
+fn three_servers_of_0_1_5_report_and_then_enforce_without_a_lost_order() {
+    let mut shop = Shop::new();
+    shop.edit(FIREWALL, "");
+    run_released(&shop.cluster, "0.1.5", &format!("deploy --yes {SECRETS}"));
+    shop.open();
+
+    shop.edit("mesh:", "container-firewall: report\nmesh:");
+    shop.deploy("");
+    shop.await_order("");
+    shop.assert_whole();
+    assert!(!shop.cluster.ends_with(0, "status --audit").contains("traffic-to"));
+
+    let running = |shop: &Shop| shop.cluster.run("s1", RUNNING);
+    let before = running(&shop);
+    shop.edit("container-firewall: report\n", FIREWALL);
+    assert_says(&shop.deploy(""), "all services stay available");
+    shop.await_order("");
+    shop.assert_whole();
+    assert_eq!(running(&shop), before);
+    for server in shop.servers.keys() {
+        shop.cluster.run(server, "bash /var/lib/rancher-gen/folder/probe.sh");
+    }
+}
+
 #[test]
 fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
     let mut shop = Shop::new();
+    shop.edit(FIREWALL, "");
     let released = |shop: &Shop, words: &str| run_released(&shop.cluster, "0.1.5", words);
     let running = |shop: &Shop| -> Vec<String> {
         shop.servers.keys().map(|server| shop.cluster.run(server, RUNNING)).collect()

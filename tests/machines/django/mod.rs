@@ -71,7 +71,7 @@ fn lab() -> Cluster {
         .unwrap()
         .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
         .replace("build: .", "build: site");
-    cluster.write(&(topology + OWN_CERTIFICATE));
+    cluster.write(&(topology + OWN_CERTIFICATE + "container-firewall: enforce\n"));
 
     let request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout site.key -out site.crt \
                    -subj /CN=docs.example.com -addext subjectAltName=DNS:docs.example.com";

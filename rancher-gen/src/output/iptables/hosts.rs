@@ -29,8 +29,12 @@ fn file_name(topology: &Topology, service: ServiceId, node: NodeId) -> String {
 
 /// Returns the entries as `NAME:ADDRESS`. The mount hides the file in which Docker has put them.
 fn extra_hosts(topology: &Topology, service: ServiceId, node: NodeId) -> Vec<String> {
+    option_words(topology, service, node, "extra-hosts")
+}
+
+fn option_words(topology: &Topology, service: ServiceId, node: NodeId, wanted: &str) -> Vec<String> {
     let options = topology[service].options.stated_on(topology, node).into_iter();
-    options.filter(|(key, _)| *key == "extra-hosts").flat_map(|(_, value)| value.into_words()).collect()
+    options.filter(|(key, _)| *key == wanted).flat_map(|(_, value)| value.into_words()).collect()
 }
 
 /// Appends the rows `host` for the file of a service.
@@ -43,7 +47,13 @@ pub(super) fn add_rows(topology: &Topology, service: ServiceId, node: NodeId, ta
     let mut written_names = BTreeSet::new();
     for entry in extra_hosts(topology, service, node) {
         let Some((name, address)) = entry.split_once(':') else { continue };
-        let _ = writeln!(table, "host {file} {} {name}", address.trim_matches(['[', ']']));
+        let mut address = address.trim_matches(['[', ']']).to_owned();
+        if let Some(network) = topology.own_network(service)
+            && address == "host-gateway"
+        {
+            let _ = write!(address, "@{}", OwnNetwork::gateway_of(network.subnet));
+        }
+        let _ = writeln!(table, "host {file} {address} {name}");
         written_names.insert(name.to_ascii_lowercase());
     }
 
@@ -60,6 +70,12 @@ pub(super) fn add_rows(topology: &Topology, service: ServiceId, node: NodeId, ta
         let Some(address) = address_of(topology, neighbour) else { continue };
         let mut names = vec![topology.container_name(neighbour).to_string()];
         names.extend(compose::aliases(topology, neighbour));
+        names.extend(
+            option_words(topology, id, node, "hostname")
+                .into_iter()
+                .filter(|name| !name.contains(char::is_whitespace)),
+        );
+        names.dedup();
         names.retain(|name| !written_names.contains(&name.to_ascii_lowercase()));
         if !names.is_empty() {
             let _ = writeln!(table, "host {file} {address} {}", names.join(" "));

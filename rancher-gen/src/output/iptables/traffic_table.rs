@@ -129,6 +129,14 @@ fn add_host_ports(topology: &Topology, table: &mut String) {
 
 fn add_outside_servers(topology: &Topology, table: &mut String) {
     for database in &topology.databases {
+        if let Some(address) = database.observed_address {
+            let _ = writeln!(
+                table,
+                "server 6 {port} {port} {} - {address}/32",
+                database.name,
+                port = database.port
+            );
+        }
         for subnet in database.subnets.iter() {
             let _ = writeln!(
                 table,

@@ -19,7 +19,8 @@ pub(super) const LINT: Lint = Lint {
     summary: "A variable or a command names a server on the same node, and `traffic-to` does not.",
     reason: "The connection works, because containers of one node reach each other. But the map has no arrow for it, and \
              `simulate` and the alerts say that the client works without its dependency. It breaks when either moves to \
-             another node. `after` only sets the order of their starts.",
+             another node. `after` only sets the order of their starts. With `container-firewall: enforce`, the connection is \
+             blocked, and this is a warning.",
     source: "The topology file.",
     bad: "\
 services:
@@ -69,9 +70,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 edits.push(Edit::set(None, ["services", server, "listen"], port.range.to_string()));
             }
         }
+        let mut finding =
+            LINT.finding(format!("`{name}` uses `{}`, but does not declare that", names.join("`, `")), span);
+        let mut why = "the map, `simulate` and the alerts know only the declared connections";
+        if topology.confines(client) {
+            finding.severity = Severity::Warning;
+            why = "`container-firewall` blocks this connection";
+        }
         findings.push(
-            LINT.finding(format!("`{name}` uses `{}`, but does not declare that", names.join("`, `")), span)
-                .why("the map, `simulate` and the alerts know only the declared connections")
+            finding
+                .why(why)
                 .help(format!("{help}. If it cannot work alone, also write `requires: {}`", list(names)))
                 .suggest(edits),
         );

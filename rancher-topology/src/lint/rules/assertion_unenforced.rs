@@ -79,8 +79,12 @@ fn finding(cx: &Context<'_>, assertion: &Assertion, found: &Counterexample) -> D
     if let ReachEndpoint::End(ConnectionEndpoint::Instance(instance)) = found.client
         && found.way.unenforced().any(|refusal| refusal.cause == Cause::Undeclared)
     {
-        return finding.help(match cx.topology.loophole(cx.topology[instance].service) {
-            Some(loophole) => format!("{}, or remove the assertion", loophole.remedy(cx.topology)),
+        return finding.help(match cx.topology.loophole_in_namespace(instance) {
+            Some((service, loophole)) => format!(
+                "for `{}`, {}. Or remove the assertion",
+                cx.topology[service].name,
+                loophole.remedy(cx.topology)
+            ),
             None => {
                 "write `container-firewall: enforce` when `status` lists no undeclared connection".to_owned()
             }

@@ -1,9 +1,10 @@
 //! Reports the connections that `container-firewall` cannot limit.
 
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::flow::FlowEndpoint;
+use crate::document::{Provider, Scheme};
+use crate::flow::{Flow, FlowEndpoint};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::{Endpoint, Loophole, ServiceId};
+use crate::topology::{Endpoint, Loophole, ServiceId, Topology};
 
 macro_rules! with_keys {
     ($keys:literal) => {
@@ -39,10 +40,13 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         return;
     }
     // The user cannot change the processes that follow from a database or a load balancer.
-    for id in topology.service_ids().filter(|id| topology.derived_from(Endpoint::Service(*id)).is_none()) {
+    let is_written = |id: &ServiceId| {
+        topology.derived_from(Endpoint::Service(*id)).is_none() && topology.database_cluster_of(*id).is_none()
+    };
+    for id in topology.service_ids().filter(is_written) {
         match topology.loophole(id) {
             Some(loophole) => findings.push(of_loophole(cx, id, loophole)),
-            None => report_outside_names(cx, id, findings),
+            None => report_unknown_addresses(cx, id, findings),
         }
     }
 }
@@ -57,13 +61,11 @@ fn of_loophole(cx: &Context<'_>, id: ServiceId, loophole: Loophole) -> Diagnosti
     .help(format!("{}, or allow this finding", loophole.remedy(cx.topology)))
 }
 
-fn report_outside_names(cx: &Context<'_>, id: ServiceId, findings: &mut Findings) {
+fn report_unknown_addresses(cx: &Context<'_>, id: ServiceId, findings: &mut Findings) {
     let topology = cx.topology;
     let flows: Vec<_> = cx.flows.from(FlowEndpoint::Service(id)).collect();
     for flow in &flows {
-        let FlowEndpoint::External(endpoint) = flow.server else { continue };
-        let endpoint = &topology[endpoint];
-        let Some(host) = endpoint.host.as_ref().filter(|_| endpoint.is_anywhere()) else { continue };
+        let Some(remedy) = remedy_for_unknown_address(topology, flow) else { continue };
         // Nobody expects a limit on a port that is open to the internet anyway.
         if flows.iter().any(|other| other.server == FlowEndpoint::Internet && other.ports == flow.ports) {
             continue;
@@ -71,8 +73,31 @@ fn report_outside_names(cx: &Context<'_>, id: ServiceId, findings: &mut Findings
         let message = format!("`{}` can connect to {} of any outside address", topology[id].name, flow.ports);
         findings.push(
             LINT.finding(message, flow.span)
-                .why(format!("a firewall cannot follow the addresses of {host}"))
-                .help(format!("write the `addresses` of `{}`, or allow this finding", endpoint.name)),
+                .why("the file has no address of that server, and a firewall cannot follow a name")
+                .help(format!("{remedy}, or allow this finding")),
         );
+    }
+}
+
+fn remedy_for_unknown_address(topology: &Topology, flow: &Flow) -> Option<String> {
+    let is_on_aws = *topology.network.provider == Provider::Aws;
+    let (server, _) = flow.crossing(topology)?;
+    let name = server.name(topology);
+    match server {
+        FlowEndpoint::External(id) if topology[id].is_anywhere() && !topology[id].is_internet() => {
+            Some(format!("write the `addresses` of `{name}`"))
+        }
+        FlowEndpoint::Database(id) if !is_on_aws && topology[id].observed_address.is_none() => {
+            Some(format!("write the `observed-address` of `{name}`"))
+        }
+        FlowEndpoint::LoadBalancer(id) if topology[id].haproxy.is_none() => {
+            let is_in_subnets = is_on_aws && *topology[id].scheme == Scheme::Internal;
+            if is_in_subnets {
+                None
+            } else {
+                Some(format!("name the addresses of `{name}` under `endpoints`"))
+            }
+        }
+        _ => None,
     }
 }

@@ -87,7 +87,7 @@ impl Resolver<'_> {
     }
 }
 
-/// The search starts at a place that the name decides, so a subnet stays when other services come and go.
+/// The search starts at a place that the name decides, so other services rarely move a subnet. If two collide, the earlier one in the file wins.
 fn free_subnet(range: Ipv4Net, name: &str, taken: &BTreeSet<Ipv4Net>) -> Option<Ipv4Net> {
     let count = 1_u32 << OwnNetwork::PREFIX_LENGTH.checked_sub(range.prefix_len())?;
     let size = 1_u32 << (32 - OwnNetwork::PREFIX_LENGTH);

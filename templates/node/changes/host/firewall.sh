@@ -45,11 +45,14 @@ open_for_new_containers() {
 # The name of a site leads to its present container.
 follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
 
+# A container that waits for a job still uses the names of the earlier version.
+prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash "$ETC/iptables/traffic.sh" prune; fi; }
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON, and reboot"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and reboot, or remove that key from the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do

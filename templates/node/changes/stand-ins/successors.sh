@@ -27,6 +27,7 @@ start_successor() { # CONTAINER
 
 create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     local pipe tagged
+    create_new_networks
     find_image_name "$1"
     image=$IMAGE_NAME tagged=$IMAGE_NAME
     if find_pinned_tag "$1"; then tagged=$PINNED_TAG; fi
@@ -43,6 +44,17 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]
+}
+
+# Compose needs all networks of its file, and with `container-firewall` each new service brings one. If one cannot be
+# created yet, the draft fails.
+create_new_networks() {
+    local unit=$HERE/systemd/$NETWORK told options
+    if [ ! -e "$HERE/iptables/traffic.list" ] || cmp -s "$unit" "$UNITS/$NETWORK"; then return; fi
+    change_quietly bash "$HERE/guard.sh" networks
+    while read -ra options; do
+        change_quietly bash "$HERE/containers.sh" create-network "${options[@]}" # never empty
+    done < <(sed -n 's/^ExecStart=.* create-network //p' "$unit")
 }
 
 # The successor mounts the installed files, so these have to be those of its version.

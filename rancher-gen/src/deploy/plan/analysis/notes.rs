@@ -25,6 +25,7 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     if container_firewall::comes_or_goes(input) {
         container_firewall::describe_move(input.topology, schedule);
     } else {
+        container_firewall::describe_changes(input, schedule);
         ways = replacements::notes(input, schedule);
     }
     let stand_in_notes = stand_ins::notes(input, schedule);

@@ -7158,8 +7158,9 @@ MOST_UNDECLARED_LINES=20
 # Prints a sentence without a full stop.
 describe_undeclared() { # VERB SERVICE ENTRY DESTINATION
     local verb=$1 service=$2 entry=$3 destination=$4
-    case $entry in
-    -) echo "$service $verb $destination. To allow it, name that address under \`endpoints\`, and add it to \`traffic-to\` of $service" ;;
+    case $destination/$entry in
+    169.254.169.254:*) echo "$service $verb $destination, the provider's metadata service. Only on AWS, \`containers: true\` under \`access\` of its pool allows that" ;;
+    */-) echo "$service $verb $destination. To allow it, name that address under \`endpoints\`, and add it to \`traffic-to\` of $service" ;;
     *:protocol-*) echo "$service $verb $destination. \`traffic-to\` cannot declare that protocol" ;;
     *) echo "$service $verb $destination. To allow it, add to \`traffic-to\` of $service: \"$entry\"" ;;
     esac
@@ -9547,11 +9548,14 @@ open_for_new_containers() {
 # The name of a site leads to its present container.
 follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic.sh" follow; fi; }
 
+# A container that waits for a job still uses the names of the earlier version.
+prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash "$ETC/iptables/traffic.sh" prune; fi; }
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON, and reboot"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and reboot, or remove that key from the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
@@ -10602,6 +10606,7 @@ settle_healthy_version() {
     forget_addresses
     end_stand_ins
     follow_sites
+    prune_names
     remove_old_assets
     finish_kubernetes
     record_identities
@@ -11619,6 +11624,7 @@ start_successor() { # CONTAINER
 
 create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     local pipe tagged
+    create_new_networks
     find_image_name "$1"
     image=$IMAGE_NAME tagged=$IMAGE_NAME
     if find_pinned_tag "$1"; then tagged=$PINNED_TAG; fi
@@ -11635,6 +11641,17 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
     IFS= read -rd '' -u "$pipe" hashes
     exec {pipe}<&-
     [ -z "$reason" ]
+}
+
+# Compose needs all networks of its file, and with `container-firewall` each new service brings one. If one cannot be
+# created yet, the draft fails.
+create_new_networks() {
+    local unit=$HERE/systemd/$NETWORK told options
+    if [ ! -e "$HERE/iptables/traffic.list" ] || cmp -s "$unit" "$UNITS/$NETWORK"; then return; fi
+    change_quietly bash "$HERE/guard.sh" networks
+    while read -ra options; do
+        change_quietly bash "$HERE/containers.sh" create-network "${options[@]}" # never empty
+    done < <(sed -n 's/^ExecStart=.* create-network //p' "$unit")
 }
 
 # The successor mounts the installed files, so these have to be those of its version.

@@ -373,7 +373,8 @@ destroy_container_sets() {
     return 0
 }
 
-# Docker 20.10 forwards a container's DNS queries from the container's own namespace. Earlier resolvers stay until the
+# Docker 20.10 forwards a container's DNS queries from the container's own namespace, and later versions those for
+# `dns` in their daemon.json. Earlier resolvers stay until the
 # next boot, because a running container keeps them.
 allow_resolvers() {
     local file key address
@@ -383,6 +384,9 @@ allow_resolvers() {
             if [[ $key == nameserver && $address == *.*.*.* ]]; then echo "add $RESOLVER_SET $address"; fi
         done <"$file"
     done | ipset -exist restore
+    [ -r /etc/docker/daemon.json ] || return 0
+    tr -d '[:space:]' </etc/docker/daemon.json | grep -o '"dns":\[[^]]*' | grep -Eo '[0-9]+(\.[0-9]+){3}' |
+        sed "s/^/add $RESOLVER_SET /" | ipset -exist restore
 }
 
 # Docker drops all packets between its networks: up to version 28 in the table filter, and since then in raw. These two
@@ -434,13 +438,17 @@ remove_routing_rules_but() { # RANGE|''
     if [ -n "$kept" ]; then echo "$kept" >"$STATE/routed"; else rm -f "$STATE/routed" && destroy_container_sets; fi
 }
 
+write_names() { # add|update
+    if [ -n "${SERVICE_NETWORK-}" ]; then bash "$HERE/traffic.sh" "$1" || say "the names of the containers cannot be written"; fi
+}
+
 # Follows the chains, which have to filter before anything is routed.
-connect_containers() { # hosts|add-hosts
+connect_containers() {
     add_routing_rules || return 1
     if [ -z "${SERVICE_NETWORK-}" ]; then return 0; fi
     # A full disk must not keep the firewall from loading.
     { mkdir -p "$STATE" && echo "$ROUTED" >"$STATE/routed"; } 2>/dev/null
-    bash "$HERE/traffic.sh" "$1" || say "the names of the containers cannot be written"
+    write_names add
     if has_set "$RESOLVER_SET"; then allow_resolvers; fi
 }
 
@@ -531,7 +539,7 @@ restore_state() { # FOLDER
         if [ -e "$file" ]; then replace "$family" "$file" || failed=1; else remove "$family" || failed=1; fi
     done
     drop_sets_but "$names"
-    if [ -e "$1/rules.v4" ]; then connect_containers add-hosts || failed=1; fi
+    if [ -e "$1/rules.v4" ]; then connect_containers || failed=1; fi
     return "$failed"
 }
 
@@ -712,6 +720,7 @@ note_way_back() {
 settled() {
     rm -rf "$STATE/unconfirmed" "$STATE/notice" "$STATE/allowed" "$MEMORY/allowed"
     remove_routing_rules_but "${SERVICE_NETWORK-}"
+    write_names update
 }
 
 # --- preflight checks ---------------------------------------------------------------------------------------------
@@ -782,7 +791,7 @@ load_files() {
     done
     for family in $FAMILIES; do replace "$family" "$HERE/rules.v$family" || return 1; done
     drop_sets_but "$SETS"
-    connect_containers hosts || return 1
+    connect_containers || return 1
     note_loaded
 }
 
@@ -867,7 +876,7 @@ open() {
     done
     rm -f "$file"
     if [ -z "$opened" ]; then say "no rancher-gen firewall is loaded, so everything is allowed already" && return; fi
-    connect_containers add-hosts || die "the networks of the services could not be connected"
+    connect_containers || die "the networks of the services could not be connected"
     note_loaded
     if [ ! -e "$STATE/unconfirmed" ]; then
         notice "The firewall of $NODE also allows the traffic of a pending update, until install.sh is run."
@@ -904,6 +913,7 @@ allow() { # ADDRESS
 load_kept() { # loads the rule files, or the previous rules if the files were never confirmed
     if may_load; then load_or_go_back; else bring_back || exit 1; fi
     if ! awaits_confirmation; then restore_allowed; fi
+    if [ ! -e "$STATE/unconfirmed" ]; then write_names update; fi
     keep_ipv6_routes
     clear_due
 }
